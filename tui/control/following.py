@@ -205,17 +205,30 @@ class FollowControl:
         run.arrive()
         following = run.following
         if following is None or following.follower is None:
-            began = given_at(run, run.monitor.episode.acted_at)
-            if not began:
-                raise CannotNow("There is nothing to replay yet.")
-            services = sorted(reacting(run, run.watched, began), key=lambda name: name != selected)
-            self._replay(began, services or [selected], run.paused)
+            self._replay_marked_action()
         elif following.service in ("", selected):
             steps = following.follower.steps
             self._go_to_step(following, 1, steps[0].at if steps else following.follower.began)
         else:
             others = [name for name in following.next_services if name != selected]
             self._replay(following.follower.began, [selected, *others], run.paused)
+
+    def _replay_marked_action(self) -> None:
+        """Replay the action of the impact table's marked cell, beginning with that cell's service."""
+        run = self._playback.run
+        began = given_at(run, run.monitor.episode.acted_at)
+        first = self._selection.service
+        if (cell := self._selection.marked_cell()) is not None:
+            first = cell.service
+            if self._selection.cell is not None or began < cell.time.start:
+                began = cell.time.start
+        if not began:
+            raise CannotNow("There is nothing to replay yet.")
+
+        services = sorted(reacting(run, run.watched, began), key=lambda name: name != first)
+        if not services or (cell is not None and began in cell.time):
+            services = list(dict.fromkeys((first, *services)))
+        self._replay(began, services, run.paused)
 
     def _replay(self, began: int, services: Sequence[str], was_paused: bool) -> None:
         """Go back to the action of this instant, and follow the first of the services from there."""

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
+from playground.checks.harm import TRACED_KEY
 from tui.control.playback import Playback
 from tui.control.voice import Voice
-from tui.dashboard.picture import machines_of, topology_on_screen
+from tui.dashboard.picture import Cell, machines_of, topology_on_screen
 from tui.live.live import LiveRun
 
 
@@ -23,6 +26,8 @@ class Selection:
         """Whether the user has selected `service`, which is otherwise only the default."""
         self._cell: tuple[int, str] | None = None
         self._commands_before_cell = 0
+        self.marked_cell: Callable[[], Cell | None] = lambda: None
+        """Returns the cell that the impact table marks, whether or not the user has picked it. The view sets this."""
         self.link: tuple[str, str] | None = None
         self.filter = ""
         """The words that an event must have to be shown."""
@@ -113,17 +118,21 @@ class Selection:
         self._cell = None
 
     def pick_cell(self, at: int, service: str) -> None:
-        """Select the cell of the table of costs for the action of this instant, until the next command."""
+        """Select the cell of the table of costs for the action of this instant, until the user's next command."""
         self.pick_tile(service)
         self.is_tile_chosen = False
         self._cell = at, service
-        self._commands_before_cell = len(self._playback.run.session.interventions)
+        self._commands_before_cell = len(self._playback.run.branches.current.typed)
 
     @property
     def cell(self) -> tuple[int, str] | None:
-        """The instant and the service of the cell that was picked, if no command has come since."""
-        is_current = len(self._playback.run.session.interventions) == self._commands_before_cell
+        """The instant and the service of the cell that was picked, if the user has given no command since."""
+        is_current = len(self._playback.run.branches.current.typed) == self._commands_before_cell
         return self._cell if is_current else None
+
+    def drop_cell(self) -> None:
+        """Let the impact table choose the marked cell again."""
+        self._cell = None
 
     def action_previous_service(self) -> None:
         """Select the previous service."""
@@ -154,11 +163,15 @@ class Selection:
     # ------------------------------------------------------------ items
 
     def items(self, run: LiveRun) -> dict[str, str]:
-        """The item of each service that the latest request or click has chosen."""
+        """Return the item of each service that the latest request or click has chosen.
+
+        The client panel's requests choose nothing, because the details of their key would crowd the tiles.
+        """
         for name, log in run.log.services.items():
             if log.times_asked != self._times_asked.get(name, 0):
                 self._times_asked[name] = log.times_asked
-                self.chosen[name] = log.asked
+                if log.asked != TRACED_KEY:
+                    self.chosen[name] = log.asked
         return dict(self.chosen)
 
     def choose(self, item: str, run: LiveRun) -> None:

@@ -4,16 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from nodes.faults import Cut, LinkFault, Partition
+from nodes.faults import Cut, Duplicate, LinkFault, Partition, kinds_that
+from nodes.touches import Harm, Target
 from playground.runs.narration.story.actions import action_lines
 from playground.session.events.faults import link_words
-from playground.status.values import Line, LineKind
+from playground.status.values import Line
 from playground.status.words import listed
+
+SHORT_LINK_FAULTS: dict[type, str] = {
+    **dict.fromkeys(kinds_that(Target.LINKS, Harm.SLOWS), "slowed {}"),
+    **dict.fromkeys(kinds_that(Target.LINKS, Harm.LOSES), "packet loss {}"),
+    Duplicate: "duplicates {}",
+}
+"""Phrases without an amount, for a narrow column. `{}` stands for the links."""
 
 
 def names_of_actions(lines: Sequence[Line], servers: Collection[str]) -> tuple[str, ...]:
-    """Word the story's lines on actions that came together, from long to short."""
-    if all(line.faults and not line.actor for line in lines):
+    """Turn the lines on actions that came together into phrases, from long to short."""
+    if all(line.faults for line in lines):
         # Keys that were pressed while time stood have a line each, and may fit into one.
         faults = [fault for line in lines for fault in line.faults]
         lines = action_lines(lines[0].at, faults, list(servers))
@@ -23,16 +31,13 @@ def names_of_actions(lines: Sequence[Line], servers: Collection[str]) -> tuple[s
     longest = "; ".join(own[0] for own in wordings)
     briefest = [min(own, key=len) for own in wordings]
     others = len(wordings) - 1
-    # A node that is added during a partition comes with the cuts that keep it on its side.
-    added = [name for name, line in zip(briefest, lines, strict=True) if line.kind is LineKind.MACHINE_ADDED]
-    main = (added or briefest)[-1]
+    main = briefest[-1]
     return longest, "; ".join(briefest), f"{main} +{others} more", f"{main} +{others}", f"{len(wordings)} actions"
 
 
 def _wordings(line: Line, servers: Collection[str]) -> Iterator[str]:
     """Yield the line's own sentence as a phrase, and then shorter ones."""
-    begins_with_name = line.actor in ("node", "trigger")
-    sentence = line.text if begins_with_name else line.text[0].lower() + line.text[1:]
+    sentence = line.text[0].lower() + line.text[1:]
     phrase = sentence.removesuffix(".")
     yield phrase
 
@@ -41,9 +46,6 @@ def _wordings(line: Line, servers: Collection[str]) -> Iterator[str]:
         yield from _of_partition(first.groups, servers)
     elif isinstance(first, LinkFault):
         yield from _of_links([fault for fault in line.faults if isinstance(fault, LinkFault)], servers)
-    elif line.kind is LineKind.MACHINE_ADDED:
-        yield f"added node {line.nodes[0]}"
-        yield f"added {line.nodes[0]}"
     else:
         yield line.brief or phrase.replace(" the ", " ")
 
@@ -92,3 +94,5 @@ def _of_links(faults: Sequence[LinkFault], servers: Collection[str]) -> Iterator
     change = link_words(first)
     for subject in subjects:
         yield f"cut {subject}" if isinstance(first, Cut) else f"{subject} {change}"
+    if template := SHORT_LINK_FAULTS.get(type(first)):
+        yield from map(template.format, subjects)

@@ -23,6 +23,7 @@ from playground.runs.commands.topology import Topology
 from playground.session.plugin.followed import Followed
 from tui.dashboard import layout
 from tui.dashboard.about import draw_about
+from tui.dashboard.cell_report import draw_cell_report
 from tui.dashboard.charts import draw_charts
 from tui.dashboard.cost_rows import CostRows
 from tui.dashboard.cost_table import draw_costs
@@ -84,6 +85,7 @@ PAINTERS: dict[str, Callable[[Canvas, Picture], None]] = {
     layout.CHARTS: draw_charts,
     layout.EVENTS: draw_events,
     layout.DIAGRAM: _draw_diagram,
+    layout.CELL_REPORT: draw_cell_report,
 }
 """The function that draws each part other than a tile, by the part's name in the layout."""
 

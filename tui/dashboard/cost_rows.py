@@ -1,21 +1,24 @@
-"""The rows of the table of costs: the latest actions, and what each cost each service.
+"""The rows of the impact table: every action of the run, and its impact on each service.
 
 They are the steps of the run's report, so they take too long to be made for every frame. `CostRows` decides when.
 """
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
-from itertools import takewhile
+from collections.abc import Hashable, Mapping, Sequence
+from itertools import chain
+from types import MappingProxyType
 from typing import TYPE_CHECKING, NamedTuple
+from weakref import WeakKeyDictionary
 
+from algorithms.machine import Failed
+from algorithms.units import SECOND
 from playground.debug.travel.keyframes import progress_of
 from playground.runs.narration.story.episode import MOST_ACTIONS
+from playground.session.language.requests import verb_of
+from playground.session.language.sockets import is_socket_line
+from playground.session.timings import time_to_settle
 from playground.status.response import Stage
-from playground.status.slow_threshold import SLOW_THRESHOLD
-from playground.status.values import Line
-from tui.dashboard.action_names import names_of_actions
-from tui.dashboard.narrative import is_action, lines_of
 from tui.frame.screen_time import ScreenTime
 from tui.live.live import LiveRun
 
@@ -24,9 +27,16 @@ if TYPE_CHECKING:
     from playground.runs.reports.incident import Step
 
 MOST_ROWS = MOST_ACTIONS
+"""The most rows on the screen. Every update recomputes so many of the latest rows."""
+MOST_UPDATED = 20
+"""The most rows that an update recomputes, so that its cost does not grow with the run."""
+LATE_EFFECTS = 10 * SECOND
+"""For so long after its step, a row can still get an effect such as the removal of a dead node (us)."""
 
 STAYS = 0.5
 """Seconds of screen time for which the rows are used again while time runs, unless an outage begins or ends."""
+OLDER_STAY = 4.0
+"""The same for the rows before the latest `MOST_ROWS`."""
 LEAST_PROGRESS = 20_000
 """In slow motion they also stay until so much virtual time has passed (us)."""
 
@@ -40,6 +50,14 @@ class CostRow(NamedTuple):
     """What was done, from long to short."""
     cells: dict[str, list[Fact]]
     """By service: what followed, the worst first."""
+    severity: tuple[int, int] = (0, 0)
+    """A key by which the row with the highest impact is the greatest."""
+    nodes: frozenset[str] = frozenset()
+    """The nodes that the action names, or whose faults it ends."""
+    reactions: Mapping[str, range] = MappingProxyType({})
+    """By service: the time from the action to the next one that can affect the service. It is empty if this cannot."""
+    is_final: bool = False
+    """Whether it can no longer change."""
 
     @property
     def is_open(self) -> bool:
@@ -47,13 +65,40 @@ class CostRow(NamedTuple):
         return any(fact.is_open for cell in self.cells.values() for fact in cell)
 
     def worst(self, preferred: str) -> str:
-        """Return the service that the action has cost most. The `preferred` one wins a tie."""
+        """Return the service on which the action had the highest impact. The `preferred` one wins a tie."""
+        from playground.runs.reports.cost_cells import severity  # The first screen needs nothing of the reports.
 
-        def severity(service: str) -> tuple[int, int, bool]:
-            fact = self.cells[service][0]
-            return fact.weight, fact.size, service == preferred
+        return max(self.cells, key=lambda service: (severity(self.cells[service]), service == preferred))
 
-        return max(self.cells, key=severity)
+
+class _Count(NamedTuple):
+    """The number of rows of a run when it had so many commands."""
+
+    commands: int
+    rows: int
+    valid_until: int | None = None
+    """The instant of the last command, if they were counted then. A fault's end is a step only once time has passed."""
+
+
+_COUNTS: WeakKeyDictionary[LiveRun, _Count] = WeakKeyDictionary()
+
+
+def count_rows(run: LiveRun) -> int:
+    """Return the number of rows. This is cheap enough for every frame."""
+    commands = run.session.interventions
+    known = _COUNTS.get(run, _Count(commands=0, rows=0))
+    if known.commands == len(commands) and known.valid_until in (None, run.now):
+        return known.rows
+
+    count = known._replace(commands=len(commands))
+    new_commands = commands[known.commands :]
+    if known.valid_until is not None or not all(is_socket_line(command.text) for command in new_commands):
+        from playground.runs.reports.so_far import count_actions  # The first screen needs nothing of the reports.
+
+        valid_until = run.now if commands[-1].at == run.now else None
+        count = _Count(len(commands), count_actions(run.session, run.monitor), valid_until)
+    _COUNTS[run] = count
+    return count.rows
 
 
 class CostRows:
@@ -65,26 +110,50 @@ class CostRows:
         self._rows: list[CostRow] = []
         self._made_at = 0.0, 0
         """The screen time and the instant at which the rows were made."""
+        self._older_made_at = 0.0
+        """The screen time at which the rows before the latest `MOST_ROWS` were made."""
+        self._are_older_outdated = False
+        self._services: tuple[str, ...] = ()
         self._made_for: Hashable = None
         self._progress: tuple[int, ...] = ()
         self._counts: Hashable = None
 
     def of(self, services: tuple[str, ...]) -> list[CostRow]:
-        """Return the latest rows, oldest first. They are exact whenever time stands."""
+        """Return all rows, oldest first. They are exact whenever time stands."""
         run = self._run
-        if not run.monitor.episode.actions:
+        count = count_rows(run)
+        if not count:
             return []
+        if services != self._services:
+            self._services = services
+            self._rows = []
 
         # The tiles name what is down in every frame, and the table must not contradict them.
         down = [run.readings.of(service).outcome.down for service in services]
-        wanted = (services, len(run.session.interventions), *down)
-        if wanted != self._made_for or self._is_outdated(services):
-            self._rows = rows_so_far(run, services)
-            self._made_at = self._time.seconds, run.now
+        wanted = (services, count, len(run.session.interventions), *down)
+        are_older_due = self._time.is_still or self._time.seconds - self._older_made_at >= OLDER_STAY
+        if wanted != self._made_for:
+            self._update(count, with_older=are_older_due or any(row.is_open for row in self._rows[:-MOST_ROWS]))
             self._made_for = wanted
-            self._progress = progress_of(run.session)
-            self._counts = _counts(run, services)
+        elif (are_older_due and self._are_older_outdated) or self._is_outdated(services):
+            self._update(count, with_older=are_older_due)
         return self._rows
+
+    def _update(self, count: int, with_older: bool) -> None:
+        """Recompute the latest of the `count` rows, and if `with_older` is set, all that can have changed."""
+        run = self._run
+        first = min(count - MOST_ROWS, len(self._rows) - 1)  # The last known row has ended since.
+        unsettled = next((place for place, row in enumerate(self._rows) if not row.is_final), count)
+        if with_older:
+            first = min(first, max(unsettled, count - MOST_UPDATED))
+            self._older_made_at = self._time.seconds
+        self._are_older_outdated = not with_older and unsettled < first
+
+        first = max(0, first)
+        self._rows = [*self._rows[:first], *rows_so_far(run, self._services, count - first)]
+        self._made_at = self._time.seconds, run.now
+        self._progress = progress_of(run.session)
+        self._counts = _counts(run, self._services)
 
     def _is_outdated(self, services: Sequence[str]) -> bool:
         if self._time.is_still:
@@ -92,7 +161,7 @@ class CostRows:
         shown_at, instant = self._made_at
         if self._time.seconds - shown_at < STAYS or self._run.now - instant < LEAST_PROGRESS:
             return False
-        return any(row.is_open for row in self._rows) or self._counts != _counts(self._run, services)
+        return any(row.is_open for row in self._rows[-MOST_UPDATED:]) or self._counts != _counts(self._run, services)
 
 
 def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
@@ -105,41 +174,65 @@ def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
     return run.monitor.told, run.now if is_unsettled else 0, *troubles
 
 
-def rows_so_far(run: LiveRun, services: Sequence[str]) -> list[CostRow]:
+def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) -> list[CostRow]:
     """Make the latest rows for this instant, oldest first."""
     # The first screen needs nothing of the reports.
+    from playground.runs.reports.cost_cells import severity
     from playground.runs.reports.so_far import latest_steps
+    from tui.dashboard.step_names import names_of_step
 
-    steps = [step for step in latest_steps(run.session, run.monitor, services, MOST_ROWS) if not step.is_start]
-    if not steps:
-        return []
-
-    told = takewhile(lambda line: line.at > steps[0].time.start - SLOW_THRESHOLD, lines_of(run, ()))
-    actions = [line for line in told if is_action(line)]
-    actions.reverse()
-    return [CostRow(step.time, _names(run, step, actions), _cells(run, step)) for step in steps]
-
-
-def _names(run: LiveRun, step: Step, actions: Sequence[Line]) -> tuple[str, ...]:
-    """Return the story's words for the step, and then its commands. Not every command has a line in the story."""
-    spans = [*step.repairs, *step.faults]
-    commands = [span.command for span in spans] or [f"end of {span.command}" for span in step.ended]
-    instants = {span.since for span in spans} | {span.until for span in step.ended}
-    lines = [line for line in actions if line.at in instants]
-    servers = [name for name in run.session.world.names if name not in run.session.spec.clients]
-    in_words = names_of_actions(lines, servers) if lines else ()
-    return *in_words, "; ".join(commands)
+    settled_before = run.now - time_to_settle(run.session.spec, LATE_EFFECTS)
+    rows = []
+    for step in latest_steps(run.session, run.monitor, services, most):
+        if step.is_start:
+            continue
+        cells = _cells(run, step)
+        spans = (*step.faults, *step.repairs, *step.ended)
+        row = CostRow(
+            time=step.time,
+            names=names_of_step(run.session, step),
+            cells=cells,
+            severity=severity(chain.from_iterable(cells.values())),
+            nodes=frozenset(node for span in spans for node in span.targets),
+            reactions={service: reaction.time for service, reaction in step.reactions.items()},
+        )
+        ends = [time.stop for time in row.reactions.values()]
+        ends += [fault.until for fault in step.faults]
+        rows.append(row._replace(is_final=max(ends) < settled_before and not row.is_open))
+    return rows
 
 
 def _cells(run: LiveRun, step: Step) -> dict[str, list[Fact]]:
-    from playground.runs.reports.cost_cells import Present, cell_of
+    from playground.runs.reports.cost_cells import Fact, Present, Weight, cell_of
 
     has_faults = any(span.since < run.now <= span.until for span in (*step.faults, *step.earlier))
+    is_repair = bool(step.ended) or any(repair.targets for repair in step.repairs)
+    rejecting = _rejecting_services(run, step)
     cells = {}
     for service, reaction in step.reactions.items():
         outcome = run.readings.of(service).outcome
         is_at_work = outcome.response.stage is Stage.WORKING
         is_full = bool(outcome.load and outcome.load.full)
         shard_noun = run.monitor.services[service].meter.shard_noun
-        cells[service] = cell_of(reaction, shard_noun, Present(run.now, has_faults, is_at_work, is_full))
+        facts = cell_of(reaction, shard_noun, Present(run.now, has_faults, is_at_work, is_full, is_repair))
+        if service in rejecting:
+            facts = [Fact(Weight.CHANGE, ("change was rejected", "rejected")), *(fact for fact in facts if fact.weight)]
+        cells[service] = facts
     return cells
+
+
+def _rejecting_services(run: LiveRun, step: Step) -> set[str]:
+    """Return the services that have rejected a request of the step, such as a change of voters without a quorum."""
+    places = [fault.place for fault in step.faults if fault.services]
+    if not places:
+        return set()
+    answers = run.session.answers
+    answers.copy_outcomes_from(run.session.world)
+    ids = answers.ids_by_place()
+    rejecting = set()
+    for number in (ids[place] for place in places if place in ids):
+        ask = answers.requests[number]
+        is_consumer = verb_of(ask.request) == "consume"  # That request lasts until the consumer stops.
+        if not is_consumer and isinstance(answers.outcome(number), Failed):
+            rejecting.add(ask.service or "")
+    return rejecting

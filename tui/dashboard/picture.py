@@ -18,7 +18,7 @@ Controllers change a `Viewpoint` in place. A picture refers to it and to the run
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec import Struct, field
@@ -45,6 +45,8 @@ from tui.frame.scene import Scene
 from tui.input.actions import idle_clients
 
 if TYPE_CHECKING:
+    from rich.text import Text
+
     from playground.debug.causes.diagram import Diagram
     from playground.debug.replicas import Replicas
     from playground.debug.sequence.conversation import Conversation
@@ -161,7 +163,7 @@ class Viewpoint(Struct):
     everything: bool = False
     """Whether to show internal state, and the messages and events of other services."""
     focus: str = ""
-    """The part that the arrow keys act on: `tiles`, `story`, `time`, `node`, `events`, `charts` or `tutor`."""
+    """The part that the arrow keys act on: `tiles`, `costs`, `story`, `time`, `node`, `events`, `charts` or `tutor`."""
     zoom: str = ""
     """What is enlarged in place of the tiles: `tile` for the selected service, the name of a part, or empty."""
     is_full: bool = False
@@ -176,7 +178,7 @@ class Viewpoint(Struct):
     inspector: NodePlace = field(default_factory=NodePlace)
     """The state of the pane that shows the selected node's internal state as a tree."""
     scrolled: int = 0
-    """Rows by which the charts are scrolled."""
+    """Rows by which the charts or a cell's report are scrolled."""
     diagram: Diagram | None = None
     """The space-time diagram of a lesson's page."""
     line: Line | None = None
@@ -212,8 +214,12 @@ class Viewpoint(Struct):
     """Rows by which a scenario's description or result is scrolled."""
     actions: int = 0
     """The number of actions for which the table of costs needs a row."""
+    first_action: int | None = None
+    """The index of the row to which the table of costs is scrolled; None while it collapses its older rows."""
+    cell_report: Sequence[Text] = ()
+    """The report's lines on the selected cell, which are shown while the table of costs has the focus."""
     clicked_cell: tuple[int, str] | None = None
-    """The cell that the user has clicked since the last command, as the instant of its action and its service."""
+    """The cell that the user has selected since their last command, as the instant of its action and its service."""
     is_tile_chosen: bool = False
     """Whether the user has selected `service`, which is otherwise only the default."""
     client_panel: ClientPanel = field(default_factory=ClientPanel)
@@ -253,7 +259,7 @@ class Picture(Struct, frozen=True):
     age: Callable[[int], float]
     """Returns the real seconds since the screen showed a given instant."""
     costs: Callable[[], list[CostRow]] = list
-    """Returns the latest rows of the table of costs, oldest first."""
+    """Returns the rows of the table of costs, oldest first."""
     followed: Followed | None = None
     """The request or reaction that the user is following step by step, if any."""
     progress: tuple[int, ...] = ()

@@ -12,6 +12,7 @@ from tui.dashboard.board import paint_part
 from tui.dashboard.cost_rows import MOST_ROWS
 from tui.dashboard.layout import (
     ABOUT,
+    CELL_REPORT,
     CLIENTS,
     COSTS,
     COSTS_FRAME,
@@ -64,6 +65,9 @@ BESIDE_NODE = 106
 LOWEST_WITH_COSTS = 18
 """A lower board has no table of costs."""
 
+ROOMY = 32
+"""From so many rows on, the story has enough rows to give the table of costs one for each of the latest actions."""
+
 TALL = 44
 """From so many rows on, the table of costs and the story get more."""
 
@@ -97,8 +101,18 @@ def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
     costs = _cost_rows(height, view)
     if view.zoom or view.is_upright:
         part = tile_id(view.tiles.index(view.service)) if view.zoom in (TILE, "") else view.zoom
-        return enlarge(width, height, part, has_about, view.focus == NODE, view.is_full, rows, costs)
-    return arrange(width, height, len(view.tiles), has_about, rows, costs)
+        found = enlarge(width, height, part, has_about, view.focus == NODE, view.is_full, rows, costs)
+    else:
+        found = arrange(width, height, len(view.tiles), has_about, rows, costs)
+    if view.focus == COSTS and COSTS in found:
+        return found | {CELL_REPORT: _above(found[COSTS], len(view.cell_report))}
+    return found
+
+
+def _above(table: Region, lines: int) -> Region:
+    """Return the region of a box with so many lines. It covers the tiles, so that the table stays under the pointer."""
+    rows = min(lines + 2, table.y - ABOVE_TILES[HEADER])
+    return Region(0, table.y - rows, table.width, rows)
 
 
 def _cost_rows(height: int, view: Viewpoint) -> CostRoom:
@@ -110,10 +124,12 @@ def _cost_rows(height: int, view: Viewpoint) -> CostRoom:
     if view.description or view.telling == RESULT:  # The steps tell of the earlier actions.
         rows = COSTS_FRAME + _by_height(height, low=1, usual=2, tall=4)
         return CostRoom(rows, rows)
-    most = 1 if height < 22 else _by_height(height, low=2, usual=3, tall=MOST_ROWS)
-    # The story gives up rows for later actions, so that the tiles keep their size.
-    kept = COSTS_FRAME + _by_height(height, low=most - 1, usual=1, tall=most - 1)
-    return CostRoom(COSTS_FRAME + min(most, view.actions), kept)
+    most = 1 if height < 22 else _by_height(height, low=2, usual=3 if height < ROOMY else MOST_ROWS, tall=MOST_ROWS)
+    # The story gives up rows for later actions, so that the tiles keep their size. With the focus, it gets them back.
+    kept = _by_height(height, low=most - 1, usual=1, tall=most - 1)
+    if view.focus == STORY and height < TALL:
+        most = kept
+    return CostRoom(COSTS_FRAME + min(most, view.actions), COSTS_FRAME + kept)
 
 
 def _by_height(height: int, *, low: int, usual: int, tall: int) -> int:
@@ -215,7 +231,7 @@ def _story_rows(height: int, telling: int, above: int, costs: CostRoom) -> int:
     room = max(0, height - above)
     if telling:
         return telling if room - telling >= SHORTEST_TILE else room
-    rows = _by_height(height, low=2, usual=4 if height < 32 else 6, tall=8)
+    rows = _by_height(height, low=2, usual=4 if height < ROOMY else 6, tall=8)
     return rows + costs.kept - costs.rows
 
 

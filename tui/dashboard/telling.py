@@ -11,6 +11,7 @@ from collections.abc import Callable
 from algorithms.machine import counted
 from tui.dashboard import layout
 from tui.dashboard.about import draw_description, rows_of_description
+from tui.dashboard.cost_rows import count_rows
 from tui.dashboard.followed import draw_followed
 from tui.dashboard.layout import CLIENTS, OPENING, REQUEST, RESULT
 from tui.dashboard.picture import Picture, Viewpoint, draw_hint
@@ -27,7 +28,7 @@ STEPS_ROWS = 9
 
 def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> None:
     """Set the fields of the view that decide the layout. A user who selects lines of the story gets the story."""
-    view.actions = len(run.monitor.episode.actions)
+    view.actions = count_rows(run)
     view.telling = ""
     view.telling_rows = 0
     is_following = run.following is not None and run.following.shown

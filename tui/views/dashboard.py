@@ -9,8 +9,8 @@ Keys and clicks change the viewpoint or the selection, and then request a new fr
 
 Parts are identified by strings. `Viewpoint.zoom` names the enlarged part: `TILE` for the selected service's tile,
 `CHARTS`, `EVENTS`, or empty while all tiles are shown. `Viewpoint.focus` names the part that gets the arrow keys:
-`TILES`, `STORY`, `TIME` (the timeline), `NODE` (the inspector), `CHARTS` or `EVENTS`. It is independent of Textual's
-focus, which `take_focus` puts on the header.
+`TILES`, `COSTS` (the impact table), `STORY`, `TIME` (the timeline), `NODE` (the inspector), `CHARTS` or `EVENTS`. It
+is independent of Textual's focus, which `take_focus` puts on the header.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from tui.control.view import About
 from tui.dashboard import layout
 from tui.dashboard.about import description_of
 from tui.dashboard.board import PAINTERS, Board, paint_part, service_in
-from tui.dashboard.layout import CHARTS, CLIENTS, EVENTS, NODE, OPENING, RESULT, STORY, TILE
+from tui.dashboard.layout import CELL_REPORT, CHARTS, CLIENTS, COSTS, EVENTS, NODE, OPENING, RESULT, STORY, TILE
 from tui.dashboard.narrative import lines_of
 from tui.dashboard.picture import Picture, Viewpoint, gateways_of
 from tui.dashboard.regions import regions
@@ -45,6 +45,7 @@ from tui.live.following import Following
 from tui.live.live import LiveRun
 from tui.views.events import EventBrowser
 from tui.views.guidance import ABOUTS, TILES, TIME
+from tui.views.impact import ImpactBrowser
 from tui.views.inspector import Inspector
 from tui.widgets.part import Part, PartClicked, PartScrolled
 from tui.widgets.parts import MOVES, Parts
@@ -126,12 +127,14 @@ class DashboardView:
         """The regions of the widgets that are currently visible."""
         self._last_message = _MessageStamp(number=0, real_time=0.0, run_position=(0, 0))
 
-        names = (*PAINTERS, *map(layout.tile_id, range(len(self._services))))
+        names = (*map(layout.tile_id, range(len(self._services))), *PAINTERS)  # A later part can cover an earlier one.
         self.parts = {name: Part(name, self._paint, glyphs) for name in names}
         self.widgets: dict[str, Widget] = dict(self.parts)
         self.events = EventBrowser(controls, self.viewpoint.events, self.parts[EVENTS])
         self.inspector = Inspector(controls, self.viewpoint, self.zoom)
         controls.shared.insert(0, self.inspector)
+        self.impact = ImpactBrowser(self._selection, self.viewpoint)
+        self._selection.marked_cell = lambda: self.still().selected_cell()
 
     @cached_property
     def widget(self) -> Parts:
@@ -161,6 +164,8 @@ class DashboardView:
         view = self.viewpoint
         if view.focus == EVENTS:
             return self.events.text()
+        if view.focus == COSTS:
+            return "\n".join(line.plain for line in view.cell_report)
         name = layout.tile_id(view.tiles.index(view.service)) if view.focus in (TILES, TIME) else view.focus
         return str(getattr(self.widgets[name], "plain", ""))
 
@@ -215,6 +220,9 @@ class DashboardView:
             self._zoom_for(run.following)
         self._controls.touring.aim(view)  # The tour may select another service, so this precedes the layout.
         self._update_message(now)
+        view.clicked_cell = selection.cell
+        if view.focus == COSTS:
+            self._update_cell_report(now)
         new_regions = self._arrange_parts(self.widget.size)
         if new_regions != old_regions:
             self.widget.rearrange()
@@ -224,7 +232,6 @@ class DashboardView:
         session = shown_run.session
         view.node = selection.node if selection.node in session.world.names else session.spec.nodes[0]
         view.link = selection.link
-        view.clicked_cell = selection.cell
         view.is_tile_chosen = selection.is_tile_chosen
         view.everything = selection.everything
         view.chosen = selection.items(shown_run)
@@ -239,6 +246,21 @@ class DashboardView:
             view.pace = f"presenting, {view.pace}"
         if len(run.branches.all) > 1:
             view.pace = f"branch {run.branches.current.name}, {view.pace}"
+
+    def _update_cell_report(self, now: float) -> None:
+        """Update the selected cell's report, or return the focus to the tiles if the cell or the table is gone."""
+        view = self.viewpoint
+        has_table = COSTS in self._placed
+        if not (has_table and self.impact.update_report(self._current_picture(), self.widget.size.width, now)):
+            view.focus = self._focus_order()[0]
+            view.first_action = None
+
+    def _current_picture(self) -> Picture:
+        """Return the picture of the last frame, or a new one if the run has been replaced since."""
+        run = self.past or self._controls.run
+        if self._picture is None or self._picture.run is not run:
+            self._picture = self._board.take_live_picture(run, self.viewpoint, perf_counter())
+        return self._picture
 
     def _zoom_for(self, following: Following | None) -> None:
         """Enlarge the tile while the user follows a request, and restore the earlier zoom afterwards."""
@@ -307,9 +329,12 @@ class DashboardView:
 
         # `telling` names a text that replaces the story, such as a scenario's `OPENING` or its `RESULT`.
         previous_telling = view.telling
+        previous_actions = view.actions
         choose_telling(view, self.past or self._controls.run, size.width, size.height)
         if view.telling != previous_telling:
             view.rows_read = 0  # A new text starts at its top.
+        if view.actions != previous_actions and view.focus != COSTS:
+            view.first_action = None  # A new action must be visible.
 
         self._placed = self.place(size.width, size.height, view)
         return self._placed
@@ -374,7 +399,7 @@ class DashboardView:
         """Back out by one level.
 
         Leave the first of these that applies: full screen, what the inspector holds, the focus, the zoom, the selected
-        item or link, a tile that has displaced another, presenter mode, and the tour.
+        cell, item or link, a tile that has displaced another, presenter mode, and the tour.
         """
         view = self.viewpoint
         selection = self._selection
@@ -386,6 +411,9 @@ class DashboardView:
             self._focus(self._focus_order()[0])
         elif view.zoom:
             self.zoom(_ALL_TILES if view.zoom == TILE else self._previous_zoom)
+        elif selection.cell is not None or view.first_action is not None:
+            selection.drop_cell()
+            view.first_action = None
         elif self._deselect_item() or selection.link:
             selection.link = None
         elif selection.service != self._last_tiled_service:
@@ -494,6 +522,14 @@ class DashboardView:
             self.events.move(key)
         elif view.focus == CHARTS and not is_arrow:
             view.scrolled += self._rows_moved(CHARTS, key)
+        elif view.focus == COSTS and is_arrow:
+            self._select_cell(down=-1 if key == "up" else 1)
+        elif view.focus == COSTS:
+            view.scrolled += self._rows_moved(CELL_REPORT, key)
+        elif view.focus == STORY and not is_arrow:
+            self._move_story_selection(steps_back=-self._rows_moved(STORY, key))
+        elif key == "pageup" and view.actions and COSTS in self._placed and not (view.rows_read or view.is_lesson):
+            self._select_cell()
         elif view.telling in (OPENING, RESULT) and not is_arrow:
             view.rows_read += self._rows_moved(STORY, key)
         elif view.focus == TILES and view.zoom == TILE and is_arrow:
@@ -502,6 +538,18 @@ class DashboardView:
             return False
         self._voice.paint()
         return True
+
+    def _select_cell(self, down: int = 0, right: int = 0) -> None:
+        """Select the cell of the impact table at this distance from the marked one, and open its report."""
+        if self.impact.select(self._current_picture(), self._table_room, down, right):
+            self.viewpoint.focus = COSTS
+            self.viewpoint.line = None
+        self._voice.paint()
+
+    @property
+    def _table_room(self) -> int:
+        """The number of lines that the impact table has for actions."""
+        return self.parts[COSTS].size.height - layout.COSTS_FRAME
 
     def _rows_moved(self, part: str, key: str) -> int:
         """Return the number of rows by which a paging key scrolls `part`; negative for upwards."""
@@ -529,16 +577,22 @@ class DashboardView:
         self._voice.paint()
 
     def action_back(self) -> None:
-        """Go to the previous event, if the timeline has the focus."""
-        if self.viewpoint.focus != TIME:
+        """Go to the previous event if the timeline has the focus, or to the previous column in the impact table."""
+        if self.viewpoint.focus == COSTS:
+            self._select_cell(right=-1)
+        elif self.viewpoint.focus == TIME:
+            self._voice.attempt(self._controls.travel.go_to_mark_before)
+        else:
             raise SkipAction
-        self._voice.attempt(self._controls.travel.go_to_mark_before)
 
     def action_forth(self) -> None:
-        """Go to the next recorded command or the end of the branch, if the timeline has the focus."""
-        if self.viewpoint.focus != TIME:
+        """Go to the timeline's next recorded command or its end, or to the next column in the impact table."""
+        if self.viewpoint.focus == COSTS:
+            self._select_cell(right=1)
+        elif self.viewpoint.focus == TIME:
+            self._voice.attempt(self._controls.travel.go_forth)
+        else:
             raise SkipAction
-        self._voice.attempt(self._controls.travel.go_forth)
 
     def action_next_item(self) -> None:
         """Select the next item, such as a key, of the selected tile, or else of the first tile that has items."""
@@ -613,6 +667,12 @@ class DashboardView:
         target = event.target
         kind = target.kind if target is not None else ""
 
+        if event.part == CELL_REPORT and kind != "key":
+            return
+        if event.part == STORY and event.is_double and view.line is not None:
+            self.action_zoom()  # The first click has enlarged the story, so another line may be under the pointer.
+            return
+
         if kind != "key":  # A click on the hint for a key only presses that key.
             if view.focus != NODE:
                 view.focus = EVENTS if event.part == EVENTS else self._focus_order()[0]
@@ -625,13 +685,15 @@ class DashboardView:
         if target is not None and kind == "cell":
             action_time, _, cell_service = target.value.partition(" ")
             selection.pick_cell(int(action_time), cell_service)
+            view.clicked_cell = selection.cell
+            self._select_cell()  # This expands the collapsed rows, if the cell is among them.
         elif target is not None and kind == "response":
             view.focus = STORY
             view.client_panel.selected = int(target.value)
         elif target is not None and not would_heal_twice:
             self._click_target(target, service, event.x)
 
-        is_zoomable = kind in ("node", "line") or (service and not view.zoom)
+        is_zoomable = kind == "node" or (service and not view.zoom)
         if event.is_double and is_zoomable and view.focus != NODE:
             self.action_zoom()
         self._voice.paint()
@@ -690,12 +752,18 @@ class DashboardView:
             self._handle_part_key("pageup")
 
     def on_part_scrolled(self, event: PartScrolled) -> None:
-        """Scroll the part under the mouse wheel: the event log, inspector, charts, or a scenario's text."""
+        """Scroll the part under the mouse wheel: a log, the impact table, the inspector, the charts or a text."""
         view = self.viewpoint
         if event.part == EVENTS:
             self.events.scroll_back(-event.rows)
         elif event.part == NODE:
             view.inspector.select(view.inspector.cursor + event.rows)
+        elif event.part == COSTS:
+            self.impact.scroll(1 if event.rows > 0 else -1, self._table_room)
+        elif event.part == CELL_REPORT:
+            view.scrolled += event.rows
+        elif event.part == STORY and not view.telling and view.staging is None:
+            self._scroll_story(steps_back=-1 if event.rows > 0 else 1)
         elif event.part == STORY:
             view.rows_read += event.rows
         elif event.part == CHARTS:
@@ -703,3 +771,14 @@ class DashboardView:
             view.line = None
             view.scrolled += event.rows
         self._voice.paint()
+
+    def _scroll_story(self, steps_back: int) -> None:
+        """Scroll the story by moving its selection. It has the focus until it is scrolled past its latest sentence."""
+        view = self.viewpoint
+        if view.focus != STORY:
+            if steps_back > 0:
+                self._focus(STORY)
+        elif steps_back < 0 and view.line == next(lines_of(self._controls.run, view.watched), None):
+            self._focus(self._focus_order()[0])
+        else:
+            self._move_story_selection(steps_back)

@@ -162,7 +162,7 @@ def span_of(fault: GivenCommand, end: int, startups: Sequence[Halt] = ()) -> Fau
     targets = tuple(dict.fromkeys(_targets(command)))
     typed = _as_typed(recorded) if ZONE in recorded.typed else None  # Parsing is slow, and only zones matter here.
     span = FaultSpan(
-        _label(recorded, command),
+        command_label(recorded, command),
         recorded.at,
         fault.until(end),
         targets=targets,
@@ -207,8 +207,8 @@ def _service_of(fault: Fault) -> str:
     return getattr(fault, "service", "") if is_within_service else ""
 
 
-def _label(recorded: Intervention, command: Command) -> str:
-    """The command as a script would have it: without its client or defaults."""
+def command_label(recorded: Intervention, command: Command) -> str:
+    """Format a recorded command as a script would have it: without its client or defaults."""
     if isinstance(command, Ask):
         if not verb_of(command.request).startswith("consume"):
             return write(replace(command, client=None))

@@ -6,7 +6,8 @@ Each fact has a noun, and a tense that tells whether it is over. Times are micro
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
 from typing import NamedTuple
 
@@ -26,6 +27,9 @@ TOO_EARLY = LONG * SLOW_THRESHOLD
 
 SETTLED = SECOND
 """A step that has ended a fault, or has changed the members, may do harm for so long."""
+
+COMMIT_DISCOUNT = 10
+"""Divides the time in which a consumer group cannot commit, so that it ranks below an outage that stops writes."""
 
 MOVED_NOUNS = {
     Held.COPIES: ("replica", "replicas"),
@@ -57,7 +61,7 @@ class Fact(NamedTuple):
     wordings: tuple[str, ...]
     """From long to short."""
     size: int = 0
-    """A time or a count, which ranks facts of one weight."""
+    """A time or a count, which ranks facts of one weight. An outage of some shards counts by their fraction."""
     is_open: bool = False
     """Whether it can change although nothing new happens, as the length of an outage does."""
     terse: tuple[str, ...] = ()
@@ -74,6 +78,20 @@ class Present(NamedTuple):
     """Whether the service's servers are still reacting."""
     is_full: bool = False
     """Whether one of them is asked for more than it can do."""
+    is_repair: bool = True
+    """Whether the step has ended a fault. Any other step gets no credit for a recovery."""
+
+
+def severity(facts: Iterable[Fact]) -> tuple[int, int]:
+    """Return a key that ranks cells or rows by impact: the worst kind of fact, and the total size of that kind.
+
+    An outage ranks by its downtime, whether or not it has ended.
+    """
+    sizes = Counter[Weight]()
+    for fact in facts:
+        kind = Weight.OUTAGE if fact.weight is Weight.STILL_DOWN else fact.weight
+        sizes[kind] += fact.size
+    return max(sizes.items())
 
 
 def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]:
@@ -87,7 +105,7 @@ def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]
     changes = list(_changes(reaction))
     if harms:
         return [*harms, *changes]
-    if reaction.back_at is not None:
+    if reaction.back_at is not None and present.is_repair:
         after = lasting(reaction.back_at - reaction.time.start)
         return [Fact(Weight.CHANGE, (f"recovered after {after}", f"back after {after}")), *changes]
 
@@ -106,7 +124,7 @@ def _harmless(reaction: Reaction, present: Present) -> Fact:
     if age < TOO_EARLY:
         words = "too early to tell" if is_latest else "too brief to tell"
         return Fact(Weight.NOTHING, (words,), is_open=is_latest)
-    if reaction.is_harmed_already:
+    if reaction.is_harmed_already or reaction.back_at is not None:
         return Fact(Weight.NOTHING, ("no new impact",), is_open=is_latest)
     if not reaction.figures.requests:
         return Fact(Weight.NOTHING, ("no requests",), is_open=is_latest)
@@ -127,7 +145,8 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
     yield from _outages([period for period in begun if not period.client], shard_noun)
     for unavailability in reaction.unavailabilities:
         words = f"no {unavailability.work} for {lasting(unavailability.length)}"
-        yield Fact(Weight.OUTAGE, (words,), unavailability.length, is_open=unavailability.until >= now)
+        size = unavailability.length // COMMIT_DISCOUNT if unavailability.group else unavailability.length
+        yield Fact(Weight.OUTAGE, (words,), size, is_open=unavailability.until >= now)
 
     if stale := figures.stale_reads:
         yield Fact(Weight.ERRORS, (counted(stale, "stale read"),), stale)
@@ -138,7 +157,7 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
 
     if backlogs := [*reaction.behind, *reaction.held_back]:
         yield _backlog(max(backlogs, key=lambda unread: unread.length))
-    if unread := _without_reader(reaction.moves):
+    if unread := reaction.unassigned:
         wordings = (f"{counted(unread, 'partition')} unassigned", f"{unread:,} unassigned")
         yield Fact(Weight.DELAY, wordings, unread, is_open=True)
 
@@ -170,37 +189,77 @@ def _overload(reaction: Reaction, present: Present) -> Fact | None:
         after = lasting(last.overload.until - reaction.time.start)
         return Fact(Weight.CHANGE, (f"overload ended after {after}", "overload ended"), length)
 
-    state = "still " if is_earlier else ""
-    if not is_latest:
-        state = "stayed " if is_earlier else "became "
-    return Fact(Weight.ERRORS, (f"{state}overloaded", "overloaded"), length, is_open=is_latest)
+    if is_earlier:  # Its length counts for the step that has started it.
+        wording = "still overloaded" if is_latest else "stayed overloaded"
+        return Fact(Weight.ERRORS, (wording,), is_open=is_latest)
+    wordings = ("overloaded",) if is_latest else ("became overloaded", "overloaded")
+    return Fact(Weight.ERRORS, wordings, length, is_open=is_latest)
 
 
 def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:
-    """Yield a fact for what is still down, and one for what has come back."""
-    going_on = [period for period in periods if period.lasts]
-    ended = [period for period in periods if not period.lasts]
-    if going_on:
-        length = max(period.longest for period in going_on)
-        subject = _subject_of(going_on, shard_noun)
-        time = at_least(length)
-        wordings = tuple(f"{name}still down, {time}" for name in subject.names)
-        terse = tuple(f"{subject.number}still down{ending}" for ending in (f", {time}", f" {time}", ""))
-        yield Fact(Weight.STILL_DOWN, wordings, length, is_open=True, terse=terse)
+    """Yield one fact for all the outages that a step has started. It begins with their total."""
+    if any(period.lasts for period in periods):
+        yield _ongoing_outage(periods, shard_noun)
+    elif periods:
+        yield _ended_outage(periods, shard_noun)
 
-    times = joined(range(period.since, period.until) for period in ended)
+
+def _ongoing_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
+    ongoing = [period for period in periods if period.lasts]
+    subject = _subject_of(ongoing, shard_noun)
+    everything = _subject_of(periods, shard_noun)
+    time = at_least(max(period.longest for period in ongoing))
+    still_down = f"{subject.number}still down"
+    wordings = tuple(f"{name}still down, {time}" for name in subject.names)
+    terse: tuple[str, ...] = (f"{still_down}, {time}", f"{still_down} {time}", still_down)
+
+    times = _times_of(periods)
+    if everything.total > subject.total:
+        shards = everything.names[-1]
+        wordings = (
+            f"{shards}went down, {still_down}, {time}",
+            f"{shards}down, {still_down}, {time}",
+            f"{shards}down, {still_down}",
+        )
+        terse = (f"{everything.number}down, {still_down}", f"{everything.number}down, now {subject.total}")
+    elif len(times) > len(_times_of(ongoing)):
+        outages = f"{counted(len(times), 'outage')}, {at_least(sum(map(len, times)))}"
+        wordings = (f"{outages} total, {subject.names[0]}still down", f"{outages}, {still_down}")
+        terse = (f"{counted(len(times), 'outage')}, {still_down}", still_down)
+    return Fact(Weight.STILL_DOWN, wordings, _downtime(periods), is_open=True, terse=terse)
+
+
+def _ended_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
+    subject = _subject_of(periods, shard_noun)
+    is_open = any(period.is_open for period in periods)
+    times = _times_of(periods)
     if len(times) > 1:
-        length = sum(map(len, times))
-        outages = counted(len(times), "outage")
-        yield Fact(Weight.OUTAGE, (f"{outages}, {lasting(length)} total", f"{outages}, {lasting(length)}"), length)
-    elif ended:
-        length = max(period.longest for period in ended)
-        subject = _subject_of(ended, shard_noun)
-        predicate = f"{subject.was} down {lasting(length)}"
-        in_full = f"{subject.names[0]}{subject.was} down for {lasting(length)}"
-        wordings = (in_full, *(f"{name}{predicate}" for name in subject.names))
-        is_open = any(period.is_open for period in ended)
-        yield Fact(Weight.OUTAGE, wordings, length, is_open, terse=(f"{subject.number}{predicate}",))
+        outages = f"{counted(len(times), 'outage')}, {lasting(sum(map(len, times)))}"
+        wordings: tuple[str, ...] = (f"{outages} total", outages)
+        if subject.total:
+            wordings = (f"{subject.names[-1]}went down in {outages} total", f"{subject.names[-1]}in {outages}")
+        return Fact(Weight.OUTAGE, wordings, _downtime(periods), is_open, terse=(outages,))
+
+    time = lasting(max(period.longest for period in periods))
+    wordings = (f"{subject.names[0]}{subject.was} down for {time}",)
+    wordings += tuple(f"{name}{subject.was} down {time}" for name in subject.names)
+    terse = (f"{subject.number}{subject.was} down {time}", f"{subject.number}down {time}")
+    return Fact(Weight.OUTAGE, wordings, _downtime(periods), is_open, terse)
+
+
+def _times_of(periods: Sequence[Period]) -> Sequence[range]:
+    return joined(range(period.since, period.until) for period in periods)
+
+
+def _downtime(periods: Sequence[Period]) -> int:
+    """Add up the lengths of outages, each weighted by the fraction of the shards that it affected."""
+    total = 0
+    for period in periods:
+        if period.shards and period.shard_count:
+            total += period.longest * len(period.shards) // period.shard_count
+        else:
+            total += period.longest
+    return total
 
 
 class _Subject(NamedTuple):
@@ -211,6 +270,8 @@ class _Subject(NamedTuple):
     was: str
     """The verb that agrees with them."""
     number: str = ""
+    total: int = 0
+    """The number of shards; 0 for a service without any."""
 
 
 def _subject_of(periods: Sequence[Period], shard_noun: str) -> _Subject:
@@ -225,7 +286,7 @@ def _subject_of(periods: Sequence[Period], shard_noun: str) -> _Subject:
     count = len(named) if is_partial else total
     shards = f"{counted(count, shard_noun)} "
     names = (f"{shards}({only}) ", shards) if only else (shards,)
-    return _Subject(names, "was" if count == 1 else "were", f"{count} ")
+    return _Subject(names, "was" if count == 1 else "were", f"{count} ", count)
 
 
 def _unserved(periods: Sequence[Period]) -> Fact:
@@ -239,19 +300,6 @@ def _unserved(periods: Sequence[Period]) -> Fact:
     was = "was" if len(clients) == 1 else "were"
     time = lasting(length)
     return Fact(Weight.ERRORS, (f"{who} {was} not served for {time}", f"{who} waited {time}"), length)
-
-
-def _without_reader(moves: Sequence[Move]) -> int:
-    """Count the partitions that the step has taken from their consumers, and that no other has got yet."""
-    given_up = set[tuple[str, str]]()
-    for move in moves:
-        for hand_over in move.hand_overs if move.kind is Held.PARTITIONS else ():
-            partition = (move.after.group, hand_over.item)
-            if hand_over.new:
-                given_up.discard(partition)
-            else:
-                given_up.add(partition)
-    return len(given_up)
 
 
 def _backlog(unread: Unread) -> Fact:
@@ -293,6 +341,6 @@ def _moved(kind: Held, moves: Sequence[Move]) -> Fact | None:
 
     items = counted(planned, *MOVED_NOUNS[kind])
     if moved < planned:  # The tile counts them in every frame, so a count here would lag behind it.
-        return Fact(Weight.CHANGE, (f"moving {items}",), planned, is_open=True)
+        return Fact(Weight.CHANGE, (f"moving {items}",), planned, is_open=True, terse=(f"moving {planned:,}",))
     wordings = (f"{items} moved to {listed(takers)}", f"{items} moved")
     return Fact(Weight.CHANGE, wordings, moved, terse=(f"{moved:,} moved",))

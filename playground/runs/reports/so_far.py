@@ -12,6 +12,7 @@ from playground.runs.narration.story.monitor import Monitor
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Step, steps_of
 from playground.runs.reports.step_times import boundaries_of
+from playground.runs.reports.timeline import Entry, entries_of
 from playground.session.production import product_names
 from playground.session.session import Session
 from playground.status.slow_threshold import CLIENT_IDLE_TIME
@@ -39,10 +40,37 @@ def latest_steps(session: Session, monitor: Monitor, services: Sequence[str], mo
     else:
         since = boundaries[-most].at - CLIENT_IDLE_TIME  # Requests are in flight when a fault strikes.
         overview = _with_recent_experiences(overview, monitor, services, since)
+    return steps_of(overview, lost_at=_lost_at(monitor, services), latest=most)
 
+
+def step_entry(session: Session, monitor: Monitor, services: Sequence[str], service: str, at: int) -> Entry | None:
+    """Return the timeline's entry for the step that begins at this instant, with only the lines about `service`.
+
+    The timeline is that of the `overview_so_far` of all `services`. Return None if it has no such step.
+    """
+    overview = overview_so_far(session, monitor, services)
+    steps = []
+    for step in steps_of(overview, lost_at=_lost_at(monitor, services)):
+        events = [event for event in step.events if event.setting.partition(".")[0] in ("", service)]
+        steps.append(step._replace(events=events))
+
+    labels = ("", overview.label_of(service))
+    for step, entry in zip(steps, entries_of(overview, steps), strict=True):
+        if step.time.start == at and not step.is_start:
+            lines = [(label, sentence) for label, sentence in entry.lines_with_services() if label in labels]
+            return entry._replace(lines=lines)
+    return None
+
+
+def _lost_at(monitor: Monitor, services: Sequence[str]) -> dict[str, list[int]]:
     # A wiped disk loses its writes in the very instant of the command, which would count as before it.
-    lost_at = {name: [at + 1 for at in monitor.services[name].losses.found_at] for name in services}
-    return steps_of(overview, lost_at=lost_at, latest=most)
+    return {name: [at + 1 for at in monitor.services[name].losses.found_at] for name in services}
+
+
+def count_actions(session: Session, monitor: Monitor) -> int:
+    """Count the steps of the `overview_so_far` that begin with an action."""
+    boundaries = boundaries_of(_actions_so_far(session, monitor))
+    return sum(bool(boundary.faults or boundary.ended or boundary.repairs) for boundary in boundaries)
 
 
 def _actions_so_far(session: Session, monitor: Monitor) -> Overview:

@@ -178,6 +178,13 @@ def timeline_of(
     return Timeline([item.entry for item in placed], left_out, omitted_faults, len(overview.experiences) == 1)
 
 
+def entries_of(overview: Overview, steps: Sequence[Step]) -> Iterator[Entry]:
+    """Yield a verbose entry for every step, including the steps that a timeline omits as uneventful."""
+    writer = _StepWriter(overview, steps, assumed=(), verbose=True)
+    for step in steps:
+        yield writer.entry(step, commands=(), remarks=())
+
+
 def report_steps(
     overview: Overview, moments: Sequence[Moment], lost_at: Mapping[str, Sequence[int]] | None
 ) -> list[Step]:

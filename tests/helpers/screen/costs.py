@@ -3,7 +3,7 @@
 import re
 from typing import NamedTuple
 
-from tui.dashboard.cost_rows import MOST_ROWS
+from tui.dashboard.cost_rows import count_rows
 from tui.dashboard.cost_table import columns_of
 from tui.dashboard.layout import COSTS, COSTS_FRAME
 
@@ -13,13 +13,15 @@ ALL_WORDS = 900
 
 class Table(NamedTuple):
     rows: list[dict[str, str]]
-    """The cells by service, and the first column under "action"."""
+    """The cells by service, and the first column under "action", without the mark of the highest impact."""
     totals: dict[str, dict[str, int]]
     """By service and label."""
 
 
 def table_of(board, width=ALL_WORDS):
-    return read_table(board.text(COSTS, (width, COSTS_FRAME + MOST_ROWS)), width, board.view.costed)
+    """Return the table with a line for every action."""
+    height = COSTS_FRAME + count_rows(board.run)
+    return read_table(board.text(COSTS, (width, height)), width, board.view.costed)
 
 
 def read_table(text, width, services):
@@ -28,7 +30,7 @@ def read_table(text, width, services):
     rows = []
     for line in filter(str.strip, lines):
         cells = {service: line[x + 1 : x + room].strip() for service, x, room in columns}
-        rows.append(cells | {"action": line[: columns[0].x].strip()})
+        rows.append(cells | {"action": line[1 : columns[0].x].strip()})
     return Table(rows, {service: _counts(last[x : x + room]) for service, x, room in columns})
 
 

@@ -21,7 +21,7 @@ from playground.runs.commands.standing_faults import StandingFaults
 from playground.runs.reports import cost_cells
 from playground.session.default_cluster import showcase
 from playground.status.slow_threshold import SLOW_THRESHOLD
-from tui.dashboard.cost_rows import MOST_ROWS
+from tui.dashboard.cost_rows import MOST_UPDATED
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import new_cluster_run
 
@@ -97,7 +97,7 @@ class Audit:
         self._lost[service] = totals.get("lost", 0)
 
         cells = "; ".join(row[service] for row in table.rows)
-        has_all_actions = len(table.rows) < MOST_ROWS
+        has_all_actions = len(table.rows) < MOST_UPDATED
         if has_all_actions:
             self._claim("failed in cells", count_in(cells, "requests? failed") == failed, service, cells, failed)
             self._claim("stale in cells", count_in(cells, "stale read") == stale, service, cells, stale)

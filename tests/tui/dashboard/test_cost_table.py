@@ -118,8 +118,12 @@ def _false_claims(cell, said):
     if found := re.search(rf"(?:was|were) down (?:for )?({TIME})", cell):
         if not any(abs(length - microseconds(found[1])) <= 50 * MS for length in lengths):
             yield "length"
-    elif lengths and "outages" not in cell:
+    elif lengths and not re.search("outages|went down", cell):
         yield "length"
+    if found := re.search(r"(\d+) partitions went down", cell):
+        listed = re.findall(r"partitions \(([^)]*)\) (?:is|are) (?:down|unavailable)", said)
+        if int(found[1]) != len({name for names in listed for name in re.findall(r"orders/\d", names)}):
+            yield "total"
     if re.match("no impact|not affected", cell) and re.search("slow|down|fail|stale|lags", said):
         yield "no impact"
 
@@ -141,15 +145,13 @@ def test_an_outage_that_is_repeated_under_a_later_action_is_noticed(monkeypatch)
 
 
 @pytest.mark.parametrize(("service", "seed"), cases(slow=[("broker", 1)], long=product(SYSTEMS, range(2, 12))))
-def test_the_latest_rows_are_the_same_without_the_earlier_time(service, seed, monkeypatch):
+def test_the_latest_rows_are_the_same_without_the_earlier_time(service, seed):
     recording = random_play(spec_of(service, ()), seed, moves=12)
     with closing(Watched(run=new_cluster_run(recording.spec, seed, AUTOMATIC, paused=True))) as board:
         for command in recording.interventions:
             board.run.run_to(command.at)
             cheap = cost_rows.rows_so_far(board.run, [service])
-            with monkeypatch.context() as patch:
-                patch.setattr(cost_rows, "MOST_ROWS", 100)
-                every_row = cost_rows.rows_so_far(board.run, [service])
+            every_row = cost_rows.rows_so_far(board.run, [service], most=100)
             assert cheap == every_row[-cost_rows.MOST_ROWS :]
             board.do(command.text)
 
@@ -301,7 +303,7 @@ def test_in_every_frame_the_line_and_the_table_count_the_same_partitions_as_down
         for _ in range(80):
             board.do(then=25 * MS)
             screen = board.frame((120, 35))
-            in_table = count_in(screen, "partitions? still down")
+            in_table = count_in(screen, "(?:partitions? )?still down")
             assert count_in(screen, r"of 6 partitions (?:is|are) down") == in_table
             counts.add(in_table)
     assert max(counts) > 0

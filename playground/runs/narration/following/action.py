@@ -10,9 +10,11 @@ from algorithms.machine import Note
 from nodes.faults import Fault, Restart, ShutDown
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from playground.runs.commands.add_and_remove_nodes import changes_nodes
+from playground.runs.commands.fault_spans import command_label, resized_service
 from playground.runs.narration.following.base import STALL_THRESHOLD, BaseFollower, following_of
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.language import Ask, parse, write
+from playground.session.language.requests import verb_of
 from playground.session.plugin.followed import Followed
 from playground.session.plugin.following import Reaction, Trail, notes
 from playground.session.session import Session
@@ -197,4 +199,6 @@ class ActionFollower(BaseFollower):
             whole = replace(ask, service=None, client=None)
             if changes_nodes(whole):  # It is a request to one service, but all of them react.
                 return write(whole)
+            if resized_service(given[0]) or verb_of(ask.request) in ("consume", "consume stop"):
+                return command_label(given[0], ask)
         return given[0].text

@@ -1,0 +1,235 @@
+"""The impact table names every action, marks the worst, and opens the report's lines for a selected cell."""
+
+from contextlib import closing
+
+import pytest
+from helpers.screen.boards import Watched, alone
+from helpers.screen.costs import count_in, latest_cell, table_of
+from helpers.screen.hunting import MS, spec_of
+from helpers.screen.piloting import answer, click_on, let_pass, newcomer, press, without_frames
+
+from algorithms.units import SECOND
+from playground.runs.reports.cost_cells import Fact, Weight, severity
+from tui.dashboard import cell_report
+from tui.dashboard.cost_rows import rows_so_far
+from tui.dashboard.cost_table import TRUNCATED, WORST, fitted_facts
+from tui.dashboard.cost_window import collapsed_line
+from tui.dashboard.layout import CELL_REPORT, COSTS, STORY
+from tui.dashboard.regions import regions
+from tui.views import impact
+from tui.widgets.part import PartScrolled
+
+BOARDS = ((80, 23), (120, 35), (200, 59))
+
+
+def table_lines(board, size):
+    """Return the lines for actions, as a board of this size shows them."""
+    lines = board.whole(size).splitlines()
+    region = regions(*size, board.view)[COSTS]
+    return lines[region.y + 1 : region.bottom - 1]
+
+
+# ---------------------------------------------------------------- fitting
+
+
+@pytest.mark.parametrize("room", range(12, 60, 3))
+def test_a_cell_that_omits_a_fact_has_room_for_its_mark(room):
+    facts = [Fact(Weight.OUTAGE, ("was down for 260 ms",)), Fact(Weight.ERRORS, ("7 requests failed", "7 failed"))]
+    texts = fitted_facts(facts, room)
+    mark = TRUNCATED if len(texts) < len(facts) else ""
+    assert len("; ".join(texts) + mark) <= room
+
+
+@pytest.mark.parametrize("room", range(30, 130, 7))
+def test_the_collapsed_line_keeps_the_worst_impact_and_names_or_counts_every_action(room):
+    names = tuple((f"paused node n{number}", f"paused n{number}") for number in range(1, 8))
+    line = "".join(collapsed_line(names, 1, ("was down for 1 s", "down 1 s"), room))
+    assert len(line) <= room
+    assert "n2 (" in line
+    assert line.count("paused") + count_in(line, "more") == len(names)
+
+
+def test_an_outage_ranks_by_its_length_whether_or_not_it_has_ended():
+    ended = Fact(Weight.OUTAGE, ("",), size=3 * SECOND)
+    ongoing = Fact(Weight.STILL_DOWN, ("",), size=SECOND)
+    errors = Fact(Weight.ERRORS, ("",), size=9 * SECOND)
+    assert severity([ended]) > severity([ongoing]) > severity([errors])
+
+
+# ---------------------------------------------------------------- the rows
+
+
+@pytest.mark.slow
+def test_five_actions_are_named_and_the_worst_is_marked_at_every_size():
+    with closing(Watched()) as board:
+        board.do("pause n2", then=1_500 * MS)
+        for command in ("resume n2", "load 2", "cut n4 -- c1", "heal"):
+            board.do(command, then=200 * MS)
+        rows = rows_so_far(board.run, board.view.tiles)
+        assert len(rows) == 5
+        for size in BOARDS:
+            text = "\n".join(table_lines(board, size))
+            assert all(any(name in text for name in row.names) for row in rows), text
+            assert text.count(WORST) == 1
+            marked = text.partition(WORST)[2].splitlines()[0]
+            assert "paused n2" in marked[:20]
+            assert "down" in marked
+
+
+def test_the_first_action_keeps_its_impact_however_many_follow():
+    with closing(Watched(spec_of("raft", ()))) as board:
+        board.do("kill n1 n2 n3", then=600 * MS)
+        board.do("calm", then=SECOND)
+        for _ in range(4):
+            for command in ("cut n1 -- n2", "heal"):
+                board.do(command, then=150 * MS)
+                board.frame((120, 35))
+        first_line = table_lines(board, (120, 35))[0]
+        assert f"{WORST}killed n1" in first_line
+        assert "was down" in first_line
+
+
+@pytest.mark.slow
+def test_a_cell_begins_with_all_the_partitions_that_went_down():
+    with alone("broker") as board:
+        board.do("partition n2 n5 | n1 n3 n4", then=2 * SECOND)
+        periods = board.run.monitor.services["broker"].meter.figures(board.run.now).periods
+        shards = {shard for period in periods for shard in period.shards}
+        assert len(shards) > count_in(latest_cell(board, "broker"), "still down") > 0
+        for width, _ in BOARDS:
+            assert table_of(board, width).rows[0]["broker"].startswith(f"{len(shards)} ")
+
+
+@pytest.mark.slow
+def test_a_partition_keeps_the_effects_that_appear_after_unrelated_actions():
+    with closing(Watched()) as board:
+        board.do("partition n2 n5 | n1 n3 n4", then=600 * MS)
+        board.do("load 0.9", then=5 * SECOND)
+        table = table_of(board)
+        partition, load = table.rows
+        assert count_in(partition["ring"], "stale read") == table.totals["ring"]["stale"] > 0
+        assert "lagging" in partition["broker"]
+        assert "lagging" not in load["broker"]
+
+
+@pytest.mark.slow
+def test_a_blocked_rebalance_belongs_to_the_fault_that_blocked_the_group():
+    with closing(Watched()) as board:
+        board.do("kill n2", then=2_500 * MS)
+        board.do("partition n2 n5 | n1 n3 n4", then=1_200 * MS)
+        assert "unassigned" not in latest_cell(board, "broker")
+        board.do("cut n3 -- n2", then=3_200 * MS)
+        assert ["unassigned" in row["broker"] for row in table_of(board).rows] == [False, True, False]
+
+
+# ---------------------------------------------------------------- with keys
+
+
+async def act(app, pilot, *actions):
+    """Perform actions, each of which is the keys to press and the milliseconds to wait afterwards."""
+    for keys, wait in actions:
+        await press(pilot, *keys.split())
+        await let_pass(app, pilot, wait * MS)
+
+
+def rows_of(app):
+    return app.main.view.still().costs()
+
+
+def cell_text(row, service):
+    return "; ".join(fact.wordings[0] for fact in row.cells[service])
+
+
+@pytest.mark.slow
+async def test_the_removal_of_a_dead_node_counts_for_the_kill_and_not_for_a_later_join():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await act(app, pilot, ("escape 3 x", 1_500), ("n", 6_000))
+        monitor = app.main.run.monitor
+        join, removal = (move.moved for move in monitor.balance["ring"].moves_since(0))
+        assert [count_in(cell_text(row, "ring"), "replicas moved") for row in rows_of(app)] == [removal, join]
+
+
+@pytest.mark.slow
+async def test_no_partition_stays_unassigned_in_the_table_once_the_group_is_stable():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await act(app, pilot, ("escape m", 600), ("m", 1_000), ("n", 1_500))
+        assert not any("unassigned" in cell_text(row, "broker") for row in rows_of(app))
+
+
+@pytest.mark.slow
+async def test_each_key_has_one_row_that_names_its_action_and_its_node():
+    keys = {"1 e": "n1", "2 N": "n2", "m": "c3", "M": "c3", "4 J": "n4", "u": "3x", "p enter": "n5", "n": "n6"}
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "escape")
+        await act(app, pilot, *((key, 400) for key in keys))
+        for row, subject in zip(rows_of(app), keys.values(), strict=True):
+            assert subject in row.names[0]
+            assert not any(sign in name for name in row.names for sign in (":", "+", '"', " on app"))
+
+
+@pytest.mark.slow
+async def test_the_arrows_reach_every_row_and_escape_collapses_them_again():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(80, 24)) as pilot:
+        await act(app, pilot, ("escape 2 z", 1_200), ("z", 300), ("u", 300), ("U", 300))
+        table = app.main.view.parts[COSTS]
+        collapsed = table.plain
+        await press(pilot, "pageup")
+        for row in reversed(rows_of(app)):
+            assert app.main.selection.cell[0] == row.time.start
+            assert any(line[1:].startswith(row.names) and "▸" in line for line in table.plain.splitlines())
+            await press(pilot, "up")
+        await press(pilot, "escape", "escape")
+        assert table.plain.splitlines()[1] == collapsed.splitlines()[1]
+
+
+@pytest.mark.slow
+async def test_the_wheel_scrolls_the_table_and_the_log():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(80, 24)) as pilot:
+        await act(app, pilot, ("escape 2 z", 1_200), ("z", 300), ("u", 300), ("U", 300))
+        view = app.main.view
+        for part in (COSTS, STORY):
+            seen = set()
+            for _ in range(4):
+                seen.add(view.parts[part].plain)
+                view.on_part_scrolled(PartScrolled(part, -1))
+                await press(pilot, "f2")
+            assert len(seen) > 2
+
+
+@pytest.mark.slow
+async def test_a_selected_cell_opens_its_report_once_and_a_replay_starts_from_it(monkeypatch):
+    built = []
+    monkeypatch.setattr(impact, "cell_lines", lambda *given: built.append(1) or cell_report.cell_lines(*given))
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        killed_at = app.main.run.now
+        await act(app, pilot, ("escape 3 x", 1_500), ("m", 600))
+        await click_on(pilot, "partitions were down")
+        await press(pilot, "f2", "f2")
+        report = app.main.view.parts[CELL_REPORT].plain
+        assert "orders/" in report
+        assert "is elected" not in report
+        assert len(built) == 1
+
+        await press(pilot, "left")
+        assert "is elected" in app.main.view.parts[CELL_REPORT].plain
+        await press(pilot, "right", "R")
+        app.main.run.arrive()
+        following = app.main.run.following
+        assert (following.service, following.follower.began) == ("broker", killed_at)
+
+
+@pytest.mark.slow
+async def test_the_requests_of_the_client_panel_select_no_key_in_a_tile():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await act(app, pilot, ("escape i", 300), ("g", 300))
+        assert not any(app.main.view.viewpoint.chosen.values())
+        answer(app, "ring: get k1")
+        await let_pass(app, pilot, 100 * MS)
+        assert app.main.view.viewpoint.chosen["ring"] == "k1"

@@ -1,0 +1,53 @@
+"""The report's lines on one cell of the impact table, in a box above the table."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from rich.text import Text
+
+from tui.dashboard.cost_rows import CostRow
+from tui.dashboard.layout import COSTS
+from tui.dashboard.picture import Picture, draw_box, draw_hint, draw_scrolled
+from tui.dashboard.report_lines import draw_report_lines
+from tui.drawing.canvas import Canvas
+from tui.drawing.names import color_names
+from tui.live.live import LiveRun
+
+BORDER_COLUMNS = 4
+
+
+def cell_lines(run: LiveRun, services: Sequence[str], row: CostRow, service: str, width: int) -> list[Text]:
+    """Lay out the whole cell, and then its entry in the report on the `services`, for a box of this width."""
+    # The first screen needs nothing of the reports.
+    from playground.runs.reports.layout import INDENT, wrapped
+    from playground.runs.reports.so_far import step_entry
+
+    room = max(1, width - BORDER_COLUMNS - len(INDENT))
+    facts = "; ".join(fact.wordings[0] for fact in row.cells[service])
+    lines = [Text(line, "bold") for line in wrapped(f"Impact: {facts}.", room)]
+
+    entry = step_entry(run.session, run.monitor, services, service, row.time.start)
+    if entry is not None:
+        lines += (Text(line, "dim") for line in wrapped(f"{entry.time}  {entry.heading}", room))
+        for _, sentence in entry.lines:
+            lines += (Text(INDENT + line) for line in wrapped(sentence, room))
+    return lines
+
+
+def draw_cell_report(canvas: Canvas, picture: Picture) -> None:
+    """Draw `Viewpoint.cell_report`, under a title that names the selected cell."""
+    view = picture.view
+    cell = picture.selected_cell()
+    if cell is None:
+        return
+    row = next(row for row in picture.costs() if row.time == cell.time)
+    system, _ = picture.heading(cell.service)
+    title_end = draw_box(canvas, f"{system}: {row.names[0]}", canvas.colors.sky, is_selected=True)
+    hints = [f"{view.keys['diagram']}: diagram", f"{view.keys['repeat']}: replay", "Esc: close", "arrows: select"]
+    draw_hint(canvas, 0, *hints, after=title_end)
+
+    whole = Canvas.blank(canvas.width, len(view.cell_report), canvas.look, canvas.machines)
+    draw_report_lines(whole, view.cell_report)
+    draw_scrolled(canvas, whole, whole.height, view, COSTS)
+    color_names(canvas.page, picture.servers, canvas.look)
