@@ -303,7 +303,10 @@ async def test_why_on_a_stopped_or_unchanged_server_explains_the_new_leader(faul
             await pilot.press("escape")
         typed(main, f"{fault} {follower}", "go 2500ms")
         await pilot.press("w")
-        assert "Nothing major has changed in Raft since the last action" in pilot.app.screen.answer.heading
+        _title, _, text = pilot.app.screen.canvas.plain.partition("\n")
+        page = " ".join(text.split())
+        assert page.startswith(f'The last action that affected {follower} was "{fault.rstrip("e")}ed {follower}"')
+        assert "No major change followed in Raft." in page
 
 
 async def test_the_diagram_has_help_and_goes_on_to_the_next_system() -> None:

@@ -44,7 +44,7 @@ class Causes(Sheet):
     """Draws the `excerpt`, or else the `answer`, or else the last moments of the graph.
 
     An answer is told in a few sentences first, and one key further with all its reasons. `proof` has the lines of a
-    violation, which come before them. A `heading` replaces that of the first answer.
+    violation, which come before them. A `heading` replaces that of the first answer, or introduces the excerpt.
     """
 
     def __init__(
@@ -60,6 +60,7 @@ class Causes(Sheet):
         self.answer = answer._replace(heading=f"{heading} {answer.cut}".strip()) if answer and heading else answer
         self._shows_help = False
         self._proof = proof.splitlines()
+        self._introduction = [heading] if heading and answer is None else []
         self._is_short = answer is not None and bool(answer.story)
         self._is_unfolded = False
         self._is_typing = False
@@ -105,7 +106,7 @@ class Causes(Sheet):
             choice.add(self._unfolded)
         if self._only.strip() or self._is_unfolded:
             choice.add(everything(stretch))
-        heading = [visible(reason_for_all_attempts(self.answer.heading))] if self.answer else []
+        heading = [visible(reason_for_all_attempts(self.answer.heading))] if self.answer else self._introduction
         choice.preface = [names.in_text(line) for line in choice.preface]
         diagram = arranged(stretch, choice)
         for row in diagram.rows:
@@ -321,6 +322,7 @@ class Causes(Sheet):
         self.work_out(TRACING, work, partial(self._show_reaction, None))
 
     def _show_reaction(self, at: int | None, excerpt: Excerpt) -> None:
+        self._introduction = []
         self.answer = None
         self._proof = []
         self._show(at, excerpt)

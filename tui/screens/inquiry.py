@@ -11,16 +11,17 @@ them the *voice*, which writes to the status line. Times are virtual microsecond
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
 from textual.screen import Screen
 
 from playground.checks.verdict import CheckResult
-from playground.debug.causes.latest_change import Change, latest_change
+from playground.debug.causes.latest_change import latest_change
 from playground.debug.travel.journal import past_of
 from playground.io.errors import BadInput, NothingFails
+from playground.session.events.log_line import LogLine
 from playground.session.events.sentences import reason_for_all_attempts
 from playground.session.timelines import title_of
 from playground.status.slow_threshold import SLOW_THRESHOLD
@@ -28,6 +29,7 @@ from tui.control.background import Background
 from tui.control.controls import Controls
 from tui.dashboard.picture import Cell
 from tui.live.live import LiveRun
+from tui.screens.affected import Affected, last_affecting
 
 if TYPE_CHECKING:
     from tui.screens.answers import Answer, Answers
@@ -37,21 +39,16 @@ TRACING = "tracing the run"
 CHECKING = "checking the run"
 
 
-def _with_heading(heading: str, answer: Answer) -> Answer:
+def _with_heading(sentences: Sequence[str], answer: Answer) -> Answer:
     """Add a heading to an answer whose subject the user did not pick, to explain why that subject was chosen."""
     make_window, _summary = answer
     window: Callable[..., Screen[None]] = make_window  # `Answer` does not declare the argument `heading`.
-    heading = heading.strip()
+    heading = " ".join(filter(None, sentences))
     return partial(window, heading=heading), heading
 
 
-def _heading_for_change(change: Change, status: str, title: str, last_action: str) -> str:
-    """Introduce the latest major change of the service called `title`, after a sentence on the server's `status`."""
-    sentences = [status]
-    if not change.follows_last_fault:
-        sentences.append(f"Nothing major has changed in {title} since {last_action}.")
-    sentences.append(change.words(title))
-    return " ".join(filter(None, sentences))
+def _explain_event(sentences: Sequence[str], line: LogLine, answers: Answers) -> Answer:
+    return _with_heading(sentences, answers.event(line))
 
 
 def _has_later_request(run: LiveRun, cell: Cell) -> bool:
@@ -143,50 +140,77 @@ class Inquiry:
     def _question_about_server(self, node: str, service: str) -> Callable[[Answers], Answer]:
         """Pause the run, and choose what "why?" means for a server.
 
-        The default is the service's latest major change. A running server with a role is asked about that role instead
-        if it is the leader, if the role is new, or if the change predates the user's last action. Without any change,
-        the question is about the server's role or its latest event. A heading points out an answer that predates the
-        last action.
+        The heading begins with the last action that affected the server. If none did, the question is about its role.
         """
         self._controls.playback.stand_still()
-        session = self._controls.run.session
-        world = session.world
-        inspection = session.system(service).inspection
-        has_roles = inspection.roles and any(
-            inspection.current_role(world, service, server) for server in session.spec.nodes
-        )
-        tenure = past_of(session).roles.get((node, service))  # The server's role, and since when it has had it.
-        change = latest_change(self._controls.run.log.lines, service, node)
-        acted_at, last_action = self._last_action()
-        title = title_of(session.spec, service)
+        run = self._controls.run
+        outage = self._describe_outage(node, service)
+        rows = self._controls.view.still().costs()
+        affected = last_affecting(rows, run.log.lines, node, service, is_running=not outage)
+        if affected is not None:
+            return self._question_about_action(node, service, affected)
 
-        status = self._describe_outage(node, service)
-        if not status and change is not None and has_roles:
-            is_change_old = change.line.at < acted_at
-            # `change.after` is the time of the fault or repair that the change followed.
-            is_role_new = tenure is None or tenure.since > change.after
-            if is_role_new or is_change_old or session.timelines[service].leader == node:
-                change = None  # Explain the role instead.
-            elif tenure is not None and tenure.role:
-                role = tenure.role.replace("_", "-")
-                status = f"{node}'s role is {role}."
-
-        if change is not None:
-            change = change._replace(follows_last_fault=change.line.at >= acted_at)
-            heading = _heading_for_change(change, status, title, last_action)
-            return lambda answers: _with_heading(heading, answers.event(change.line))
-
-        if not has_roles:
-            heading = f"{status} The event log has no major change in {title}. This is the latest event of {node}."
-            return lambda answers: _with_heading(heading, answers.why(node))
-
-        role_subject = f"role({node}, {service})"
-        if tenure is not None and tenure.role and tenure.since < acted_at:
+        title = title_of(run.session.spec, service)
+        sentences = [f"No action has affected {node}.", outage]
+        tenure = past_of(run.session).roles.get((node, service))  # The server's role, and since when it has had it.
+        if self._has_roles(service) and tenure is not None and tenure.role:
             role = tenure.role.replace("_", "-")
-            heading = f'{status} {node} has had the role "{role}" in {title} since {tenure.since / 1e6:.3f} s.'
-            heading += f" That was before {last_action}."
-            return lambda answers: _with_heading(heading, answers.why(role_subject))
-        return lambda answers: answers.why(role_subject)
+            sentences.append(f'{node} has had the role "{role}" in {title} since {tenure.since / 1e6:.3f} s.')
+            if tenure.since > 0:  # The role with which a server starts has no causes to show.
+                return lambda answers: _with_heading(sentences, answers.why(f"role({node}, {service})"))
+        if (change := latest_change(run.log.lines, service, node)) is not None:
+            sentences.append(change._replace(follows_last_fault=True).words(title))
+            return lambda answers: _with_heading(sentences, answers.event(change.line))
+        sentences.append(f"These are the latest messages in {title}.")
+        return lambda answers: _with_heading(sentences, answers.diagram(service))
+
+    def _question_about_action(self, node: str, service: str, affected: Affected) -> Callable[[Answers], Answer]:
+        """Choose what to explain about the action that last affected a server.
+
+        That is the server's role in `service` if the action has changed it. Otherwise it is the main change after the
+        action, preferably in `service`. Without any change, the answer is the diagram of the action.
+        """
+        session = self._controls.run.session
+        row = affected.row
+        acted_at = row.time.start
+        outage = self._describe_outage(node, service)
+        sentences = [f'The last action that affected {node} was "{row.names[0]}" at {acted_at / 1e6:.3f} s.', outage]
+
+        tenure = past_of(session).roles.get((node, service))
+        # A role from the very instant of the action is the one with which the server has started.
+        has_new_role = tenure is not None and tenure.role and tenure.since > acted_at
+        if has_new_role and not outage and row.reactions.get(service) and self._has_roles(service):
+
+            def explain_role(answers: Answers) -> Answer:
+                make_window, summary = answers.why(f"role({node}, {service})")
+                return _with_heading([*sentences, summary], (make_window, summary))
+
+            return explain_role
+
+        # A change that does not mention the server still concerns it if the action was aimed at it.
+        candidates = [line.service for line in affected.lines]
+        if node in row.nodes or service in candidates:
+            candidates.insert(0, service)
+        for candidate in dict.fromkeys(candidates):
+            time = row.reactions.get(candidate, range(0))
+            change = latest_change((line for line in self._controls.run.log.lines if line.at in time), candidate, node)
+            if change is not None:
+                sentences.append(change._replace(follows_last_fault=True).words(title_of(session.spec, candidate)))
+                return partial(_explain_event, sentences, change.line)
+
+        if not row.reactions.get(service):
+            service = row.worst(service)
+        sentences.append(f"No major change followed in {title_of(session.spec, service)}.")
+        until = None if session.world.now in row.time else row.time.stop - 1
+        return lambda answers: _with_heading(sentences, answers.diagram(service, until))
+
+    def _has_roles(self, service: str) -> bool:
+        """Return whether any server has a role in `service`, such as leader."""
+        session = self._controls.run.session
+        inspection = session.system(service).inspection
+        if not inspection.roles:
+            return False
+        return any(inspection.current_role(session.world, service, server) for server in session.spec.nodes)
 
     def _describe_outage(self, node: str, service: str) -> str:
         """Return a sentence on why `service` is not running on `node`; empty if it is running."""
@@ -196,13 +220,6 @@ class Inquiry:
         if world.node(node).paused:
             return f"{node} is paused."
         return ""
-
-    def _last_action(self) -> tuple[int, str]:
-        """Return the time of the last action in the impact table, and a phrase that names it; `(0, "")` if none."""
-        rows = self._controls.view.still().costs()
-        if not rows:
-            return 0, ""
-        return rows[-1].time.start, f'the last action, "{rows[-1].names[0]}"'
 
     def action_diagram(self) -> None:
         """Open the sequence diagram for the selected cell of the impact table, or else for the selected service."""

@@ -1,9 +1,12 @@
 """The keys that look into a run take the action and the system from the table of costs, and guess neither."""
 
+import re
+
 import pytest
 from helpers.screen.piloting import answer, click_on, let_pass, newcomer, press, shown, without_frames
 
 from algorithms.units import SECOND
+from tui.dashboard.layout import COSTS
 
 pytestmark = pytest.mark.slow
 
@@ -33,26 +36,46 @@ async def test_the_diagram_opens_on_the_worst_cell_unless_a_cell_or_a_tile_is_ch
         answer(app, f"restart {follower}")
         await let_pass(app, pilot, SECOND)
         await click_on(pilot, "partitions were down")
-        assert "▸" in next(line for line in shown(app).splitlines() if "partitions were down" in line)
+        assert "▸" in next(line for line in app.main.view.parts[COSTS].plain.splitlines() if "were down" in line)
         assert await drawn_by_d(pilot) == ("broker", killed_at)
 
         await press(pilot, "shift+left")
         assert await drawn_by_d(pilot) == ("raft", restarted_at)
 
 
-async def test_why_begins_by_saying_that_a_new_consumer_has_changed_nothing_for_raft():
+async def explained(pilot, node):
+    """Return the heading of the page that the key "w" opens for a node, and the number of its diagram's rows."""
+    pilot.app.main.selection.select(node)
+    await press(pilot, "w")
+    _title, _, page = pilot.app.screen.canvas.plain.partition("\n")
+    await press(pilot, "escape")
+    heading = " ".join(page.split())
+    return heading, len(re.findall(r"^.\d+\.\d{3} ", page, re.MULTILINE))
+
+
+async def test_why_begins_by_saying_that_no_action_has_affected_a_node_if_none_has():
     app = without_frames(newcomer())
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape", "m")
         await let_pass(app, pilot, SECOND)
-        for node in app.main.run.session.spec.nodes[:3]:
-            app.main.selection.select(node)
-            await press(pilot, "w")
-            heading = app.screen.answer.heading
-            assert heading.startswith(f"{node} has had the role ")
-            assert " in Raft since " in heading
-            assert 'That was before the last action, "added consumer' in heading
-            await press(pilot, "escape")
+        session = app.main.run.session
+        for node in ("n1", session.leader("raft")):
+            heading, rows = await explained(pilot, node)
+            assert heading.startswith(f"No action has affected {node}. {node} has had the role ")
+            assert rows > 1
+
+
+async def test_why_begins_with_the_last_action_that_affected_the_node():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "escape", "3", "x")
+        await let_pass(app, pilot, 1_500_000)
+        await press(pilot, "n")
+        await let_pass(app, pilot, 2 * SECOND)
+        for node, action in (("n3", "killed n3"), ("n6", "added node n6")):
+            heading, rows = await explained(pilot, node)
+            assert heading.startswith(f'The last action that affected {node} was "{action}"')
+            assert rows > 1
 
 
 async def test_the_overview_names_the_longest_outage_also_if_its_tile_is_hidden():
