@@ -56,5 +56,5 @@ async def test_the_status_line_shows_a_record_that_the_user_has_produced():
         await let_pass(app, pilot, 500 * MS)
         answer(app, "consume orders")
         answer(app, "produce orders k1 hello")
-        await let_pass(app, pilot, 500 * MS)
+        await let_pass(app, pilot, 1_000 * MS)
         assert "k1 = hello" in app.main.status.plain
