@@ -264,7 +264,7 @@ def _draw_explanations(canvas: Canvas, picture: Picture, responses: Responses, e
         sentence = f"{title}: {explanation(responses, response)}"
         lines = wrapped(sentence, canvas.width - 2, canvas.height if is_selected else canvas.height + 1)
         if not is_selected and y + len(lines) > canvas.height:
-            return
+            continue
         if is_selected:
             canvas.text(0, y, canvas.look.glyphs.pointer, canvas.colors.bright, bold=True)
         for line in lines:

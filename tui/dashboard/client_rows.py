@@ -47,13 +47,13 @@ def by_urgency(rows: Sequence[Row]) -> list[Response]:
     """Return the responses in the order in which they need an explanation.
 
     The responses to the latest key press come first if anything is unusual about them. Within each group, the order is
-    that of `Verdict`.
+    that of `Verdict`, and slow responses precede others.
     """
     latest = rows[-1].sent_at if rows else 0
 
-    def urgency(response: Response) -> tuple[bool, Verdict, int]:
+    def urgency(response: Response) -> tuple[bool, Verdict, bool, int]:
         is_news = response.sent_at == latest and response.verdict is not Verdict.OK
-        return is_news, response.verdict, response.sent_at
+        return is_news, response.verdict, response.is_slow, response.sent_at
 
     responses = (response for row in rows for response in row.responses.values())
     return sorted(responses, key=urgency, reverse=True)
@@ -74,7 +74,17 @@ def explained_responses(rows: Sequence[Row], selected: Response) -> list[Respons
         first_by_service.setdefault(response.service, response)
 
     leading = list(first_by_service.values())
-    rest = [response for response in others if response not in leading and response.verdict is not Verdict.OK]
+    rest = []
+    explained = {_gist(response) for response in leading}
+    for response in others:
+        if response.verdict is not Verdict.OK and _gist(response) not in explained:
+            explained.add(_gist(response))
+            rest.append(response)
     # A second unusual response matters more than another service's ordinary one.
     following = sorted([*leading[1:], *rest], key=lambda response: response.verdict is Verdict.OK)
     return [selected, *following]
+
+
+def _gist(response: Response) -> tuple[object, ...]:
+    """Return a key that is equal for responses whose explanations would differ only in the client."""
+    return response.service, response.operation, response.verdict, frozenset(response.values)

@@ -12,7 +12,7 @@ from playground.runs.commands.topology import voting
 from playground.session.plugin.followed import Tone
 from playground.status.words import in_tenths, lasting, listed
 from tui.capture.sent_requests import Reach
-from tui.live.responses import Response, Responses, Verdict
+from tui.live.responses import SLOW, Response, Responses, Verdict
 
 TONES: dict[Verdict, Tone] = {
     Verdict.OK: "good",
@@ -27,9 +27,6 @@ TONES: dict[Verdict, Tone] = {
     Verdict.LOST: "bad",
 }
 
-_SLOW = 500_000
-"""A request shows its latency only from this duration on (us)."""
-
 
 def cell_wordings(response: Response, now: int) -> tuple[str, ...]:
     """Return the texts for the response's cell, from long to short. Each starts with a sign."""
@@ -42,7 +39,7 @@ def _cell_wordings(response: Response, now: int) -> tuple[str, ...]:
     in_setting = f" ({setting})" if setting else ""
     after = _after(response)
     match response.verdict:
-        case Verdict.WAITING if now - response.sent_at < _SLOW:
+        case Verdict.WAITING if now - response.sent_at < SLOW:
             return ("… waiting",)
         case Verdict.WAITING:
             return f"… waiting for {in_tenths(now - response.sent_at)}", "… waiting"
@@ -70,7 +67,7 @@ def _cell_wordings(response: Response, now: int) -> tuple[str, ...]:
 def _after(response: Response) -> str:
     """Return ` after 2 s`, or "" for a normal latency."""
     latency = (response.ended_at or 0) - response.sent_at
-    return f" after {lasting(latency)}" if latency >= _SLOW else ""
+    return f" after {lasting(latency)}" if response.is_slow else ""
 
 
 def client_label(responses: Responses, client: str, reach: Reach | None, services: Sequence[str]) -> str:
@@ -124,12 +121,16 @@ def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str
             return f"{request} was acknowledged{with_setting}, and then lost", response.detail
         case Verdict.STALE:
             return f"{read} and missed {_missed_write(responses, response)}", column.why_stale()
+        case Verdict.CONFLICT if len(response.values) > 2:
+            return read, "no writer had read the others' values, so the store keeps them all (siblings)"
         case Verdict.CONFLICT:
-            return read, "no writer had read the other's value, so the store keeps them all (siblings)"
+            return read, "neither writer had read the other's value, so the store keeps both (siblings)"
         case Verdict.EMPTY:
             return read, column.why_empty()
         case Verdict.CONCURRENT:
             return f"{read}, which is not stale", f"the read started before {response.detail} was acknowledged"
+        case _ if response.is_slow and lacked_majority(responses, response):
+            return f"{request} succeeded{_after(response)}", f"{client} retried until it could reach a majority"
         case _ if response.is_read:
             return read, _origin(responses, response)
         case _:

@@ -16,6 +16,9 @@ from playground.session.plugin.client_panel import Operation, PanelColumn, colum
 from tui.capture.sent_requests import Reach
 from tui.live.live import LiveRun
 
+SLOW = 500_000
+"""The panel shows the latency of a request only from this duration on (us)."""
+
 _TIMEOUT_TOLERANCE = 0.9
 """The fraction of its timeout after which a request counts as timed out. The client's clock may run fast."""
 
@@ -60,6 +63,11 @@ class Response(NamedTuple):
     @property
     def is_read(self) -> bool:
         return self.operation.written is None
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether the response took so long that its latency is worth showing."""
+        return self.ended_at is not None and self.ended_at - self.sent_at >= SLOW
 
     @property
     def was_acknowledged(self) -> bool:
