@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.runs.narration.story.outcome import Sign
+from playground.runs.narration.story.outcome import Outcome, Sign
 from tui.dashboard.picture import Picture, outcome_badge
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
@@ -93,6 +93,13 @@ def _machines(canvas: Canvas, x: int, picture: Picture, names: Names, is_tight: 
     return x
 
 
+def _urgency(outcome: Outcome) -> int:
+    """Rank a service for keeping its tab. One that is degraded but available ranks below one that is still reacting."""
+    if outcome.sign is Sign.TROUBLE and not outcome.is_unwell:
+        return 1
+    return {Sign.WELL: 0, Sign.AT_WORK: 2, Sign.TROUBLE: 3, Sign.FAILURE: 4}[outcome.sign]
+
+
 def _services(canvas: Canvas, picture: Picture) -> None:
     monitor = picture.run.monitor
     selected = picture.view.service
@@ -103,7 +110,7 @@ def _services(canvas: Canvas, picture: Picture) -> None:
     names = list(picture.shown)
     while len(names) > 1 and _width_of_tabs(picture, names) + len(hint) + 1 >= canvas.width:
         spare = (name for name in reversed(names) if name != selected)
-        names.remove(min(spare, key=lambda name: list(Sign).index(picture.outcome(name).sign)))
+        names.remove(min(spare, key=lambda name: _urgency(picture.outcome(name))))
     x = 1
     for name in names:
         (sign, color) = outcome_badge(canvas, picture, name)

@@ -14,6 +14,8 @@ GAP = 1_000_000
 ALLOWED_GAP = 5_000_000
 """The same for stale reads that the settings allow. They go on as long as a partition, and would fill the story."""
 MOST_MARKS = 200
+RECENT = 1_000_000
+"""How long a stale read counts as recent (us)."""
 
 
 class Losses:
@@ -31,6 +33,13 @@ class Losses:
         self._forbidden = 0
         """The stale reads that were told, and that the settings do not allow."""
         self._lost_at = self._stale_at = -GAP
+        self._stale_count = 0
+        """The number of stale reads so far, including those that have no line yet."""
+        self._last_stale_read_at = -RECENT
+
+    def has_recent_stale_read(self, now: int) -> bool:
+        """Return whether a read was stale within the last `RECENT` microseconds."""
+        return now < self._last_stale_read_at + RECENT
 
     @property
     def has_news(self) -> bool:
@@ -43,6 +52,9 @@ class Losses:
         say = self._narrator.say
         ever_lost = harm.lost + harm.regained
         self._seen = ever_lost + harm.stale
+        if harm.stale > self._stale_count:
+            self._stale_count = harm.stale
+            self._last_stale_read_at = now
         del self.found_at[harm.lost :]
         self.found_at += [now] * (harm.lost - len(self.found_at))
         if harm.alarms > self._marked:

@@ -62,6 +62,8 @@ class Outcome(Record, frozen=True):
     """None if the servers have no capacity."""
     fullness: tuple[str, ...] = ()
     """Who is full, or still has the queue from that, in wordings from long to short."""
+    has_stale_reads: bool = False
+    """Whether a client has recently received a stale value, even if the settings allow that."""
 
     @property
     def is_unwell(self) -> bool:
@@ -69,13 +71,14 @@ class Outcome(Record, frozen=True):
 
     @property
     def sign(self) -> Sign:
-        """A service that has done its part is well, even if a node is down."""
+        """The sign in the service's tile. A service that is available but degraded does not count as well."""
         stage = self.response.stage
         if self.harm or (stage is Stage.STUCK and self.is_down):
             return Sign.FAILURE
         if stage is Stage.WORKING and not self.fullness:
             return Sign.AT_WORK
-        return Sign.TROUBLE if self.is_unwell else Sign.WELL
+        is_degraded = self.response.is_degraded or self.has_stale_reads
+        return Sign.TROUBLE if self.is_unwell or is_degraded else Sign.WELL
 
     @property
     def wordings(self) -> tuple[str, ...]:
@@ -92,9 +95,13 @@ class Outcome(Record, frozen=True):
             present = (*(f"{wording}, but {self.waiting[0]}" for wording in of_servers), *self.waiting)
         else:
             present = self.waiting or of_servers
-        if not self.harm:
+        warning = self.harm
+        is_otherwise_well = self.response.stage is Stage.DONE and not (self.is_unwell or self.response.is_degraded)
+        if self.has_stale_reads and is_otherwise_well and not warning:
+            warning = "recent stale reads"  # Nothing else in the line would explain the sign.
+        if not warning:
             return present
-        return *(f"{self.harm}; {wording}" for wording in present), self.harm
+        return *(f"{warning}; {wording}" for wording in present), warning
 
     def after_harm(self, sentence: str) -> str:
         """A sentence about the servers, after one on the `harm` if there is any."""

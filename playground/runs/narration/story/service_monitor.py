@@ -277,6 +277,7 @@ class ServiceMonitor:
             waiting=waiting,
             load=load,
             fullness=fullness,
+            has_stale_reads=self.losses.has_recent_stale_read(self._world.now),
         )
 
     def present_load(self) -> PresentLoad | None:
