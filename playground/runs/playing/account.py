@@ -26,7 +26,7 @@ from playground.runs.steps.show import VALUE_PLACEHOLDER
 from playground.session.language import Ask, parse, write
 from playground.session.language.conditions import Call, Condition, Term, ValueComparison, Word
 from playground.session.language.names import IT
-from playground.session.language.requests import request_of, verb_of
+from playground.session.language.requests import received_by, request_of, verb_of
 from playground.session.language.steps import Expect, ExpectFor, Let, Show, WaitUntil
 from playground.session.language.values import InRole, PlaceSelector, names_in
 from playground.session.session import Session
@@ -143,6 +143,8 @@ def _commands(
             text = write(replace(ask, service=service, client=None if has_one_client else ask.client))
             if (row := request_of(type(ask.request))) and row.read_in:  # The recording adds the file's hash.
                 text = given.recorded.typed or text
+            if reply is not None and reply.is_success and (received := received_by(session, ids[given.place])):
+                reply = reply._replace(caption=AnswerCaption(f"received {received.text}"))
             sender = ask.client, ask.service
             yield given.place, Moment(at, Kind.REQUEST, text, verb=verb_of(ask.request), sender=sender, reply=reply)
         else:
