@@ -6,7 +6,7 @@ from helpers.screen.hunting import MS
 from helpers.screen.piloting import answer, let_pass, opened
 
 from playground.session.default_cluster import showcase
-from playground.session.language.requests import received_by
+from playground.session.subscriptions import received_by
 from tui.live.received_lines import WORKLOAD_INTERVAL, ReceivedLines
 
 

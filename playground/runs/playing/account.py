@@ -26,10 +26,11 @@ from playground.runs.steps.show import VALUE_PLACEHOLDER
 from playground.session.language import Ask, parse, write
 from playground.session.language.conditions import Call, Condition, Term, ValueComparison, Word
 from playground.session.language.names import IT
-from playground.session.language.requests import received_by, request_of, verb_of
+from playground.session.language.requests import request_of, verb_of
 from playground.session.language.steps import Expect, ExpectFor, Let, Show, WaitUntil
 from playground.session.language.values import InRole, PlaceSelector, names_in
 from playground.session.session import Session
+from playground.session.subscriptions import received_by
 from playground.status.words import lasting
 
 OF_REQUESTS = ("answer", "reason", "refused", "file", "produced", "topics")

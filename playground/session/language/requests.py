@@ -9,7 +9,7 @@ import json
 import sys
 from collections.abc import Callable
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -17,9 +17,6 @@ from algorithms import kv
 from algorithms.machine import Record, counted
 from playground.session.language.values import Ask, Command, Group, Named, OnNodes, PluginRequest, Several
 from playground.session.plugin.catalogue import all_forms, cached_per_language, command_packages
-
-if TYPE_CHECKING:
-    from playground.session.session import Session
 
 
 def done(value: kv.Value) -> kv.Value:
@@ -78,15 +75,6 @@ class Request(NamedTuple):
     """(count, `ServiceSpec`, `Resolution`): raises BadInput if the request cannot be given so many times now."""
     received: Callable[[Any, int, int], Received] | None = None
     """(service's ledger, request id, items to skip), for a subscription: what it has received so far."""
-
-
-def received_by(session: Session, request_id: int, skipped: int = 0) -> Received | None:
-    """Return what a subscription has received after its first `skipped` items; None for any other request."""
-    ask = session.answers.requests[request_id]
-    form = request_of(type(ask.request))
-    if form is None or form.received is None:
-        return None
-    return form.received(session.ledgers[ask.service or ""], request_id, skipped)
 
 
 _SAID = Request("", lambda request: " ".join((request.verb, *map(_written, request.arguments))), answer=its_value)
