@@ -172,11 +172,13 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
 def _overload(reaction: Reaction, present: Present) -> Fact | None:
     """Say whether the step has brought an overload, has left one as it was, or has seen its end."""
     parts = reaction.load.overloads
+    if not parts and reaction.later_overload:
+        return Fact(Weight.ERRORS, ("overloaded after a later repair", "overloaded later"), reaction.later_overload)
     if not parts:
         return None
     last = parts[-1]
     length = sum(len(part.overload.within(reaction.time)) for part in parts)
-    is_earlier = reaction.time.start - parts[0].overload.since >= SHORTEST
+    is_earlier = reaction.inherits_overload or reaction.time.start - parts[0].overload.since >= SHORTEST
     is_latest = present.now in reaction.time
 
     # An overload stays open for a while after its queues are gone, in case they come back.

@@ -23,7 +23,7 @@ from playground.figures.measure.summary import kind_of
 from playground.figures.record import Period, ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
-from playground.runs.reports.lingering import GroupCauses, step_still_active, unassigned_by_step
+from playground.runs.reports.lingering import GroupCauses, step_still_active, step_that_raised_load, unassigned_by_step
 from playground.runs.reports.moves_by_step import moves_by_boundary, step_behind
 from playground.runs.reports.step_times import Boundary, boundaries_of, times_between
 from playground.status.backlog import LONG_UNREAD, Unread
@@ -63,6 +63,10 @@ class Reaction(NamedTuple):
     load: StepLoad = StepLoad()
     unassigned: int = 0
     """The partitions that its moves took from their consumers, and that no consumer has been assigned since."""
+    later_overload: int = 0
+    """The length of the overloads that its raised load has caused, but that began only after a later repair."""
+    inherits_overload: bool = False
+    """Whether its overload is the `later_overload` of an earlier step."""
 
     @property
     def unexplained(self) -> int:
@@ -201,7 +205,8 @@ def _reactions_from(
         reaction = summaries.reaction(place, lost_at)
         own_reactions[place] = reaction._replace(moves=moves[place], unassigned=unassigned[place])
     _attribute_stale_reads(own_reactions, own_boundaries)
-    _attribute_lags(own_reactions, causes)
+    _attribute_lags(own_reactions, causes, moves)
+    _attribute_overloads(own_reactions, own_boundaries)
 
     reactions = {}
     for number in range(first, len(boundaries)):
@@ -224,18 +229,30 @@ def _attribute_stale_reads(reactions: dict[int, Reaction], boundaries: Sequence[
             reactions[cause] = earlier._replace(figures=replace(earlier.figures, stale_reads=total))
 
 
-def _attribute_lags(reactions: dict[int, Reaction], causes: GroupCauses) -> None:
+def _attribute_lags(reactions: dict[int, Reaction], causes: GroupCauses, moves: Sequence[Sequence[Move]]) -> None:
     """Move each consumer lag to the step that has caused it."""
     for place, reaction in list(reactions.items()):
         own = []
         for lag in reaction.behind:
-            cause = causes.of_lag(lag, place)
+            cause = causes.of_lag(lag, place, moves)
             if cause == place:
                 own.append(lag)
             elif earlier := reactions.get(cause):
                 reactions[cause] = earlier._replace(behind=[*earlier.behind, lag])
         if len(own) < len(reaction.behind):
             reactions[place] = reaction._replace(behind=own, is_harmed_already=True)
+
+
+def _attribute_overloads(reactions: dict[int, Reaction], boundaries: Sequence[Boundary]) -> None:
+    """Count each overload that begins after a repair for the step that has raised the load."""
+    for place, reaction in list(reactions.items()):
+        begun = [part.overload for part in reaction.load.overloads if part.overload.since in reaction.time]
+        if not begun or (cause := step_that_raised_load(place, boundaries)) is None:
+            continue
+        reactions[place] = reaction._replace(inherits_overload=True)
+        if earlier := reactions.get(cause):
+            length = sum(overload.until - overload.since for overload in begun)
+            reactions[cause] = earlier._replace(later_overload=earlier.later_overload + length)
 
 
 def _strangers_to(service: str, overview: Overview) -> set[str]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
+from math import inf
 from typing import NamedTuple
 
 from playground.runs.commands.fault_spans import FaultSpan
@@ -33,6 +34,20 @@ def step_still_active(place: int, boundaries: Sequence[Boundary]) -> int | None:
     return None
 
 
+def step_that_raised_load(place: int, boundaries: Sequence[Boundary]) -> int | None:
+    """Return the earlier step whose raised load is still active during the repair `place`; None if there is none.
+
+    An outage keeps requests from the servers, so the overload from a raised load can begin only after a repair.
+    """
+    boundary = boundaries[place]
+    if boundary.faults:
+        return None
+    for earlier in range(place - 1, -1, -1):
+        if any(fault.until > boundary.at and _raises_load(fault) for fault in boundaries[earlier].faults):
+            return earlier
+    return None
+
+
 class GroupCauses(NamedTuple):
     """Finds the steps that have caused the lag and the rebalances of one service's consumer groups.
 
@@ -43,13 +58,16 @@ class GroupCauses(NamedTuple):
     unavailabilities: Sequence[Unavailability]
     consumers: set[str]
 
-    def of_lag(self, lag: Unread, place: int) -> int:
-        """Return the step that has caused a lag which began in the step `place`."""
+    def of_lag(self, lag: Unread, place: int, moves: Sequence[Sequence[Move]]) -> int:
+        """Return the step that has caused a lag which began in the step `place`. `moves` are those of each step."""
         if self._changes_consumers(place):
             return place
         blocking = self._blocking_step(lag.group, lag.since)
         if blocking is not None:
             return min(blocking, place)
+        revoking = _revocations(moves, until=lag.since).get((lag.group, lag.shard))
+        if revoking is not None:
+            return min(revoking, place)
         if any(map(_raises_load, self.boundaries[place].faults)):
             return place
         active = step_still_active(place, self.boundaries)
@@ -82,20 +100,26 @@ class GroupCauses(NamedTuple):
 
 def unassigned_by_step(moves: Sequence[Sequence[Move]]) -> list[int]:
     """Count the partitions that have no consumer at the end, by the step whose `moves` took the last one away."""
+    places = list(_revocations(moves).values())
+    return [places.count(place) for place in range(len(moves))]
+
+
+def _revocations(moves: Sequence[Sequence[Move]], until: float = inf) -> dict[tuple[str, str], int]:
+    """Return the step that has revoked each partition without a consumer at the instant `until`, by group and name."""
     own_moves = [(move, place) for place, own in enumerate(moves) for move in own if move.kind is Held.PARTITIONS]
     own_moves.sort(key=lambda pair: pair[0].until)
 
     revoked_in: dict[tuple[str, str], int] = {}
     for move, place in own_moves:
+        if move.until > until:
+            break
         for hand_over in move.hand_overs:
             partition = (move.after.group, hand_over.item)
             if hand_over.new:
                 revoked_in.pop(partition, None)
             else:
                 revoked_in[partition] = place
-
-    places = list(revoked_in.values())
-    return [places.count(place) for place in range(len(moves))]
+    return revoked_in
 
 
 def _has_disruption(spans: Iterable[FaultSpan]) -> bool:
