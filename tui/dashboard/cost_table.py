@@ -115,7 +115,8 @@ def _draw_headings(row: Canvas, picture: Picture, columns: Sequence[Column], tit
         end = row.text(x, 0, f" {clip(title, width - 2)} ", colors.bright, bold=True)
     view = picture.view
     if picture.costs() and view.keys and not view.is_lesson and view.focus != COSTS:
-        draw_hint(row, 0, "PgUp: details", f"{view.keys['diagram']}: diagram", after=end - 2)
+        details = "click: details" if view.is_page_up_taken else "PgUp: details"
+        draw_hint(row, 0, details, f"{view.keys['diagram']}: diagram", after=end - 2)
 
 
 def _titles(rows: Sequence[CostRow], window: Window, has_mark: bool) -> tuple[str, ...]:

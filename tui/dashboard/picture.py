@@ -216,6 +216,8 @@ class Viewpoint(Struct):
     """The number of actions for which the table of costs needs a row."""
     first_action: int | None = None
     """The index of the row to which the table of costs is scrolled; None while it collapses its older rows."""
+    is_page_up_taken: bool = False
+    """Whether the user has assigned Page Up to an action, as for a presenter's remote. It then selects no cell."""
     cell_report: Sequence[Text] = ()
     """The report's lines on the selected cell, which are shown while the table of costs has the focus."""
     clicked_cell: tuple[int, str] | None = None

@@ -133,6 +133,7 @@ class DashboardView:
         self.events = EventBrowser(controls, self.viewpoint.events, self.parts[EVENTS])
         self.inspector = Inspector(controls, self.viewpoint, self.zoom)
         controls.shared.insert(0, self.inspector)
+        self.viewpoint.is_page_up_taken = any("pageup" in key.keys.split(",") for key in controls.keys)
         self.impact = ImpactBrowser(self._selection, self.viewpoint)
         self._selection.marked_cell = lambda: self.still().selected_cell()
 
@@ -528,7 +529,7 @@ class DashboardView:
             view.scrolled += self._rows_moved(CELL_REPORT, key)
         elif view.focus == STORY and not is_arrow:
             self._move_story_selection(steps_back=-self._rows_moved(STORY, key))
-        elif key == "pageup" and view.actions and COSTS in self._placed and not (view.rows_read or view.is_lesson):
+        elif key == "pageup" and self._can_page_into_table:
             self._select_cell()
         elif view.telling in (OPENING, RESULT) and not is_arrow:
             view.rows_read += self._rows_moved(STORY, key)
@@ -538,6 +539,13 @@ class DashboardView:
             return False
         self._voice.paint()
         return True
+
+    @property
+    def _can_page_into_table(self) -> bool:
+        """Whether Page Up selects a cell of the impact table, because it has no other meaning now."""
+        view = self.viewpoint
+        has_cells = bool(view.actions) and COSTS in self._placed
+        return has_cells and not (view.is_page_up_taken or view.rows_read or view.is_lesson)
 
     def _select_cell(self, down: int = 0, right: int = 0) -> None:
         """Select the cell of the impact table at this distance from the marked one, and open its report."""

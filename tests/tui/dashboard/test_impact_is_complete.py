@@ -6,10 +6,11 @@ import pytest
 from helpers.screen.boards import Watched, alone
 from helpers.screen.costs import count_in, latest_cell, table_of
 from helpers.screen.hunting import MS, spec_of
-from helpers.screen.piloting import answer, click_on, let_pass, newcomer, press, without_frames
+from helpers.screen.piloting import answer, click_on, let_pass, newcomer, opened, press, without_frames
 
 from algorithms.units import SECOND
 from playground.runs.reports.cost_cells import Fact, Weight, severity
+from tui.config import Config
 from tui.dashboard import cell_report
 from tui.dashboard.cost_rows import rows_so_far
 from tui.dashboard.cost_table import TRUNCATED, WORST, fitted_facts
@@ -122,6 +123,17 @@ def test_a_blocked_rebalance_belongs_to_the_fault_that_blocked_the_group():
         assert ["unassigned" in row["broker"] for row in table_of(board).rows] == [False, True, False]
 
 
+@pytest.mark.slow
+def test_an_overload_that_begins_after_a_repair_belongs_to_the_raised_load():
+    with closing(Watched()) as board:
+        board.do("partition n1 n2 | n3 n4 | n5", then=SECOND)
+        board.do("load 3", then=300 * MS)
+        board.do("heal", then=2 * SECOND)
+        _, load, heal = (row["raft"] for row in table_of(board).rows)
+        assert load.startswith("overloaded")
+        assert heal.startswith("still overloaded")
+
+
 # ---------------------------------------------------------------- with keys
 
 
@@ -184,6 +196,17 @@ async def test_the_arrows_reach_every_row_and_escape_collapses_them_again():
             await press(pilot, "up")
         await press(pilot, "escape", "escape")
         assert table.plain.splitlines()[1] == collapsed.splitlines()[1]
+
+
+@pytest.mark.slow
+async def test_page_up_keeps_an_action_that_the_user_has_assigned_to_it():
+    async with opened(config=Config(keys={"jump_back": "<,pageup"})) as (app, pilot):
+        await act(app, pilot, ("x", 500))
+        before = app.main.run.now
+        await press(pilot, "pageup")
+        app.main.run.arrive()
+        assert app.main.run.now < before
+        assert app.main.selection.cell is None
 
 
 @pytest.mark.slow
