@@ -5,7 +5,7 @@ The requests are ordinary commands, so they are recorded, rewound and saved like
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from textual.actions import SkipAction
 
@@ -16,6 +16,7 @@ from tui.dashboard.client_requests import application_clients, read_commands, re
 from tui.dashboard.client_rows import selected_response, visible_rows
 from tui.dashboard.layout import CLIENTS, STORY
 from tui.dashboard.picture import Viewpoint
+from tui.dashboard.telling import has_room_for_panel
 from tui.input.key_commands import CannotNow
 from tui.live.response_text import explanation
 from tui.live.responses import Response, Responses, Row
@@ -26,6 +27,8 @@ class ClientControl:
 
     view: Viewpoint
     """The dashboard's viewpoint, which has the panel's state. The view sets this."""
+    show_tiles: Callable[[], None]
+    """Leaves a zoom that has no room for the panel. The view sets this too."""
 
     def __init__(self, playback: Playback, voice: Voice, following: FollowControl) -> None:
         self._playback = playback
@@ -106,6 +109,12 @@ class ClientControl:
             raise CannotNow("This cluster has no simulated clients.")
         if not self._services:
             raise CannotNow("None of the visible systems stores values by key.")
+        following = self._playback.run.following
+        if following is not None and following.shown:
+            raise CannotNow(f"Press {self.view.keys['out']} to stop following, and then use the client panel.")
+        if not has_room_for_panel(self.view):
+            self.show_tiles()
+
         panel = self.view.client_panel
         panel.is_open = True
         if panel.client not in clients:

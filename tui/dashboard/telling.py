@@ -32,8 +32,7 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
     view.telling = ""
     view.telling_rows = 0
     is_following = run.following is not None and run.following.shown
-    has_room_for_panel = view.zoom in ("", layout.TILE) and not view.is_full
-    if view.client_panel.is_open and has_room_for_panel and not is_following:
+    if view.client_panel.is_open and has_room_for_panel(view) and not is_following:
         view.telling = CLIENTS
         view.telling_rows = _panel_rows(height)
     elif view.focus == layout.STORY:
@@ -45,6 +44,11 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
         view.telling = OPENING
     elif run.is_at_the_end:
         view.telling = RESULT
+
+
+def has_room_for_panel(view: Viewpoint) -> bool:
+    """Return whether the layout can include the client panel. Full screen, the event log and the charts cannot."""
+    return view.zoom in ("", layout.TILE) and not view.is_full
 
 
 def _panel_rows(height: int) -> int:

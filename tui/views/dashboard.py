@@ -107,6 +107,7 @@ class DashboardView:
             tiles=(), focus=TILES, title=controls.heading, description=description, keys=controls.key_names
         )
         controls.client.view = self.viewpoint
+        controls.client.show_tiles = lambda: self.zoom(_ALL_TILES)
         self.past: LiveRun | None = None
         """A run at an earlier moment, which is drawn instead of the current run if it is set."""
         self.place: Callable[[int, int, Viewpoint], dict[str, Region]] = regions

@@ -16,8 +16,8 @@ ABOUTS = {
             TILES,
             "dashboard",
             "Each tile is one system, and all of them run on the nodes shown at the top. A thick border marks the "
-            "selected tile. The table shows the impact of each action on each system. Click a cell to select it for "
-            "the sequence diagram. Right-click a node to list its actions. Drag from one node to another to cut or "
+            "selected tile. The table shows the impact of each action on each system. Click a cell, or press Page Up, "
+            "to see its details. Right-click a node to list its actions. Drag from one node to another to cut or "
             "slow down their link, and click the link to heal it.",
         ),
         About(

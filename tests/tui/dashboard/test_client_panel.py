@@ -210,7 +210,8 @@ async def test_the_keys_send_commands_that_are_explained_replayed_and_rewound():
         await press(pilot, "escape")
         assert "your requests" not in shown(app)
         await let_pass(app, pilot, 100 * MS)
-        await press(pilot, "at", "number_sign", "i")
+        await press(pilot, "E", "at", "number_sign", "i")
+        assert "your requests" in shown(app), "The panel replaces a view that would hide it."
         assert [text.split(":")[0] for text in texts(app)] == ["ring", "raft", "broker"]
         assert all(text.endswith("on app2") for text in texts(app))
         await let_pass(app, pilot, 200 * MS)
