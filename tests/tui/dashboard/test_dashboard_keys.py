@@ -6,6 +6,7 @@ import pytest
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
 from helpers.tiers import cases
 
+from tui.live.pace import CALM
 from tui.screens.causes import Causes
 from tui.widgets.part import Part
 
@@ -53,19 +54,24 @@ async def test_the_tour_stops_time_at_each_outcome_and_always_names_the_way_on_a
         steps = (
             ("x", "x: kill"), ("space", "Space: continue"), ("space", "Space: continue"), ("x", "x: restart"),
             ("l", "l: cut"), ("5", "Choose the"),
-            ("c", "Choose the"), ("H", "H: heal"), ("p", "p: partition"), ("enter", "Enter:"), ("H", "H: heal"),
+            ("c", "Choose the"), ("H", "H: heal"), ("p", "p: partition"), ("enter", "Enter:"),
+            ("i", "i: write"), ("i", "i: write"), ("g", "g: read"), ("H", "H: heal"), ("g", "g: read"),
+            ("space", "Space: close"),
             ("W", "W: choose"), ("escape", "Choose a question"), ("u", "u: raise"), ("W", "W: try more nodes"),
             ("escape", "Choose a question"), ("U", "U: lower"), ("L", "L: start the introductory"),
         )  # fmt: skip
-        stops = ("Space: continue", "x: restart", "H: heal", "U: lower")
+        stops = ("Space: continue", "x: restart", "H: heal", "i: write", "g: read", "Space: close", "U: lower")
         for key, asked in steps:
             while "Keep watching." in line.plain:
                 assert (run.paused, "t: leave the tour" in shown(app)) == (False, True)
                 await let_pass(app, pilot, SECOND // 2)
             assert (asked in line.plain, "t: leave the tour" in line.plain) == (True, True), line.plain
             assert run.paused == (asked in stops or "(saturated)" in line.plain)
+            if key in ("l", "i"):
+                assert f" {key} " in shown(app).splitlines()[-1], "The footer shows the key that the tour suggests."
             await press(pilot, key)
-        verbs = [each.split()[0] for each in texts(app)]
+        assert "your requests" not in shown(app)
+        verbs = [command.text.split()[0] for command in run.session.interventions if not command.is_request]
         assert verbs == ["kill", "restart", "cut", "heal", "partition", "heal", "load", "load"]
         assert app.main.controls.touring.tour is None
         assert " lessons and scenarios " in shown(app).splitlines()[1]
@@ -81,6 +87,27 @@ async def test_time_runs_on_once_the_tour_is_left_at_an_outcome():
         await press(pilot, "t")
         await let_pass(app, pilot, SECOND)
         assert not app.main.run.paused
+
+
+@pytest.mark.slow
+async def test_leaving_the_tour_ends_slow_motion_until_the_next_action():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(80, 24)) as pilot:
+        await press(pilot, "space", "x", "t")
+        run = app.main.run
+
+        def slowest_speed():
+            speeds = []
+            until = run.now + SECOND // 2
+            while run.now < until:
+                run.advance(0.03)
+                run.work(1.0)
+                speeds.append(run.pace.speed)
+            return min(speeds)
+
+        assert slowest_speed() == CALM
+        run.do("kill leader")
+        assert slowest_speed() < CALM
 
 
 @pytest.mark.slow
