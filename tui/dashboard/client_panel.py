@@ -18,7 +18,7 @@ from playground.session.plugin.client_panel import KEY, PanelColumn, Replica
 from playground.status.words import in_tenths
 from tui.capture.sent_requests import reach_of
 from tui.dashboard.about import wrapped
-from tui.dashboard.client_rows import explained_responses, next_value, selected_response, visible_rows
+from tui.dashboard.client_rows import explained_responses, is_unusual, next_value, selected_response, visible_rows
 from tui.dashboard.layout import STORY
 from tui.dashboard.picture import Picture, draw_box, draw_hint, tone_color
 from tui.drawing.canvas import Canvas
@@ -126,7 +126,8 @@ def _draw_keys(canvas: Canvas, picture: Picture, responses: Responses, services:
     hints = [f"{keys['client_write']}: {write} as {writer}", f"{keys['client_read']}: get"]
     hints.append(f"{keys['client_switch']}: {'switch client' if is_wide else 'client'}")
     if any(responses.columns[service].has_acks for service in services):
-        hints.append(f"{keys['client_acks']}: acks={panel.acks}")
+        setting = f"acks (now {panel.acks})" if is_wide else f"acks={panel.acks}"
+        hints.append(f"{keys['client_acks']}: {setting}")
     if view.focus == STORY:
         hints = ["arrows: select", "enter: replay", f"{keys['out']}: back", *hints]
     else:
@@ -242,7 +243,10 @@ def _draw_replicas(cell: Canvas, column: PanelColumn) -> None:
 
 def _replica_line(value: str, replicas: Sequence[Replica], width: int) -> str:
     """Return a line such as `apple: n1 n2, n5 (hint)`, or a shorter form that fits into `width`."""
+    # A server that has the value itself can also hold a hint of it, which adds nothing here.
+    holders = {replica.server for replica in replicas if replica.value == value and not replica.state}
     own = [replica for replica in replicas if replica.value == value]
+    own = [replica for replica in own if not (replica.state and replica.server in holders)]
     groups = {}
     for state in sorted({replica.state for replica in own}):
         groups[state] = " ".join(dict.fromkeys(replica.server for replica in own if replica.state == state))
@@ -256,14 +260,16 @@ def _replica_line(value: str, replicas: Sequence[Replica], width: int) -> str:
 
 
 def _draw_explanations(canvas: Canvas, picture: Picture, responses: Responses, explained: Sequence[Response]) -> None:
-    """Explain the first response, which is the selected one, and as many of the others as fit in full."""
+    """Explain the first response, which is the selected one, and then the others. Only an unusual one is clipped."""
     y = 0
     for response in explained:
         is_selected = response is explained[0]
         title, _ = picture.heading(response.service)
         sentence = f"{title}: {explanation(responses, response)}"
-        lines = wrapped(sentence, canvas.width - 2, canvas.height if is_selected else canvas.height + 1)
-        if not is_selected and y + len(lines) > canvas.height:
+        room = canvas.height - y
+        may_clip = is_selected or is_unusual(response)
+        lines = wrapped(sentence, canvas.width - 2, room if may_clip else room + 1)
+        if len(lines) > room:
             continue
         if is_selected:
             canvas.text(0, y, canvas.look.glyphs.pointer, canvas.colors.bright, bold=True)

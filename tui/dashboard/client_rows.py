@@ -77,12 +77,17 @@ def explained_responses(rows: Sequence[Row], selected: Response) -> list[Respons
     rest = []
     explained = {_gist(response) for response in leading}
     for response in others:
-        if response.verdict is not Verdict.OK and _gist(response) not in explained:
+        if is_unusual(response) and _gist(response) not in explained:
             explained.add(_gist(response))
             rest.append(response)
     # A second unusual response matters more than another service's ordinary one.
-    following = sorted([*leading[1:], *rest], key=lambda response: response.verdict is Verdict.OK)
+    following = sorted([*leading[1:], *rest], key=is_unusual, reverse=True)
     return [selected, *following]
+
+
+def is_unusual(response: Response) -> bool:
+    """Return whether a response is anything other than a prompt success."""
+    return response.verdict is not Verdict.OK or response.is_slow
 
 
 def _gist(response: Response) -> tuple[object, ...]:

@@ -45,11 +45,11 @@ def read_in_partition(now: Situation) -> Sight | None:
 
     sentences = []
     if stale := _having(reads, Verdict.STALE):
-        sentences.append(f"{_subject(now, stale)} stayed available, but missed a write (a stale read).")
+        sentences.append(f"{_subject(now, stale)} stayed available but missed a write (a stale read).")
     stale_services = {response.service for response in stale}
     failed = [read for read in _having(reads, Verdict.FAILED) if read.service not in stale_services]
     if failed:
-        sentences.append(f"In {_titles(now, failed)}, {failed[0].client}'s read failed{' instead' if stale else ''}.")
+        sentences.append(f"In {_titles(now, failed)}, {failed[0].client}'s read failed.")
     return Sight(" ".join(sentences) or "No read was stale, and none failed.", is_final=True)
 
 

@@ -74,7 +74,7 @@ def election(now: Situation) -> Sight | None:
     if leader != now.old_leader:
         sentence = f"{leader} has won votes from a majority (a quorum) and is the new {now.title} leader."
         if now.has_waiting_clients:
-            sentence += " The clients have not reached it yet."
+            sentence += " Clients have not found it yet."
         return Sight(sentence, is_final=True)
     return Sight(f"{leader} still leads {now.title}, so no election is needed.", is_final=now.waited >= NOTICED)
 

@@ -28,7 +28,7 @@ REQUESTS = {
     REMOVE_NODE: ("Removed node {}.", "removed {}"),
     "consume": ("Added consumer {}.", "added {}"),
     "consume stop": ("Removed consumer {}.", "removed {}"),
-    "transfer": ("Transferred leadership to {}.", "made {} leader"),
+    "transfer": ("Requested a leadership transfer to {}.", "transfer to {}"),
     "add voter": ("Added voter {}.", "added voter {}"),
     "remove voter": ("Removed voter {}.", "removed voter {}"),
     "members": ("Changed the voters to {}.", "changed voters"),

@@ -112,9 +112,9 @@ def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str
             pause = "the run is paused" if responses.run.paused else ""
             return f"{request} has no response yet", _obstacle(responses, response) or pause
         case Verdict.FAILED:
-            return f"{request} failed", _obstacle(responses, response) or response.detail
+            return f"{request} failed", _cause_of_failure(responses, response)
         case Verdict.TIMED_OUT | Verdict.UNKNOWN:
-            return _unconfirmed(responses, response), _obstacle(responses, response) or response.detail
+            return _unconfirmed(responses, response), _cause_of_failure(responses, response)
         case Verdict.LOST:
             setting = response.operation.setting
             with_setting = f" with {setting}" if setting else ""
@@ -152,6 +152,16 @@ def _unconfirmed(responses: Responses, write: Response) -> str:
     replicas = responses.columns[write.service].replicas()
     is_applied = any(replica.value == written and not replica.state for replica in replicas)
     return f"{write.client}'s write of {written} {ending}{', but took effect' if is_applied else ''}"
+
+
+def _cause_of_failure(responses: Responses, response: Response) -> str:
+    """Return the obstacle if it explains the failure, or else the error, after what a minority's client could reach."""
+    if obstacle := _obstacle(responses, response):
+        return obstacle
+    reach = response.reach
+    if reach is not None and side_of(responses, reach, (response.service,)) in ("minority", "half"):
+        return f"{response.client} could reach only {listed(reach.servers)} ({response.detail})"
+    return response.detail
 
 
 def _obstacle(responses: Responses, response: Response) -> str:

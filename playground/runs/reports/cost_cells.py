@@ -31,6 +31,11 @@ SETTLED = SECOND
 COMMIT_DISCOUNT = 10
 """Divides the time in which a consumer group cannot commit, so that it ranks below an outage that stops writes."""
 
+SUSTAINED_OVERLOAD = 2 * SECOND
+"""An overload of at least this length ranks among the outages."""
+OVERLOAD_DISCOUNT = 4
+"""Divides the length of such an overload, because the service still serves most requests."""
+
 MOVED_NOUNS = {
     Held.COPIES: ("replica", "replicas"),
     Held.REPLICAS: ("replica", "replicas"),
@@ -66,6 +71,8 @@ class Fact(NamedTuple):
     """Whether it can change although nothing new happens, as the length of an outage does."""
     terse: tuple[str, ...] = ()
     """Wordings without a noun, for a cell that has no room for any other."""
+    is_overload: bool = False
+    """Whether its `size` is the length of an overload that the step has caused."""
 
 
 class Present(NamedTuple):
@@ -85,12 +92,16 @@ class Present(NamedTuple):
 def severity(facts: Iterable[Fact]) -> tuple[int, int]:
     """Return a key that ranks cells or rows by impact: the worst kind of fact, and the total size of that kind.
 
-    An outage ranks by its downtime, whether or not it has ended.
+    An outage ranks by its downtime, whether or not it has ended. A sustained overload counts as a shorter outage.
     """
     sizes = Counter[Weight]()
     for fact in facts:
-        kind = Weight.OUTAGE if fact.weight is Weight.STILL_DOWN else fact.weight
-        sizes[kind] += fact.size
+        if fact.is_overload and fact.size >= SUSTAINED_OVERLOAD:
+            sizes[Weight.OUTAGE] += fact.size // OVERLOAD_DISCOUNT
+        elif fact.weight is Weight.STILL_DOWN:
+            sizes[Weight.OUTAGE] += fact.size
+        else:
+            sizes[fact.weight] += fact.size
     return max(sizes.items())
 
 
@@ -173,7 +184,8 @@ def _overload(reaction: Reaction, present: Present) -> Fact | None:
     """Say whether the step has brought an overload, has left one as it was, or has seen its end."""
     parts = reaction.load.overloads
     if not parts and reaction.later_overload:
-        return Fact(Weight.ERRORS, ("overloaded after a later repair", "overloaded later"), reaction.later_overload)
+        later = "overloaded after a delay", "overloaded later"
+        return Fact(Weight.ERRORS, later, reaction.later_overload, is_overload=True)
     if not parts:
         return None
     last = parts[-1]
@@ -187,7 +199,7 @@ def _overload(reaction: Reaction, present: Present) -> Fact | None:
     if last.ends and not last.overload.is_open:
         if not is_earlier:
             time = lasting(length)
-            return Fact(Weight.ERRORS, (f"was overloaded for {time}", f"{time} overload"), length)
+            return Fact(Weight.ERRORS, (f"was overloaded for {time}", f"{time} overload"), length, is_overload=True)
         after = lasting(last.overload.until - reaction.time.start)
         return Fact(Weight.CHANGE, (f"overload ended after {after}", "overload ended"), length)
 
@@ -195,7 +207,7 @@ def _overload(reaction: Reaction, present: Present) -> Fact | None:
         wording = "still overloaded" if is_latest else "stayed overloaded"
         return Fact(Weight.ERRORS, (wording,), is_open=is_latest)
     wordings = ("overloaded",) if is_latest else ("became overloaded", "overloaded")
-    return Fact(Weight.ERRORS, wordings, length, is_open=is_latest)
+    return Fact(Weight.ERRORS, wordings, length, is_open=is_latest, is_overload=True)
 
 
 def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:

@@ -64,7 +64,7 @@ class Reaction(NamedTuple):
     unassigned: int = 0
     """The partitions that its moves took from their consumers, and that no consumer has been assigned since."""
     later_overload: int = 0
-    """The length of the overloads that its raised load has caused, but that began only after a later repair."""
+    """The length of the overloads that its raised load has caused, but that began only in a later step."""
     inherits_overload: bool = False
     """Whether its overload is the `later_overload` of an earlier step."""
 
@@ -244,10 +244,10 @@ def _attribute_lags(reactions: dict[int, Reaction], causes: GroupCauses, moves: 
 
 
 def _attribute_overloads(reactions: dict[int, Reaction], boundaries: Sequence[Boundary]) -> None:
-    """Count each overload that begins after a repair for the step that has raised the load."""
+    """Count each overload that a raised load has caused for that step, even if it began in a later one."""
     for place, reaction in list(reactions.items()):
         begun = [part.overload for part in reaction.load.overloads if part.overload.since in reaction.time]
-        if not begun or (cause := step_that_raised_load(place, boundaries)) is None:
+        if not begun or (cause := step_that_raised_load(place, boundaries, begun[0].since)) is None:
             continue
         reactions[place] = reaction._replace(inherits_overload=True)
         if earlier := reactions.get(cause):

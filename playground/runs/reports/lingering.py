@@ -19,6 +19,9 @@ from playground.status.backlog import Unread
 from playground.status.holdings import Held, Move
 from playground.status.unavailability import Unavailability
 
+QUEUE_BUILD_UP = 2_000_000
+"""An overload that begins within this time after the load was raised is attributed to the load (us)."""
+
 
 def step_still_active(place: int, boundaries: Sequence[Boundary]) -> int | None:
     """Return the latest earlier step whose fault is still active during the step `place`.
@@ -34,17 +37,19 @@ def step_still_active(place: int, boundaries: Sequence[Boundary]) -> int | None:
     return None
 
 
-def step_that_raised_load(place: int, boundaries: Sequence[Boundary]) -> int | None:
-    """Return the earlier step whose raised load is still active during the repair `place`; None if there is none.
+def step_that_raised_load(place: int, boundaries: Sequence[Boundary], since: int) -> int | None:
+    """Return the earlier step whose raised load explains an overload that began at `since`, in the step `place`.
 
-    An outage keeps requests from the servers, so the overload from a raised load can begin only after a repair.
+    An outage keeps requests from the servers, so such an overload can begin only after a repair. Queues also need time
+    to build up, so it can begin after an unrelated request. Return None if the step itself is the likely cause.
     """
     boundary = boundaries[place]
-    if boundary.faults:
+    if not all(map(_is_request, boundary.faults)):
         return None
     for earlier in range(place - 1, -1, -1):
         if any(fault.until > boundary.at and _raises_load(fault) for fault in boundaries[earlier].faults):
-            return earlier
+            is_building_up = since - boundaries[earlier].at <= QUEUE_BUILD_UP
+            return earlier if is_building_up or not boundary.faults else None
     return None
 
 

@@ -57,6 +57,12 @@ def test_an_outage_ranks_by_its_length_whether_or_not_it_has_ended():
     assert severity([ended]) > severity([ongoing]) > severity([errors])
 
 
+def test_only_a_sustained_overload_outranks_a_brief_outage():
+    outage = Fact(Weight.OUTAGE, ("",), size=300 * MS)
+    brief, sustained = (Fact(Weight.ERRORS, ("",), size, is_overload=True) for size in (SECOND, 10 * SECOND))
+    assert severity([sustained]) > severity([outage]) > severity([brief])
+
+
 # ---------------------------------------------------------------- the rows
 
 
@@ -132,6 +138,16 @@ def test_an_overload_that_begins_after_a_repair_belongs_to_the_raised_load():
         _, load, heal = (row["raft"] for row in table_of(board).rows)
         assert load.startswith("overloaded")
         assert heal.startswith("still overloaded")
+
+
+@pytest.mark.slow
+def test_an_overload_that_begins_just_after_an_unrelated_request_belongs_to_the_raised_load():
+    with closing(Watched()) as board:
+        board.do(then=500 * MS)
+        board.do("load 3", then=400 * MS)
+        board.do("raft: members n1 n3 n4 n5", then=5 * SECOND)
+        load, _ = rows_so_far(board.run, ["raft"])
+        assert load.cells["raft"][0].is_overload
 
 
 # ---------------------------------------------------------------- with keys

@@ -93,7 +93,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
 
         said = board.result(while_electing)
         assert f"{board.leading} {'still leads' if victim else 'has won'}" in said
-        assert ("not reached it yet" in said) == board.run.monitor.services["raft"].outcome().is_unserved
+        assert ("not found it yet" in said) == board.run.monitor.services["raft"].outcome().is_unserved
         assert "d: sequence diagram" in board.tour.way_on(board.run, dead)
 
         def while_failing_over(said):
@@ -153,7 +153,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         said = board.use_panel("g")
         assert "The ring stayed available" in said
         assert "In Raft" in said
-        assert "read failed instead" in said
+        assert "read failed" in said
         board.user("heal")
         board.result()
         said = board.use_panel("g")
