@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from msgspec import Struct
 
-if TYPE_CHECKING:
-    from playground.session.plugin.client_panel import Acks
-    from tui.live.live import LiveRun
-    from tui.live.responses import Responses
+from playground.session.plugin.client_panel import Acks
+from tui.live.live import LiveRun
+from tui.live.responses import Responses
 
 
 class ClientPanel(Struct):
@@ -25,8 +22,6 @@ class ClientPanel(Struct):
 
     def responses(self, run: LiveRun) -> Responses:
         """Return the reader of the run's requests. Going back in time replaces the run, and with it the reader."""
-        from tui.live.responses import Responses  # The first screen needs nothing of the panel.
-
         if self._responses is None or self._responses.run is not run:
             self._responses = Responses(run)
         return self._responses

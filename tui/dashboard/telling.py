@@ -74,7 +74,7 @@ def draw_telling(canvas: Canvas, picture: Picture) -> None:
     if telling == REQUEST and picture.followed is not None:
         draw_followed(canvas, picture, picture.followed)
     elif telling == CLIENTS:
-        from tui.dashboard.client_panel import draw_client_panel  # The first screen needs nothing of the panel.
+        from tui.dashboard.client_panel import draw_client_panel  # The first screen does not draw the panel.
 
         draw_client_panel(canvas, picture)
     elif telling == OPENING and canvas.height >= 3:
