@@ -42,7 +42,7 @@ class ClientControl:
     @property
     def _services(self) -> list[str]:
         """The visible services that have a column."""
-        return [service for service in self.view.cost_table_services if service in self._responses.columns]
+        return self._responses.with_columns(self.view.cost_table_services)
 
     # ------------------------------------------------------------ requests
 

@@ -60,16 +60,11 @@ def section_heights(panel_height: int) -> _Heights:
     return _Heights(requests, replicas, room - requests - replicas)
 
 
-def panel_services(responses: Responses, services: Sequence[str]) -> list[str]:
-    """Return those of the services that have a column."""
-    return [service for service in services if service in responses.columns]
-
-
 def draw_client_panel(canvas: Canvas, picture: Picture) -> None:
     """Draw the panel for the services whose tiles are visible."""
     panel = picture.view.client_panel
     responses = panel.responses(picture.run)
-    services = panel_services(responses, picture.view.cost_table_services)
+    services = responses.with_columns(picture.view.cost_table_services)
     heights = section_heights(canvas.height)
     all_rows = responses.rows(services)
     rows = visible_rows(all_rows, heights.requests, panel.selected)
@@ -121,7 +116,7 @@ def _draw_keys(canvas: Canvas, picture: Picture, responses: Responses, services:
     reach = reach_of(session.world, panel.client, session.spec.clients)
     writer = client_label(responses, panel.client, reach, services)
     is_wide = canvas.width >= _WIDE
-    write = f"put {next_value(responses.rows(tuple(responses.columns)))}"
+    write = f"put {next_value(responses.all_rows())}"
 
     hints = [f"{keys['client_write']}: {write} as {writer}", f"{keys['client_read']}: get"]
     hints.append(f"{keys['client_switch']}: {'switch client' if is_wide else 'client'}")
@@ -132,9 +127,8 @@ def _draw_keys(canvas: Canvas, picture: Picture, responses: Responses, services:
         hints = ["arrows: select", "enter: replay", f"{keys['out']}: back", *hints]
     else:
         hints += [f"{keys['next_pane']}: select", f"{keys['out']}: close", "enter: replay"]
-    draw_hint(
-        canvas, canvas.height - 1, *hints, after=len(view.message) + 2 if view.message else 0, color=canvas.colors.text
-    )
+    message_end = len(view.message) + 2 if view.message else 0
+    draw_hint(canvas, canvas.height - 1, *hints, after=message_end, color=canvas.colors.text)
 
 
 def _lay_out(
@@ -145,7 +139,8 @@ def _lay_out(
     The labels are the longest that leave the cells enough room. The columns are equal if that is enough for all of
     them, and otherwise each gets the room for its shortest wordings first.
     """
-    needs, preferred = [], []
+    needs = []
+    preferred = []
     for service in services:
         cells = [cell_wordings(row.responses[service], picture.run.now) for row in rows if service in row.responses]
         need = max(map(cell_len, [picture.heading(service)[0], *(wordings[-1] for wordings in cells)]))
@@ -153,18 +148,17 @@ def _lay_out(
         preferred.append(_GAP + max(need, _USUAL_CELL, *(cell_len(wordings[0]) for wordings in cells)))
 
     is_wide = width >= _WIDE
+    enough = needs if is_wide else preferred
     for labels in _label_wordings(responses, rows, services):
         first = max(map(cell_len, ("on the servers", *labels)))
-        if first + sum(needs if is_wide else preferred) <= width:
+        if first + sum(enough) <= width:
             break
     if is_wide:  # Leave room for a side, so that the columns do not move when a partition starts.
         first = max(first, min(cell_len(f"10.0 s app1 (majority) put {KEY}=apple"), width - sum(needs)))
 
     room = width - first
-    if max(needs if is_wide else preferred) * len(needs) <= room:
-        weights = [1] * len(needs)
-    else:
-        weights = _widened(needs, preferred, room)
+    can_be_equal = max(enough) * len(needs) <= room
+    weights = [1] * len(needs) if can_be_equal else _widened(needs, preferred, room)
     edges = [first + room * sum(weights[:count]) // sum(weights) for count in range(len(weights) + 1)]
     return [clip(label, first) for label in labels], edges
 
@@ -190,7 +184,9 @@ def _label_wordings(responses: Responses, rows: Sequence[Row], services: Sequenc
     time_width = max(map(cell_len, times), default=0)
     client_width = max(map(cell_len, clients), default=0)
 
-    with_time, with_key, shortest = [], [], []
+    with_time = []
+    with_key = []
+    shortest = []
     for row, time, client in zip(rows, times, clients, strict=True):
         padded = client.ljust(client_width)
         request = f"get {KEY}" if row.written is None else visible(f"put {KEY}={row.written}")
@@ -244,8 +240,8 @@ def _draw_replicas(cell: Canvas, column: PanelColumn) -> None:
 def _replica_line(value: str, replicas: Sequence[Replica], width: int) -> str:
     """Return a line such as `apple: n1 n2, n5 (hint)`, or a shorter form that fits into `width`."""
     # A server that has the value itself can also hold a hint of it, which adds nothing here.
-    holders = {replica.server for replica in replicas if replica.value == value and not replica.state}
     own = [replica for replica in replicas if replica.value == value]
+    holders = {replica.server for replica in own if not replica.state}
     own = [replica for replica in own if not (replica.state and replica.server in holders)]
     groups = {}
     for state in sorted({replica.state for replica in own}):

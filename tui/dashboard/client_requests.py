@@ -32,7 +32,7 @@ def readers(session: Session, current: str) -> list[str]:
 
 def write_commands(responses: Responses, services: Sequence[str], acks: Acks) -> dict[str, str]:
     """Return the command that writes the next value, for each of the services that can store one now."""
-    value = next_value(responses.rows(tuple(responses.columns)))
+    value = next_value(responses.all_rows())
     commands = {service: responses.columns[service].write_command(value, acks) for service in services}
     return {service: command for service, command in commands.items() if command}
 

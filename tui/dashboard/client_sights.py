@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from playground.io.escaping import visible
-from playground.status.words import listed
+from playground.status.words import as_sentence, listed
 from tui.dashboard.sights import Sight, Situation
 from tui.live.response_text import lacked_majority
 from tui.live.responses import Response, Row, Verdict
@@ -27,11 +27,11 @@ def written(now: Situation) -> Sight | None:
     if not acknowledged:
         return Sight(f"No system acknowledged {write}.", is_final=True)
 
-    sentence = f"{_subject(now, acknowledged)} acknowledged {write}."
+    sentence = as_sentence(f"{_titles(now, acknowledged)} acknowledged {write}")
     if others:
         needs_majority = len(others) == 1 and lacked_majority(now.responses, others[0])
         reason = ", because it needs a majority" if needs_majority else ""
-        sentence += f" {_subject(now, others)} did not{reason}."
+        sentence += " " + as_sentence(f"{_titles(now, others)} did not{reason}")
     return Sight(sentence, is_final=True)
 
 
@@ -45,7 +45,7 @@ def read_in_partition(now: Situation) -> Sight | None:
 
     sentences = []
     if stale := _having(reads, Verdict.STALE):
-        sentences.append(f"{_subject(now, stale)} stayed available but missed a write (a stale read).")
+        sentences.append(as_sentence(f"{_titles(now, stale)} stayed available but missed a write (a stale read)"))
     stale_services = {response.service for response in stale}
     failed = [read for read in _having(reads, Verdict.FAILED) if read.service not in stale_services]
     if failed:
@@ -66,16 +66,16 @@ def read_after_heal(now: Situation) -> Sight | None:
     lost = _having(responses, Verdict.LOST)
     sentences = []
     if conflicts:
-        sentences.append(f"{_subject(now, conflicts)} kept both values (a conflict).")
+        sentences.append(as_sentence(f"{_titles(now, conflicts)} kept both values (a conflict)"))
     if lost:
         operation = lost[-1].operation
         with_setting = f" with {operation.setting}" if operation.setting else ""
         loss = visible(f"lost {operation.written}, which it had acknowledged{with_setting}")
-        sentences.append(f"{_subject(now, lost[-1:])} {loss}.")
+        sentences.append(as_sentence(f"{_titles(now, lost[-1:])} {loss}"))
 
     affected = {response.service for response in (*conflicts, *lost)}
     if unaffected := [read for read in reads if read.service not in affected]:
-        sentences.append(f"{_subject(now, unaffected)} lost no acknowledged writes.")
+        sentences.append(as_sentence(f"{_titles(now, unaffected)} lost no acknowledged writes"))
     return Sight(" ".join(sentences), is_final=True)
 
 
@@ -83,7 +83,7 @@ def _rows(now: Situation) -> list[Row]:
     """Return the panel's requests to the services on the screen."""
     if now.responses is None:
         return []
-    return now.responses.rows([service for service in now.titles if service in now.responses.columns])
+    return now.responses.rows(now.responses.with_columns(now.titles))
 
 
 def _latest_reads(now: Situation) -> list[Response]:
@@ -99,9 +99,3 @@ def _having(responses: Iterable[Response], verdict: Verdict) -> list[Response]:
 def _titles(now: Situation, responses: Iterable[Response]) -> str:
     """List the responses' services, as in `the ring and Raft`."""
     return listed(list(dict.fromkeys(now.titles[response.service] for response in responses)))
-
-
-def _subject(now: Situation, responses: Iterable[Response]) -> str:
-    """List the responses' services for the start of a sentence."""
-    titles = _titles(now, responses)
-    return titles[0].upper() + titles[1:]

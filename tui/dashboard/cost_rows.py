@@ -188,13 +188,15 @@ def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) ->
             continue
         cells = _cells(run, step)
         spans = (*step.faults, *step.repairs, *step.ended)
+        nodes = frozenset(chain.from_iterable(span.targets for span in spans))
+        reaction_times = {service: reaction.time for service, reaction in step.reactions.items()}
         row = CostRow(
             time=step.time,
             names=names_of_step(run.session, step),
             cells=cells,
             severity=severity(chain.from_iterable(cells.values())),
-            nodes=frozenset(node for span in spans for node in span.targets),
-            reactions={service: reaction.time for service, reaction in step.reactions.items()},
+            nodes=nodes,
+            reactions=reaction_times,
         )
         ends = [time.stop for time in row.reactions.values()]
         ends += [fault.until for fault in step.faults]

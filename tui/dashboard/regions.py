@@ -124,7 +124,8 @@ def _cost_rows(height: int, view: Viewpoint) -> CostRoom:
     if view.description or view.telling == RESULT:  # The steps tell of the earlier actions.
         rows = COSTS_FRAME + _by_height(height, low=1, usual=2, tall=4)
         return CostRoom(rows, rows)
-    most = 1 if height < 22 else _by_height(height, low=2, usual=3 if height < ROOMY else MOST_ROWS, tall=MOST_ROWS)
+    usual = 3 if height < ROOMY else MOST_ROWS
+    most = 1 if height < 22 else _by_height(height, low=2, usual=usual, tall=MOST_ROWS)
     # The story gives up rows for later actions, so that the tiles keep their size. With the focus, it gets them back.
     kept = _by_height(height, low=most - 1, usual=1, tall=most - 1)
     if view.focus == STORY and height < TALL:

@@ -350,8 +350,7 @@ class Tour:
     # ------------------------------------------------------------ the client panel
 
     def _requests(self, run: LiveRun) -> list[Row]:
-        responses = self._panel.responses(run)
-        return responses.rows(tuple(responses.columns))
+        return self._panel.responses(run).all_rows()
 
     def _request_at(self, run: LiveRun, at: int) -> Row | None:
         """Return the last of the panel's requests that was sent at the instant `at`, if there is one."""
@@ -439,15 +438,14 @@ class Tour:
     def _situation(self, run: LiveRun, service: str, waited: int) -> Situation:
         """Collect the facts from which a step's `sight` describes `service`, `waited` microseconds after the action."""
         title = run.monitor.title(service)
-        monitor = run.monitor.services[service]
         return Situation(
             state=run.session.state(service),
             title=title,
             old_leader=self._old_leader,
             waited=waited,
-            has_shards_down=bool(monitor.shards_down()),
+            has_shards_down=bool(run.monitor.services[service].shards_down()),
             loads=_loads_by_title(run),
-            has_waiting_clients=monitor.outcome().is_unserved,
+            has_waiting_clients=run.readings.of(service).outcome.is_unserved,
             responses=self._panel.responses(run),
             titles={name: run.monitor.title(name) for name in run.watched},
         )

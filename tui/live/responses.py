@@ -6,7 +6,7 @@ request of a client, which usually goes to several services at the same instant.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
 from typing import NamedTuple
 
@@ -96,6 +96,14 @@ class Responses:
         self._operations: dict[int, Operation] = {}
         """The requests that were recognized, by id. A column may not recognize them again, as after a topic change."""
         self._classified = 0
+
+    def with_columns(self, services: Iterable[str]) -> list[str]:
+        """Return those of the services that have a column."""
+        return [service for service in services if service in self.columns]
+
+    def all_rows(self) -> list[Row]:
+        """Return the requests to any service, whether or not it is visible."""
+        return self.rows(tuple(self.columns))
 
     def rows(self, services: Sequence[str]) -> list[Row]:
         """Return the requests to any of the services, in the order in which they were sent."""
