@@ -205,7 +205,7 @@ def _draw_headings(inner: Canvas, picture: Picture, services: Sequence[str], edg
     colors = inner.colors
     titles = ["your requests, oldest first", "your requests"]
     if hidden:
-        titles = [f"your requests ({hidden} older not shown)", f"your requests ({hidden} more)", *titles[1:]]
+        titles = [f"your requests ({hidden} more not shown)", f"your requests ({hidden} more)", *titles[1:]]
     inner.text(0, 0, f"{first_fit(titles, edges[0] - 1)} ", colors.bright, bold=True)
     for service, cell in zip(services, _cells(inner, 0, 1, edges), strict=True):
         title, _ = picture.heading(service)

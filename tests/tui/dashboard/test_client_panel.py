@@ -126,7 +126,7 @@ def assert_verdicts_match_the_checkers(panel):
     for service in panel.services:
         harm = panel.run.monitor.services[service].harm
         counts = Counter(panel.verdicts(service))
-        assert (counts[Verdict.LOST], counts[Verdict.STALE]) == (harm.lost - harm.regained, harm.stale), service
+        assert (counts[Verdict.LOST], counts[Verdict.STALE]) == (harm.lost, harm.stale), service
 
 
 @pytest.mark.parametrize("seed", cases(slow=range(1, 4), long=range(4, 20)))

@@ -45,7 +45,7 @@ class KeeperColumn(PanelColumn):
         return "a majority of the servers stored it"
 
     def why_stale(self) -> str:
-        return "each server serves reads from its own copy, without contacting the leader"
+        return "each server serves reads from its own replica, without contacting the leader"
 
     why_empty = why_stale
 
