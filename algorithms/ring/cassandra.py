@@ -191,10 +191,10 @@ class CassandraMachine(RingMachine, WallClock):
         nodes: tuple[str, ...],
         settings: RingSettings,
         table: Ring | None = None,
-        removal: EditionRules | None = None,  # The released name. It holds all rules of the edition.
+        edition: EditionRules | None = None,
     ) -> None:
         self.state = CassandraState(name, table or first_ring(nodes, settings), settings)
-        self.state.edition = removal or EditionRules()
+        self.state.edition = edition or EditionRules()
         self._unanswered: dict[str, None] = {}
         """The peers that have not answered since a restart."""
         self._terminations: list[int] = []

@@ -23,6 +23,7 @@ MEMBERS = {
     "algorithms.paxos.state:State": "patience=timeout",
     "algorithms.primary_backup.machine:PrimaryBackupMachine": "patience=takeover_delay",
     "algorithms.replicated.client_request:Request": "answered_by=record_response",
+    "algorithms.ring.cassandra:CassandraState": "removal=edition",
     "nodes.agenda:Agenda": "ticket=reserve_ticket",
     "nodes.environment:Environment": "ends_remnants=replans_lifted_faults",
     "nodes.faults:When": "deed=trigger",
@@ -90,6 +91,7 @@ MEMBERS = {
         "shortage=missing_quorum lack_of_room=full_disk_clause favourite=leading_candidate"
     ),
     "playground.status.servers:Servers": "way_back=recovery_commands short_cuts=cut_links_headline",
+    "playground.status.state:Past": "patience=slow_threshold",
     "playground.status.state:ServiceState": "stoppages=unavailabilities stoppage_of=unavailability_of",
     "playground.status.timeline:Timeline": "patience=slow_threshold",
     "playground.systems.broker.checks.seeks:Seeks": "sought=record_seek",

@@ -31,9 +31,13 @@ def is_worth_showing(load: LoadLog | None, limits: LoadSpec) -> bool:
     return not is_screen_load(limits) or bool(load.of_servers)
 
 
-def with_load(figures: ServiceFigures, load: LoadLog | None, limits: LoadSpec, log: OutageLog) -> ServiceFigures:
-    """Add the overloads of the servers' capacity or else of their CPUs, and the utilization if it was measured."""
-    overloads = (load.overloads if load else ()) or processor_overloads(log)
+def with_load(
+    figures: ServiceFigures, load: LoadLog | None, limits: LoadSpec, log: OutageLog | None = None
+) -> ServiceFigures:
+    """Add the utilization, if measured, and the overloads: of the servers' capacity, or else of the CPUs in `log`."""
+    overloads = load.overloads if load else ()
+    if not overloads and log is not None:
+        overloads = processor_overloads(log)
     overloaded_for = sum(overload.length for overload in overloads)
     if load is None:
         return replace(figures, overloads=overloads, overloaded_for=overloaded_for or None)

@@ -5,6 +5,8 @@ At a release, save them: `python -P tests/helpers/members.py > tests/surface/COM
     module:Class.name                  a constant, field, property or attribute
     module:Class.name(self, a, b=...)  a function, method or constructor
     async module:Class.name(self)      a coroutine function
+
+With `--all`, it lists those of every public name, for `COMMIT.all-members.gz`.
 """
 
 from __future__ import annotations
@@ -41,6 +43,8 @@ PASSED_TO_USERS = (
 """The guides use instances of these classes without importing or naming the classes."""
 PYTHON_PAGES = ("guide/system-as-a-plug-in", "guide/trio-programs", "guide/pytest-plugin", "guide/model-checking")
 """On these pages, a capitalized name in backticks is a class. Elsewhere, most such names are message types."""
+PLACEHOLDER_INIT = "_no_init_or_replace_init"
+"""A subclass of `Protocol` has this constructor, which accepts any arguments, until its first instance is created."""
 PROTOCOLS = ("__aenter__", "__aiter__", "__bool__", "__call__", "__enter__", "__getitem__", "__iter__", "__len__")
 
 
@@ -56,6 +60,14 @@ def documented():
                 yield f"{module}:{name}"
     for page in PYTHON_PAGES:
         yield from _classes_named_in((ROOT / "docs" / f"{page}.md").read_text("utf-8"), homes)
+
+
+def public():
+    """Yield the `module:name` of every public name, except in modules that need a browser or a missing library."""
+    for module, *names in map(str.split, public_names.lines_of(ROOT)):
+        with suppress(ModuleNotFoundError):
+            import_module(module)
+            yield from (f"{module}:{name}" for name in names)
 
 
 def _classes_named_in(text, homes):
@@ -92,6 +104,8 @@ def _assigned_in(method):
 
 
 def _line(place, value):
+    if inspect.isclass(value) and value.__init__.__name__ == PLACEHOLDER_INIT:
+        return place
     if callable(value) and _is_ours(value) and not isinstance(value, enum.EnumType):
         with suppress(NameError, TypeError, ValueError):  # Some classes have no signature.
             prefix = "async " if inspect.iscoroutinefunction(value) else ""
@@ -141,4 +155,5 @@ def _attribute_breakage(place):
 
 
 if __name__ == "__main__":
-    print(*sorted({line for place in set(documented()) for line in lines_of(place)}), sep="\n")
+    places = set(public() if "--all" in sys.argv else documented())
+    print(*sorted({line for place in places for line in lines_of(place)}), sep="\n")

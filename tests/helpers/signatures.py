@@ -82,11 +82,19 @@ def misfit(line):
     return f"{line}: {reasons[0]}" if all(reasons) else None
 
 
+def _new_keywords(function):
+    """Return the current names of the parameters that `compat` accepts under an old name, also for a constructor."""
+    for wrapped in (function, function.__init__, function.__new__):
+        if names := getattr(wrapped, "new_keywords", None):
+            return names
+    return {}
+
+
 def _misfit_of(function, old):
     fixed = [each.arg for each in (*old.posonlyargs, *old.args) if each in old.posonlyargs or each.arg == "self"]
     places = [each.arg for each in (*old.posonlyargs, *old.args)]
     named = {each.arg: default for each, default in zip(old.kwonlyargs, old.kw_defaults, strict=True)}
-    new = getattr(function, "new_keywords", {})
+    new = _new_keywords(function)
     try:
         today = inspect.signature(function)
         today.bind(*places[: len(places) - len(old.defaults)], **{key: 0 for key in named if named[key] is None})

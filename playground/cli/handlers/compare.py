@@ -67,10 +67,10 @@ class Presentation(NamedTuple):
     """For the terminal, beginning with the headline."""
     page: Callable[[str, str], bytes]
     """Makes the page for a headline and a verdict."""
-    findings: Callable[[], Findings]
-    """Collects the contents of the Markdown report."""
     facts: Mapping[str, Any] = {}
     """Further fields for JSON."""
+    findings: Callable[[], Findings] | None = None
+    """Collects the contents of the Markdown report, if there is one."""
 
 
 class Comparison:
@@ -212,7 +212,7 @@ class Comparison:
             output.write(junit(list(map(_suite, self.scenarios, results))))
         if output := outputs.get("--html"):
             output.write(shown.page(shown.headline, decision.outcome))
-        if output := outputs.get("--markdown"):
+        if shown.findings and (output := outputs.get("--markdown")):
             subject = Subject(self._setups(), self._comment, self._command(table.seeds))
             output.write(as_markdown(subject, shown.findings()).encode())
         return decision.exit_code
@@ -267,7 +267,7 @@ class Comparison:
         gap = [""] if question else []
         lines = [headline, *question, *gap, *table.lines(width_of_tables()), *notes]
         page = partial(as_page, table, notes=[*filter(None, [self._question]), *notes])
-        return Presentation(headline, lines, page, partial(findings_of, table, self._name, self._left_out))
+        return Presentation(headline, lines, page, findings=partial(findings_of, table, self._name, self._left_out))
 
     def _assumed(self) -> list[str]:
         """The cluster that all designs have, if they do. Otherwise the table's headings say how they differ."""

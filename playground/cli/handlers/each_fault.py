@@ -145,7 +145,7 @@ class EachFault(Comparison):
         if not _fits(len(lines), survey, table.verbose):
             lines = [*findings, *self._advice(FaultReport(survey, self._cure, Detail.BRIEF), verbose=False)]
         page = partial(grid_as_page, report.grid(), notes=notes)
-        return Presentation(headline, lines, page, partial(self._review, survey, report), facts)
+        return Presentation(headline, lines, page, facts, partial(self._review, survey, report))
 
     def _review(self, survey: Survey, report: FaultReport) -> Findings:
         """Collect the contents of the Markdown report."""

@@ -81,7 +81,7 @@ class RowChoice:
         all_rows: Sequence[Row],
         verbose: bool,
         always: Sequence[str],
-        with_impact: bool,
+        with_impact: bool = False,
     ) -> None:
         self._columns = columns
         self._rows = {(row.service, row.figure): row for row in all_rows}

@@ -147,7 +147,7 @@ def in_cluster(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) ->
     from algorithms.ring.pool import PooledDriver
 
     edition = EditionRules(*(getattr(spec.rules, name) for name in EditionRules._fields))
-    tcp_variants: dict[Any, Any] = {RingMachine: partial(CassandraMachine, removal=edition), Driver: PooledDriver}
+    tcp_variants: dict[Any, Any] = {RingMachine: partial(CassandraMachine, edition=edition), Driver: PooledDriver}
     machine = tcp_variants.get(factory.func, factory.func)
     return partial(machine, *factory.args, **factory.keywords)
 

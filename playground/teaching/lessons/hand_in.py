@@ -37,7 +37,7 @@ class HandIn(NamedTuple):
 
     commands: dict[int | None, list[Written]]
     answers: dict[int, Written]
-    errors: dict[int, str]
+    errors: dict[int, str] = {}  # noqa: RUF012 (the reader passes its own)
     """The syntax error in each line that was ignored, by line number."""
 
     def commands_for(self, page: int) -> list[Written]:

@@ -1,5 +1,6 @@
 """Documented methods, fields and arguments keep working. Each release has written its own `tests/surface/*.members`."""
 
+import gzip
 import re
 from pathlib import Path
 from typing import NamedTuple
@@ -9,6 +10,7 @@ from helpers.members import attributes_of, breakage
 from lark import Token
 from msgspec.structs import astuple, replace
 
+from algorithms.ring.cassandra import CassandraMachine
 from playground import Cluster, Scenario, Spec
 from playground.runs.chaos.drawing import as_stated
 from playground.runs.chaos.profiles import Chaos
@@ -24,6 +26,25 @@ RELEASES = {path.stem: path.read_text("utf-8").splitlines() for path in sorted(S
 def test_every_documented_member_still_works(release):
     assert len(RELEASES[release]) > 2_000
     assert list(filter(None, map(breakage, RELEASES[release]))) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("path", sorted(SURFACE.glob("*.all-members.gz")), ids=lambda path: path.name)
+def test_undocumented_functions_and_classes_keep_their_arguments_and_members(path):
+    """A name that was deleted without a successor has left the release's list of names, and is exempt."""
+    listed = path.with_name(path.name.replace(".all-members.gz", ".names")).read_text("utf-8").splitlines()
+    kept = {f"{module}:{name}" for module, *names in map(str.split, listed) for name in names}
+    lines = gzip.decompress(path.read_bytes()).decode().splitlines()
+    pinned = [line for line in lines if re.search(r"[\w.]+:\w+", line)[0] in kept]
+    assert len(pinned) > 0.9 * len(lines)
+    assert list(filter(None, map(breakage, pinned))) == []
+
+
+def test_a_constructors_renamed_argument_needs_an_entry_in_compat(monkeypatch):
+    line = "algorithms.ring.cassandra:CassandraMachine(name, nodes, settings, table=..., removal=...)"
+    assert breakage(line) is None
+    monkeypatch.setattr(CassandraMachine, "__init__", CassandraMachine.__init__.__wrapped__)
+    assert breakage(line)
 
 
 def test_every_tile_part_in_the_guide_is_pinned():

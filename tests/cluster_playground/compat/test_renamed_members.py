@@ -39,7 +39,7 @@ def test_each_old_name_reads_a_member_that_the_class_has(place):
     kind = getattr(import_module(module), name)
     assigned = attributes_assigned_by(kind)
     for old, new in new_names(MEMBERS[place]).items():
-        assert hasattr(kind, new) or new in assigned
+        assert hasattr(kind, new) or new in assigned or new in inspect.get_annotations(kind)
         if f"{name}.{new}" in OVERRIDABLE:
             assert getattr(kind, old) is getattr(kind, new)
         else:
