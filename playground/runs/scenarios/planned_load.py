@@ -7,15 +7,17 @@ from collections.abc import Iterable, Iterator, Sequence
 from algorithms.units import SECOND
 from playground.runs.steps.line import Line
 from playground.session.language.steps import After, At, Every, ExpectFor, Now, Step, Wait, commands_in
-from playground.session.language.values import OnNodes, SetLoad
+from playground.session.language.values import OnLinks, OnNodes, SetLoad
 from playground.session.load import NO_CAPACITY, usual_rate, why_too_heavy
 from playground.session.plugin.registry import system_of
-from playground.session.spec import Spec
+from playground.session.spec import SERVICE_TIME, Spec
 
 HEAVY_RATE = 100
 """Whoever sets a workload to more requests a second probably asks about load."""
 MANY_REQUESTS = 40_000
 """A request takes one or two milliseconds to simulate and check, so these take about a minute."""
+BOTTLENECKS = ("slow-node", "disk slow", "limit")
+"""The faults that make requests queue even if the servers have no capacity limit."""
 
 
 def capacity_hint(spec: Spec, lines: Sequence[Line]) -> Iterator[str]:
@@ -24,7 +26,11 @@ def capacity_hint(spec: Spec, lines: Sequence[Line]) -> Iterator[str]:
     unlimited = [name for name, system in systems.items() if system.capacity and not system.has_own_queues]
     if spec.load.capacity or spec.gateways or not unlimited:
         return
-    factors = [command.factor for line in lines for command in commands_in(line.step) if isinstance(command, SetLoad)]
+    commands = [command for line in lines for command in commands_in(line.step)]
+    faults = {command.fault for command in commands if isinstance(command, OnNodes | OnLinks)}
+    if spec.service_time > SERVICE_TIME or faults.intersection(BOTTLENECKS):
+        return
+    factors = [command.factor for command in commands if isinstance(command, SetLoad)]
     if factors and spec.production:
         return  # Its assumptions say the same.
     is_heavy = any(usual_rate(spec, service) > HEAVY_RATE for service in unlimited)

@@ -22,12 +22,12 @@ from helpers.ring.server_talk import explained, notes, timers
 from helpers.ring.values import clock, deleted, written
 
 from algorithms.lives import Life
-from algorithms.machine import Asked, CancelTimer, Cell, Failed, Ok, Save, Saved, Send, Started, Unknown
+from algorithms.machine import Asked, CancelTimer, Cell, Failed, Ok, Save, Saved, Send, SetTimer, Started, Unknown
 from algorithms.ring import rules
 from algorithms.ring.client import RingClient, describe_command
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import AddNode, Delete, Found, Quorum, Read, RemoveNode, SetWeight, Write
-from algorithms.ring.messages import ChangeRequest, ReadRequest, WriteRequest
+from algorithms.ring.messages import OVERLOADED, ChangeRequest, ReadRequest, WriteRequest
 from algorithms.ring.preload import DOT
 from algorithms.ring.versions import Dot, VectorClock, Version, join
 
@@ -467,3 +467,17 @@ def test_a_refused_read_has_failed_even_after_an_unanswered_try() -> None:
     effects = reply(machine, "n3", "refused", reason="no")
     assert outcome(effects) == Failed("no")
     assert explained(effects, rules.OUTCOME) == [{"request": describe_command(GET), "failure": "no", "silent": ()}]
+
+
+# ---------------------------------------------------------------- overload
+
+
+def test_with_backoff_the_wait_after_an_overload_has_full_jitter_and_doubles() -> None:
+    machine = client(tells_busy_from_dead=True, busy_retries=3, busy_backoff=1_000)
+    effects = ask(machine, GET)
+    waits = []
+    for _ in range(3):
+        effects = reply(machine, targets(effects)[0], "refused", reason=f"{OVERLOADED}: 2 replicas are busy")
+        waits += [(effect.shortest, effect.longest) for effect in effects if isinstance(effect, SetTimer)]
+        effects = fire(machine, "try 1")
+    assert waits == [(0, 1_000), (0, 2_000), (0, 4_000)]

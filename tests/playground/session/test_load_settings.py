@@ -58,6 +58,7 @@ def test_real_clients_get_no_capacity():
         ("set traffic=50 / load 2 / load 3", "set capacity=100"),
         ("load 2", "set capacity=100"),
         ("set workload.raft.rate=200", "set capacity=100"),
+        ("load 2 / slow n1 -- * 50ms", "set capacity=100"),
         ('set capacity=100 / set shed_after=1s / set services=["ring"]', "time out after 250ms"),
         ("set capacity=10", "below 30"),
         ("use dashboard / set capacity=100", "has no effect on keeper"),
@@ -68,6 +69,18 @@ def test_real_clients_get_no_capacity():
 def test_what_does_less_than_it_seems_gets_one_remark(lines, words):
     (remark,) = read(lines).remarks
     assert words in remark
+
+
+@pytest.mark.parametrize("bottleneck", ["slow-node n1 5ms", "limit n1 -- * 10kB/s", "set service_time=2ms"])
+def test_load_is_not_called_ineffective_beside_another_bottleneck(bottleneck):
+    assert not read(f"{bottleneck} / load 2").remarks
+
+
+def test_the_clusters_backoff_reaches_every_system_that_retries():
+    spec = read('set services=["ring","raft","broker","balancer"] / set capacity=100 / set retry_backoff=70ms').spec
+    ring, raft, broker, balancer = (under_load(spec, service) for service in spec.services)
+    assert ring.client.busy_backoff == raft.client.busy_backoff == 70_000
+    assert broker.client.retry_backoff == balancer.settings.retry_backoff == 70_000
 
 
 def test_retries_are_kafkas_alone_unless_there_is_a_capacity():
