@@ -16,6 +16,7 @@ from textual.geometry import Region
 
 from playground.teaching.first_steps import WHOLE_COURSE
 from playground.teaching.lessons import Stage, load
+from playground.teaching.lessons.catalogue import HOME
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.web import web_page
@@ -133,14 +134,10 @@ def test_the_picture_for_a_phone_keeps_a_record_that_reads_like_another():
     assert [scene.phone_frames[0].count("Sue buys") for scene in scenes] == counts
 
 
-@pytest.mark.slow
-def test_the_white_bar_is_white_in_both_themes():
-    table = unpacked(web_page(load("raft-log-replication")), "data-clips")
-    bars = set()
-    for text, *runs in table["rows"]:
-        inks = [ink for ink, count in zip(runs[::2], runs[1::2], strict=True) for _ in range(count)]
-        bars |= {inks[found.start()] for found in re.finditer("┃", text)}
-    assert {(table["inks"][ink][0], table["inks"][ink][2]) for ink in bars} == {("#ffffff", "#ffffff")}
+def test_no_caption_names_a_colour_that_swaps_between_the_themes():
+    files = list(HOME.glob("*.md"))
+    assert len(files) >= len(WHOLE_COURSE)
+    assert [file.name for file in files if re.search(r"\b(white|black)\b", file.read_text("utf-8"))] == []
 
 
 @pytest.mark.parametrize("name", cases(slow=["zab"], long=[name for name in WHOLE_COURSE if name != "zab"]))

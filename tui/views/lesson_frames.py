@@ -1,6 +1,6 @@
 """Paints the frames of a lesson's web page, with the layout and the painters of the terminal.
 
-Frames have the dark palette in both themes of a page, because captions name its colours, as in "the white bar".
+Frames have the dark palette in both themes of a page, like a terminal in a window.
 """
 
 from __future__ import annotations
