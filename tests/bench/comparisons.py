@@ -24,6 +24,8 @@ sys.path.append(str(Path(__file__).parents[1] / "helpers"))
 from drawn_comparisons import drawn_comparison
 from figures import Figure
 
+from playground.debug.reports.comparison_table import DURING_FAULTS
+
 TREE = Path(__file__).resolve().parents[2]
 SCRIPT = "t.chaos"
 """Every headline has this name."""
@@ -75,10 +77,16 @@ def rows_of(service: str, report: str) -> dict[str, list[str]]:
 
 
 def agree(service: str, new: Watched, old: Watched) -> bool:
-    """Releases choose and label their rows differently, so only the common ones count."""
+    """Releases choose and label their rows differently, so only the common ones count.
+
+    Availability and latency count only if both reports take them from the same requests.
+    """
     new_rows = rows_of(service, new.report)
     old_rows = rows_of(service, old.report)
-    return new.code == old.code and all(new_rows[label] == old_rows[label] for label in new_rows.keys() & old_rows)
+    labels = new_rows.keys() & old_rows
+    if (DURING_FAULTS in new.report) != (DURING_FAULTS in old.report):
+        labels = {label for label in labels if not label.startswith(("availability", "latency"))}
+    return new.code == old.code and all(new_rows[label] == old_rows[label] for label in labels)
 
 
 def main() -> int:
