@@ -2,11 +2,13 @@
 
 import gzip
 import re
+from importlib import import_module
 from pathlib import Path
 from typing import NamedTuple
 
 import pytest
 from helpers.members import attributes_of, breakage
+from helpers.signatures import OURS
 from lark import Token
 from msgspec.structs import astuple, replace
 
@@ -28,12 +30,25 @@ def test_every_documented_member_still_works(release):
     assert list(filter(None, map(breakage, RELEASES[release]))) == []
 
 
+def has_its_libraries(module):
+    try:
+        import_module(module)
+    except ModuleNotFoundError as error:
+        return error.name.partition(".")[0] in OURS  # A lost module of ours must fail the test.
+    return True
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("path", sorted(SURFACE.glob("*.all-members.gz")), ids=lambda path: path.name)
 def test_undocumented_functions_and_classes_keep_their_arguments_and_members(path):
-    """A name that was deleted without a successor has left the release's list of names, and is exempt."""
+    """A name that was deleted without a successor has left the release's list of names, and is exempt.
+
+    So is a module that needs a library which is not installed.
+    """
     listed = path.with_name(path.name.replace(".all-members.gz", ".names")).read_text("utf-8").splitlines()
-    kept = {f"{module}:{name}" for module, *names in map(str.split, listed) for name in names}
+    kept = {
+        f"{module}:{name}" for module, *names in map(str.split, listed) if has_its_libraries(module) for name in names
+    }
     lines = gzip.decompress(path.read_bytes()).decode().splitlines()
     pinned = [line for line in lines if re.search(r"[\w.]+:\w+", line)[0] in kept]
     assert len(pinned) > 0.9 * len(lines)
