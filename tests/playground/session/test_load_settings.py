@@ -71,7 +71,9 @@ def test_what_does_less_than_it_seems_gets_one_remark(lines, words):
     assert words in remark
 
 
-@pytest.mark.parametrize("bottleneck", ["slow-node n1 5ms", "limit n1 -- * 10kB/s", "set service_time=2ms"])
+@pytest.mark.parametrize(
+    "bottleneck", ["slow-node n1 5ms", "disk n1 slow 50ms", "limit n1 -- * 10kB/s", "set service_time=2ms"]
+)
 def test_load_is_not_called_ineffective_beside_another_bottleneck(bottleneck):
     assert not read(f"{bottleneck} / load 2").remarks
 
