@@ -25,7 +25,7 @@ from algorithms.machine import Note, counted
 from nodes.observation import Observation, Turn
 from playground.debug.travel.comparison import words_of
 from playground.io.errors import BadInput, RunFailed
-from playground.io.processes import begin_worker, end_workers, result_of
+from playground.io.processes import begin_worker, close_result_pipe, end_workers, result_of
 from playground.io.signals import interrupts_held
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
@@ -75,6 +75,7 @@ class FirstRun:
                 raise BadInput("the process of the second run was killed, perhaps because memory ran out") from None
             except BaseException:
                 end_workers(others)
+                close_result_pipe(pool)
                 raise
 
 

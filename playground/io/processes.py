@@ -104,8 +104,20 @@ class Processes(Workers):
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """End the processes, whatever they are doing."""
         end_workers(self._others)
+        close_result_pipe(self._pool)
         self._pool.shutdown(wait)
         rmtree(self._scratch, ignore_errors=True)
+
+
+def close_result_pipe(pool: ProcessPoolExecutor) -> None:
+    """Close this process's writing end of the pipe for results, for which the pool has no public method.
+
+    A worker may have been terminated partway through a large result. Unless the pipe reports the end of the file, the
+    pool's thread waits forever for the rest, and so does `shutdown`.
+    """
+    results = getattr(pool, "_result_queue", None)  # It is None after a shutdown.
+    if writer := getattr(results, "_writer", None):
+        writer.close()
 
 
 def _worker_context() -> BaseContext:
