@@ -178,6 +178,21 @@ def _between(first: Sample, last: Sample) -> LoadWindow:
     )
 
 
+class Congestion(NamedTuple):
+    """The times at which each server's queue made requests slow, or dropped any."""
+
+    spans: Mapping[str, Spans]
+
+    def congested(self, time: range) -> list[str]:
+        """List the servers that were congested for a good part of this time."""
+        names = []
+        for name, spans in self.spans.items():
+            length = sum(len(range(max(since, time.start), min(until, time.stop))) for since, until in spans.all)
+            if length > GOOD_PART * len(time):
+                names.append(name)
+        return sorted(names)
+
+
 class LoadMeter:
     """Tell it of each request, and call `sample` from `next_sample` on. A wait of `slow_threshold` makes a request
     slow."""
@@ -226,14 +241,14 @@ class LoadMeter:
         if len(self._samples) > MOST_SAMPLES:
             del self._samples[1 : MOST_SAMPLES // 2 : 2]
 
+    @property
+    def congestion(self) -> Congestion:
+        """A view that stays up to date. A result holds it instead of the meter, whose gauges refer to the world."""
+        return Congestion(self._congestion)
+
     def congested(self, time: range) -> list[str]:
         """List the servers whose queues made requests slow, or dropped any, for a good part of this time."""
-        names = []
-        for name, spans in self._congestion.items():
-            length = sum(len(range(max(since, time.start), min(until, time.stop))) for since, until in spans.all)
-            if length > GOOD_PART * len(time):
-                names.append(name)
-        return sorted(names)
+        return self.congestion.congested(time)
 
     def present(self) -> PresentLoad | None:
         """Return how full the servers are; None at first, when a few requests would seem a high rate."""

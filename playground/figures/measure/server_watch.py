@@ -19,7 +19,7 @@ LOOK = 50_000
 class ServerWatch:
     """Looks at the servers at fixed instants, and after each command that changes what they can do.
 
-    `on_change` gets the previous diagnosis and the time. `load` is that of the `ServiceContext`.
+    `on_change` gets the previous diagnosis and the time. The `ServiceContext` gets the congestion of `load`.
     """
 
     def __init__(
@@ -42,7 +42,7 @@ class ServerWatch:
             diagnoses=Diagnoses(),
             clients_take_turns=state.clients_take_turns,
             timeouts=timeouts,
-            load=load,
+            load=load.congestion if load else None,
             obstacles=ObstacleLog(),
         )
         self.down = DownShards(timeline.slow_threshold)
