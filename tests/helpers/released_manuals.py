@@ -8,6 +8,7 @@ from helpers.manual import as_kept, pages
 
 RELEASED = Path(__file__).parents[1] / "released"
 NEWEST_FIRST = (
+    "2e3e60308",
     "0795f34c8",
     "131a1471",
     "f579b7b6",
