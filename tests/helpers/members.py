@@ -1,4 +1,4 @@
-"""Lists the methods, fields and arguments of everything that the manual documents.
+"""Lists the names and members that the API reference and the guides show, and checks that such a list still holds.
 
 At a release, save them: `python -P tests/helpers/members.py > tests/surface/COMMIT.members`. Each line is one of:
 
@@ -6,7 +6,7 @@ At a release, save them: `python -P tests/helpers/members.py > tests/surface/COM
     module:Class.name(self, a, b=...)  a function, method or constructor
     async module:Class.name(self)      a coroutine function
 
-With `--all`, it lists those of every public name, for `COMMIT.all-members.gz`.
+The releases 1.2.0 and 1.3.0 also listed every internal name in this format, in `COMMIT.all-members.gz`.
 """
 
 from __future__ import annotations
@@ -14,9 +14,7 @@ from __future__ import annotations
 import dis
 import enum
 import inspect
-import re
 import sys
-from collections import defaultdict
 from contextlib import suppress
 from functools import cache
 from importlib import import_module
@@ -29,54 +27,12 @@ if __name__ == "__main__":
     sys.path.pop()  # Otherwise tests/playground would hide an editable install of the package.
 
 import playground
-from helpers import public_names
-from helpers.signatures import OURS, earlier_forms, found_at, misfit, offered, parameters_of
+from helpers.documented import Manual
+from helpers.signatures import OURS, earlier_forms, found_at, misfit, parameters_of
 
-ROOT = Path(playground.__file__).parents[1]
-TILES = "tui.tiles."
-PASSED_TO_USERS = (
-    "playground.testing.trial:CheckedCluster",
-    "tui.drawing.canvas:Canvas",
-    "tui.frame.moment:Moment",
-    "tui.frame.scene:Scene",
-)
-"""The guides use instances of these classes without importing or naming the classes."""
-PYTHON_PAGES = ("guide/system-as-a-plug-in", "guide/trio-programs", "guide/pytest-plugin", "guide/model-checking")
-"""On these pages, a capitalized name in backticks is a class. Elsewhere, most such names are message types."""
 PLACEHOLDER_INIT = "_no_init_or_replace_init"
 """A subclass of `Protocol` has this constructor, which accepts any arguments, until its first instance is created."""
 PROTOCOLS = ("__aenter__", "__aiter__", "__bool__", "__call__", "__enter__", "__getitem__", "__iter__", "__len__")
-
-
-def documented():
-    """Yield the `module:name` of everything that the manual exports, imports or names, and of every tile part."""
-    yield from offered()
-    yield from PASSED_TO_USERS
-    homes = defaultdict(list)
-    for module, *names in map(str.split, public_names.lines_of(ROOT)):
-        for name in names:
-            homes[name].append(module)
-            if module.startswith(TILES):
-                yield f"{module}:{name}"
-    for page in PYTHON_PAGES:
-        yield from _classes_named_in((ROOT / "docs" / f"{page}.md").read_text("utf-8"), homes)
-
-
-def public():
-    """Yield the `module:name` of every public name, except in modules that need a browser or a missing library."""
-    for module, *names in map(str.split, public_names.lines_of(ROOT)):
-        with suppress(ModuleNotFoundError):
-            import_module(module)
-            yield from (f"{module}:{name}" for name in names)
-
-
-def _classes_named_in(text, homes):
-    """Yield the classes that a page names. An ambiguous name counts in the plug-in interface and in cited files."""
-    for name in set(re.findall(r"`([A-Z][a-z]\w+)[`.(]", text)):
-        for module in homes[name]:
-            is_cited = f"{module.replace('.', '/')}.py" in text
-            if len(homes[name]) == 1 or is_cited or module.startswith("playground.session.plugin."):
-                yield f"{module}:{name}"
 
 
 def _is_ours(value):
@@ -113,15 +69,22 @@ def _line(place, value):
     return place
 
 
-def lines_of(place):
-    """Yield the line of a documented name, and those of its members if it is a class."""
+def promised_lines(root):
+    """Return the sorted lines that a release of the source tree at `root` pins."""
+    manual = Manual(root)
+    shown_members = {*manual.members(), *PROTOCOLS}
+    return sorted({line for place in manual.places() for line in _lines_of(place, shown_members)})
+
+
+def _lines_of(place, shown_members):
+    """Yield the line of a documented name, and those of its documented members if it is a class."""
     module, name = place.split(":")
     if not hasattr(import_module(module), name):  # A submodule.
         return
     value = found_at(place)
     yield _line(place, value)
     if inspect.isclass(value):
-        for member in attributes_of(value):
+        for member in attributes_of(value) & shown_members:
             yield _line(f"{place}.{member}", getattr(value, member, None))
 
 
@@ -155,5 +118,4 @@ def _attribute_breakage(place):
 
 
 if __name__ == "__main__":
-    places = set(public() if "--all" in sys.argv else documented())
-    print(*sorted({line for place in places for line in lines_of(place)}), sep="\n")
+    print(*promised_lines(Path(playground.__file__).parents[1]), sep="\n")

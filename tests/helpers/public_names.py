@@ -1,10 +1,8 @@
-"""Prints each module of the installed playground with its public names, for `tests/surface/COMMIT.names`."""
+"""Lists the modules of a source tree with their public names, without importing them."""
 
 import ast
 from collections.abc import Iterator
 from pathlib import Path
-
-import playground
 
 PACKAGES = ("algorithms", "nodes", "playground", "tui")
 
@@ -29,13 +27,11 @@ def defined_in(module: str, source: str) -> Iterator[str]:
                 yield from (each.asname or each.name for each in aliases)
 
 
-def lines_of(root: Path) -> Iterator[str]:
+def names_by_module(root: Path) -> dict[str, list[str]]:
+    found = {}
     for package in PACKAGES:
         for path in files_of(root / package):
             module = ".".join(path.relative_to(root).with_suffix("").parts).removesuffix(".__init__")
             names = dict.fromkeys(defined_in(module, path.read_text("utf-8")))
-            yield " ".join((module, *(name for name in names if not name.startswith("_"))))
-
-
-if __name__ == "__main__":
-    print(*sorted(lines_of(Path(playground.__file__).parents[1])), sep="\n")
+            found[module] = [name for name in names if not name.startswith("_")]
+    return found

@@ -1,41 +1,15 @@
-"""How the functions and classes that a release offers are called: a line for each, with its parameters.
-
-At a release, save them: `python -P tests/helpers/signatures.py > tests/surface/COMMIT.calls`. A release offers the
-names of its API page and those that its manual, examples and labs import, each class with its public methods. Names
-given as arguments, such as `module:name`, are listed too: a name that gets an entry in `moved.py` belongs in the list.
-"""
+"""Writes a signature as a line, such as `module:name(a, b=...)`, and checks that the calls it allows still work."""
 
 from __future__ import annotations
 
 import ast
-import enum
 import inspect
-import re
-import sys
-from contextlib import suppress
 from importlib import import_module
 from operator import attrgetter
-from pathlib import Path
 
-import playground
+import playground  # noqa: F401 (it installs the old import paths)
 
 OURS = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
-TEACHING = (
-    "*.md",
-    "docs/**/*.md",
-    "examples/**/*.*",
-    "playground/extras/labs/*/*.*",
-    "tests/outside_system/*/**/*.py",
-)
-IMPORT = re.compile(rf"^ *from ((?:{'|'.join(OURS)})[\w.]*) import (\([^)]*\)|.*)", re.MULTILINE)
-
-
-def offered():
-    root = Path(playground.__file__).parents[1]
-    yield from (f"playground:{name}" for name in getattr(playground, "__all__", ()))
-    for path in (path for pattern in TEACHING for path in root.glob(pattern) if path.suffix in (".md", ".py")):
-        for module, names in IMPORT.findall(path.read_text(encoding="utf-8")):
-            yield from (f"{module}:{name}" for name in re.findall(r"(?:^|[(,])\s*(\w+)", names.partition("#")[0]))
 
 
 def found_at(place):
@@ -51,18 +25,6 @@ def parameters_of(function):
     plain = (each.replace(annotation=each.empty) for each in inspect.signature(function).parameters.values())
     shown = [each if each.default is each.empty else each.replace(default=...) for each in plain]
     return str(inspect.Signature(shown)).replace("Ellipsis", "...")
-
-
-def lines_of(place):
-    with suppress(AttributeError, ImportError):  # A module, or a name that only another release has.
-        found = found_at(place)
-        if isinstance(found, enum.EnumType) or getattr(found, "__module__", "").partition(".")[0] not in OURS:
-            return
-        with suppress(NameError, TypeError, ValueError):  # A constant, or a class that cannot tell its signature.
-            yield place + parameters_of(found)
-        for name, method in inspect.getmembers(found, inspect.isfunction) if inspect.isclass(found) else ():
-            if name[0] != "_" and method.__module__.partition(".")[0] in OURS:
-                yield f"{place}.{name}{parameters_of(method)}"
 
 
 def earlier_forms(function):
@@ -115,7 +77,3 @@ def _misfit_of(function, old):
         if argument != places[-1] or argument != getattr(function, "_old_field", None):
             return f"{argument} is in another place"
     return None
-
-
-if __name__ == "__main__":
-    print(*sorted({line for place in {*offered(), *sys.argv[1:]} for line in lines_of(place)}), sep="\n")

@@ -1,10 +1,9 @@
-"""An old name can be called as it was, not only imported. `helpers.signatures` has written `tests/surface/*.calls`."""
+"""An old name can be called as it was, not only imported. The releases up to 1.3.0 wrote `tests/surface/*.calls`."""
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
+from helpers.released_names import SURFACE, is_retired, place_of
 from helpers.signatures import found_at, misfit
 from msgspec.structs import replace
 
@@ -19,7 +18,7 @@ from playground.runs.scenario import load, read_scenario
 from playground.runs.script import Script
 from playground.session.session import Session
 
-LISTS = sorted((Path(__file__).parents[2] / "surface").glob("*.calls"))
+LISTS = sorted(SURFACE.glob("*.calls"))
 
 
 @pytest.mark.slow
@@ -27,7 +26,8 @@ LISTS = sorted((Path(__file__).parents[2] / "surface").glob("*.calls"))
 def test_every_released_call_fits_todays_signature(path):
     lines = path.read_text(encoding="utf-8").splitlines()
     assert len(lines) > 20
-    assert [why for why in map(misfit, lines) if why] == []
+    promised = [line for line in lines if not is_retired(place_of(line))]
+    assert [why for why in map(misfit, promised) if why] == []
 
 
 @pytest.mark.parametrize("parameters", ["key", "key, value, ttl", "name, value", "value, key", "key, value=..."])

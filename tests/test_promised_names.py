@@ -1,0 +1,122 @@
+"""The next release promises a new Python name only if the API reference or a guide shows it."""
+
+import re
+import sys
+from pathlib import Path
+
+import pytest
+from helpers.documented import Manual, imported_by
+from helpers.members import promised_lines
+from helpers.released_names import SURFACE, place_of
+
+import nodes
+import playground
+
+ROOT = Path(__file__).parents[1]
+NEW_MODULE = """
+LIMIT = 3
+
+def drain(node, timeout=1): ...
+
+class Pump:
+    rate = 1
+    def start(self): ...
+    def prime(self): ...
+"""
+GUIDE = "docs/guide/trio-programs.md"
+IMPORTS_DRAIN = "```python\nfrom nodes.novelty import drain\n```"
+DRAIN = ["drain(node, timeout=...)"]
+PAGES = {
+    "no page": (GUIDE, "", []),
+    "prose": (GUIDE, "A Pump can drain a node, see `nodes/novelty.py`.", []),
+    "a word without its module": (GUIDE, "Type `drain`.", []),
+    "a design document": ("docs/design/architecture.md", IMPORTS_DRAIN, []),
+    "an example": ("examples/README.md", IMPORTS_DRAIN, []),
+    "an import": (GUIDE, IMPORTS_DRAIN, DRAIN),
+    "a dotted path": (GUIDE, "Call `nodes.novelty.drain`.", DRAIN),
+    "a file": (GUIDE, "Call `drain(node)` from `nodes/novelty.py`.", DRAIN),
+    "a table": (GUIDE, "| module | names |\n| --- | --- |\n| `nodes.novelty` | `LIMIT` |", ["LIMIT"]),
+    "a class": (GUIDE, "Create a `Pump`.", ["Pump()"]),
+    "a method": (GUIDE, "Create a `Pump`.\n```python\npump.start()\n```", ["Pump()", "Pump.start(self)"]),
+    "a field": (GUIDE, "A `Pump` has a `rate`.", ["Pump()", "Pump.rate"]),
+}
+"""The path and the text of a page, and what it promises of the new module."""
+
+
+def write(path, text):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text, encoding="utf-8")
+
+
+@pytest.fixture
+def tree(tmp_path, monkeypatch):
+    """Return a source tree that has only a new module and an empty API reference."""
+    write(tmp_path / "nodes" / "novelty.py", NEW_MODULE)
+    write(tmp_path / "docs" / "reference" / "api.md", "")
+    monkeypatch.setattr(nodes, "__path__", [*nodes.__path__, str(tmp_path / "nodes")])
+    yield tmp_path
+    sys.modules.pop("nodes.novelty", None)
+    vars(nodes).pop("novelty", None)
+
+
+def promised_in(module, root):
+    return [line.partition(":")[2] for line in promised_lines(root) if place_of(line).startswith(f"{module}:")]
+
+
+@pytest.mark.parametrize(("page", "text", "promised"), PAGES.values(), ids=PAGES)
+def test_a_new_name_is_pinned_only_if_a_guide_shows_it(tree, page, text, promised):
+    write(tree / page, text)
+    assert promised_in("nodes.novelty", tree) == promised
+
+
+def test_the_api_reference_pins_an_export_with_only_the_members_that_it_shows(tree):
+    assert promised_in("playground", tree) == []
+    write(tree / "docs" / "reference" / "api.md", "### EventStream\n\n- `drain() -> list[ClusterEvent]`: Take them.")
+    pinned = {line.partition("(")[0] for line in promised_in("playground", tree)}
+    assert "EventStream.drain" in pinned
+    assert "EventStream.receive" not in pinned
+
+
+@pytest.fixture(scope="module")
+def next_release():
+    return {place_of(line) for line in promised_lines(ROOT)}
+
+
+@pytest.mark.slow
+def test_the_next_release_pins_every_export(next_release):
+    assert {f"playground:{name}" for name in playground.__all__} - next_release == set()
+
+
+@pytest.mark.slow
+def test_the_next_release_pins_every_tile_part_in_the_guide(next_release):
+    guide = (ROOT / "docs" / "guide" / "system-as-a-plug-in.md").read_text("utf-8")
+    rows = re.findall(r"^\| `(tui\.tiles\.[\w.]+)` \| (.*?) \|", guide, re.MULTILINE)
+    listed = {f"{module}:{name}" for module, names in rows for name in re.findall(r"`(\w+)`", names)}
+    assert listed
+    assert listed - next_release == set()
+
+
+COPIED_BY_USERS = (
+    "README.md",
+    "docs/**/*.md",
+    "examples/**/*.md",
+    "examples/**/*.py",
+    "playground/extras/labs/*/*.md",
+    "playground/extras/labs/*/*.py",
+    "tests/outside_system/*/**/*.py",
+)
+
+
+@pytest.mark.slow
+def test_code_that_users_copy_imports_only_promised_names():
+    """Show a new name in a guide before an example, a lab or another page uses it."""
+    promised = Manual(ROOT).places()
+    for path in SURFACE.glob("*.members"):
+        promised.update(map(place_of, path.read_text("utf-8").splitlines()))
+    for module, *names in map(str.split, (SURFACE / "2e3e60308.names").read_text("utf-8").splitlines()):
+        promised.update(f"{module}:{name}" for name in names)
+        promised.add(":".join(module.rsplit(".", 1)))  # As in `from package import module`.
+    files = [path for pattern in COPIED_BY_USERS for path in ROOT.glob(pattern)]
+    imported = {place for path in files for place in imported_by(path.read_text("utf-8"))}
+    assert imported
+    assert imported - promised == set()
