@@ -111,8 +111,8 @@ COPIED_BY_USERS = (
 def test_code_that_users_copy_imports_only_promised_names():
     """Show a new name in a guide before an example, a lab or another page uses it."""
     promised = Manual(ROOT).places()
-    for path in SURFACE.glob("*.members"):
-        promised.update(map(place_of, path.read_text("utf-8").splitlines()))
+    for path in (*SURFACE.glob("*.members"), *SURFACE.glob("*.txt")):
+        promised.update(re.findall(r"[\w.]+:\w+", path.read_text("utf-8")))
     for module, *names in map(str.split, (SURFACE / "2e3e60308.names").read_text("utf-8").splitlines()):
         promised.update(f"{module}:{name}" for name in names)
         promised.add(":".join(module.rsplit(".", 1)))  # As in `from package import module`.
