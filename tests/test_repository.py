@@ -12,6 +12,7 @@ import sys
 import tomllib
 from collections.abc import Iterable, Iterator
 from functools import cache
+from importlib.metadata import packages_distributions
 from pathlib import Path
 
 import pytest
@@ -349,6 +350,41 @@ def test_every_dependency_has_a_lower_bound_and_an_exact_pin_that_keeps_it() -> 
         (exact,) = pin.specifier
         assert exact.operator == "==", pin
         assert requirement.specifier.contains(exact.version), f"{pin} is not within {requirement}"
+
+
+EXTRAS_FOR_USERS = ("dask", "redis", "serve", "web")
+PROVIDED_MODULES = {"_pytest", "hypothesis", "pytest", "page", "pyodide"}
+"""Users bring the first three for their own tests, and the browser provides the others."""
+
+
+def imported_libraries(source: str) -> set[str]:
+    """Return the top-level names of the third-party modules that a file imports, also inside functions."""
+    modules = []
+    for node in statements(ast.parse(source)):
+        match node:
+            case ast.Import(aliases):
+                modules += [alias.name for alias in aliases]
+            case ast.ImportFrom(str(module), level=0):
+                modules.append(module)
+    return {module.partition(".")[0] for module in modules} - {*PACKAGES, *sys.stdlib_module_names}
+
+
+def test_an_import_of_a_library_is_found_wherever_it_is() -> None:
+    source = "import os, a.b\nfrom nodes import world\ndef f():\n  try: from c.d import e\n  except E: import g"
+    assert imported_libraries(source) == {"a", "c", "g"}
+
+
+@pytest.mark.slow
+def test_every_imported_library_is_a_declared_dependency() -> None:
+    """A library that is installed only because another one needs it can disappear with that one's next release."""
+    groups = [PROJECT["dependencies"], *(PROJECT["optional-dependencies"][name] for name in EXTRAS_FOR_USERS)]
+    declared = {normalized(Requirement(line).name) for group in groups for line in group}
+    provided = set(PROVIDED_MODULES)
+    for module, distributions in packages_distributions().items():
+        if declared.intersection(map(normalized, distributions)):
+            provided.add(module)
+    undeclared = {path: imported_libraries(text) - provided for path, text in sources().items()}
+    assert {path: modules for path, modules in undeclared.items() if modules} == {}
 
 
 @pytest.mark.parametrize("name", ["fakeredis", "hypothesis", "lark", "textual", "textual-serve"])
