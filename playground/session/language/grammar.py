@@ -63,7 +63,10 @@ LONGEST_GUESS = 200
 """The maximum length of a corrected line that an error message suggests."""
 
 DEEPEST = 50
-"""The maximum depth of a parse tree. It limits the nesting of parentheses and of prefixes such as `not`."""
+"""The maximum nesting of `not`, `and`, `or`, `+`, `-` and calls. Parentheses add no level to a parse tree."""
+
+_RECURSIVE_RULES = frozenset({"negated", "both", "either", "sum", "call"})
+"""The names of those operators in the grammar. No other rule can contain itself."""
 
 _AMOUNT_WITH_COMMA = re.compile(r"(?<![\w.,])\d{1,3},\d{3}(?:us|ms|s|min|h|%|[kMG]?B|(?![\w.,]))")
 """Matches an amount such as `1,500ms`."""
@@ -291,16 +294,16 @@ def _parse_tree(text: str, start: str, names: Names | None = None) -> Tree[Token
 
 
 def _check_depth(tree: Tree[Token]) -> None:
-    """Raise GrammarError if the tree is deeper than `DEEPEST`, before a recursive visitor can overflow the stack."""
-    level = [tree]
-    for _ in range(DEEPEST):
-        next_level: list[Tree[Token]] = []
-        for subtree in level:
-            next_level += [child for child in subtree.children if isinstance(child, Tree)]
-        if not next_level:
-            return
-        level = next_level
-    raise GrammarError(Token("", "", column=1), f"the expression is nested too deeply; the limit is {DEEPEST} levels")
+    """Raise GrammarError for nesting beyond `DEEPEST`, before a recursive visitor can overflow the stack."""
+    waiting = [(tree, 0)]
+    while waiting:
+        subtree, depth = waiting.pop()
+        if subtree.data in _RECURSIVE_RULES:
+            depth += 1
+        if depth > DEEPEST:
+            reason = f"the expression is nested too deeply; the limit is {DEEPEST} levels"
+            raise GrammarError(Token("", "", column=1), reason)
+        waiting += [(child, depth) for child in subtree.children if isinstance(child, Tree)]
 
 
 def _parse_tree_with_keywords_as_names(text: str, start: str, names: Names | None) -> Tree[Token]:

@@ -59,7 +59,8 @@ def _of_clusters() -> Iterator[Limit]:
 
 def _of_commands() -> Iterator[Limit]:
     yield Limit("one line of the command language", f"{grammar.LONGEST_SENTENCE:,} characters, besides quoted texts")
-    yield Limit("nesting in such a line, by parentheses or `not`", f"{grammar.DEEPEST} levels")
+    nesting = "nesting of `not`, `and`, `or`, `+`, `-` and calls in such a line; parentheses alone add no level"
+    yield Limit(nesting, f"{grammar.DEEPEST} levels")
     yield Limit("a whole number", f"64 bits, written with {amounts.LONGEST_NUMBER} digits at most")
     yield Limit("a time", f"{ranges.CENTURY // (365 * 24 * 3_600_000_000)} years")
     yield Limit("`--jobs`", f"{MOST_JOBS}; Windows uses 61 at most")
