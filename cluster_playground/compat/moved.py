@@ -218,6 +218,8 @@ MOVED = {
     "playground.debug.reports.page:Observed": ":RunTrace",
     "playground.debug.reports.page:Observers": "playground.debug.reports.trace",
     "playground.io.output_file:BEGINNINGS": "cluster_playground.compat.retired",
+    "playground.io.processes:close_result_pipe": "playground.io.process_pool",
+    "playground.io.processes:end_workers": "cluster_playground.compat.earlier_workers",
     "playground.io.ranges:MS": "algorithms.units",
     "playground.runs.chaos.fault_kinds:FaultKind": "cluster_playground.compat.earlier_faults",
     "playground.runs.chaos.fault_kinds:Misfortune": ":FaultKind",

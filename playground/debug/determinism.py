@@ -11,11 +11,10 @@ import pickle
 import tempfile
 import weakref
 from collections.abc import Iterator
-from concurrent.futures import ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import suppress
 from itertools import zip_longest
-from multiprocessing import active_children, get_context
+from multiprocessing import get_context
 from pathlib import Path
 from typing import NamedTuple
 
@@ -25,7 +24,8 @@ from algorithms.machine import Note, counted
 from nodes.observation import Observation, Turn
 from playground.debug.travel.comparison import words_of
 from playground.io.errors import BadInput, RunFailed
-from playground.io.processes import begin_worker, close_result_pipe, end_workers, result_of
+from playground.io.process_pool import WatchedPool
+from playground.io.processes import begin_worker, result_of
 from playground.io.signals import interrupts_held
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
@@ -65,17 +65,16 @@ class FirstRun:
     def repeat(self, scenario: Scenario, seed: int | None, given: str = "") -> SecondRun:
         """Play the scenario that was observed in a new Python. Raises BadInput."""
         self._flush()
-        others = active_children()
-        with ProcessPoolExecutor(1, get_context("spawn"), begin_worker) as pool:
+        with WatchedPool(1, get_context("spawn"), begin_worker) as pool:
             try:
                 with interrupts_held():
                     second = pool.submit(_second_run, self._path, scenario, seed, given, planted_now() or None)
                 return result_of(second)
             except BrokenProcessPool:
+                pool.end()
                 raise BadInput("the process of the second run was killed, perhaps because memory ran out") from None
             except BaseException:
-                end_workers(others)
-                close_result_pipe(pool)
+                pool.end()
                 raise
 
 

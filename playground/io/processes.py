@@ -15,17 +15,18 @@ import sys
 import tempfile
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import Executor, Future, ProcessPoolExecutor, wait
+from concurrent.futures import Executor, Future, wait
 from concurrent.futures.process import BrokenProcessPool
-from multiprocessing import active_children, get_context, parent_process
+from functools import partial
+from multiprocessing import get_context, parent_process
 from multiprocessing.context import BaseContext
-from multiprocessing.process import BaseProcess
 from shutil import rmtree
 from threading import Thread, active_count
 from typing import Any, TypeVar
 
 from playground.io.deadline import check_time, forget_deadline
 from playground.io.errors import BadInput
+from playground.io.process_pool import WatchedPool
 from playground.io.ranges import MOST_JOBS
 from playground.io.signals import interrupts_held
 
@@ -66,14 +67,13 @@ class Processes(Workers):
     def __init__(self, jobs: int) -> None:
         self._jobs = jobs
         self.capacity = 2 * jobs
-        self._others = active_children()
         self._scratch = tempfile.mkdtemp(prefix="playground-sweep-")
         self._pool = self._new_pool()
         self._losses: list[str] = []
         self._unfinished: set[Future[Any]] = set()
 
-    def _new_pool(self) -> ProcessPoolExecutor:
-        return ProcessPoolExecutor(self._jobs, _worker_context(), initializer=begin_worker, initargs=(self._scratch,))
+    def _new_pool(self) -> WatchedPool:
+        return WatchedPool(self._jobs, _worker_context(), partial(begin_worker, self._scratch))
 
     def __str__(self) -> str:
         return f"{self._jobs} processes"
@@ -91,6 +91,7 @@ class Processes(Workers):
 
     def _replace_pool(self, death: BrokenProcessPool) -> None:
         self._losses.append("a sweep worker died, possibly because it ran out of memory")
+        self._pool.end()
         self._pool.shutdown()
         while self._unfinished:  # Before Python 3.12, a pool may lose what is submitted while it breaks.
             self._unfinished.pop().set_exception(death)
@@ -103,21 +104,9 @@ class Processes(Workers):
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """End the processes, whatever they are doing."""
-        end_workers(self._others)
-        close_result_pipe(self._pool)
+        self._pool.end()
         self._pool.shutdown(wait)
         rmtree(self._scratch, ignore_errors=True)
-
-
-def close_result_pipe(pool: ProcessPoolExecutor) -> None:
-    """Close this process's writing end of the pipe for results, for which the pool has no public method.
-
-    A worker may have been terminated partway through a large result. Unless the pipe reports the end of the file, the
-    pool's thread waits forever for the rest, and so does `shutdown`.
-    """
-    results = getattr(pool, "_result_queue", None)  # It is None after a shutdown.
-    if writer := getattr(results, "_writer", None):
-        writer.close()
 
 
 def _worker_context() -> BaseContext:
@@ -175,13 +164,6 @@ def result_of(future: Future[Done]) -> Done:
         check_time()
         wait([future], PULSE)
     return future.result()
-
-
-def end_workers(others: Sequence[BaseProcess]) -> None:
-    """End all child processes except the `others`."""
-    for worker in active_children():
-        if worker not in others:
-            worker.terminate()
 
 
 def begin_worker(scratch: str | None = None) -> None:

@@ -1,9 +1,14 @@
-"""A pool of workers shuts down whatever its workers are doing."""
+"""A pool of workers does not hang, at whichever moment a worker is terminated or killed."""
 
+import multiprocessing
 import subprocess
 import sys
+import time
 
 import pytest
+from helpers.tiers import cases
+
+from playground.io.processes import end_workers, processes
 
 HALF_A_RESULT = '''
 import sys
@@ -45,3 +50,95 @@ def test_a_pool_shuts_down_although_a_worker_has_sent_only_part_of_its_result(tm
     script.write_text(HALF_A_RESULT, encoding="utf-8")
     ran = subprocess.run([sys.executable, script, tmp_path / "flag"], capture_output=True, text=True, timeout=60)
     assert (ran.returncode, ran.stdout, ran.stderr) == (0, "ended\n", "")
+
+
+KILLED_WORKER = '''
+import multiprocessing
+import os
+import signal
+import sys
+from multiprocessing.connection import Connection
+from pathlib import Path
+
+from playground.io.errors import BadInput
+from playground.io.processes import processes, spread
+from playground.runs.scenarios.scenario import load
+from playground.search.sweeps.batch import run_seed
+from playground.search.sweeps.sweep import Sweep
+
+
+def die_while_sending(_=None):
+    """Make this worker die as if the kernel killed it while the pipe took its result piece by piece."""
+    send = Connection._send
+
+    def send_half(connection, data):
+        send(connection, data[: len(data) // 2])
+        os.kill(os.getpid(), signal.SIGKILL)
+
+    Connection._send = send_half
+
+
+def fatal_second_seed(scenario, seed, *arguments):
+    if seed == 2:
+        die_while_sending()
+    return run_seed(scenario, seed, *arguments)
+
+
+def in_a_map():
+    try:
+        list(spread(die_while_sending, range(4), 2))
+    except BadInput as error:
+        print(error)
+
+
+def with_large_tasks_waiting():
+    """Each task is larger than a pipe, so the pool is still sending one when the workers end."""
+    try:
+        list(spread(die_while_sending, [bytes(1_000_000)] * 8, 2))
+    except BadInput as error:
+        print(error)
+
+
+def in_a_sweep():
+    Path("short.chaos").write_text('set services=["raft"]\\nwait 1s', encoding="utf-8")
+    with processes(2) as workers:
+        sweep = Sweep([load("short.chaos")], range(1, 4), workers, runner=fatal_second_seed)
+        print(*(result.verdict for result in sweep.in_order()), *set(workers.losses()))
+
+
+if __name__ == "__main__":
+    multiprocessing.set_start_method(sys.argv[2])
+    globals()[sys.argv[1]]()
+    assert not multiprocessing.active_children()
+'''
+OUTPUTS = {
+    "in_a_map": "a sweep worker was killed",
+    "with_large_tasks_waiting": "a sweep worker was killed",
+    "in_a_sweep": "pass error pass a sweep worker died",
+}
+IN_CI = [("in_a_map", "spawn"), ("with_large_tasks_waiting", "fork"), ("in_a_sweep", "fork")]
+OTHERS = [(use, method) for use in OUTPUTS for method in ("fork", "forkserver", "spawn") if (use, method) not in IN_CI]
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="pipes on Windows carry whole messages")
+@pytest.mark.parametrize(("use", "start_method"), cases(slow=IN_CI, long=OTHERS))
+def test_a_worker_that_is_killed_while_it_sends_its_result_is_reported(use, start_method, tmp_path):
+    script = tmp_path / "killed.py"
+    script.write_text(KILLED_WORKER, encoding="utf-8")
+    command = [sys.executable, script, use, start_method]
+    ran = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=60)
+    assert (ran.returncode, ran.stderr) == (0, "")
+    assert ran.stdout.startswith(OUTPUTS[use])
+
+
+@pytest.mark.slow
+def test_a_pool_leaves_other_child_processes_alone_and_the_released_function_ends_them():
+    others = multiprocessing.active_children()
+    with processes(2):
+        child = multiprocessing.get_context("spawn").Process(target=time.sleep, args=(600,), daemon=True)
+        child.start()
+    child.join(0.1)
+    assert child.is_alive()
+    end_workers(others)
+    child.join()
+    assert child.exitcode != 0
