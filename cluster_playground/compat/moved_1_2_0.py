@@ -224,6 +224,7 @@ OF_1_2_0 = {
     "playground.session.workload:NEXT": ":LOOP_TIMER",
     "playground.session.workload:SKIPPED": ":SKIPPED_OPERATION_TIME",
     "playground.session.workload:TRICKLE": ":IDLE_LOAD_FACTOR",
+    "playground.session.workload:_make": ":_create_workload",  # Pickled with each result that had a capacity.
     "playground.session.workload:why_not_only": ":check_selected_operations",
     "playground.session.workload:working": ":with_workload",
     "playground.status.election_story:SETTLING_IN": ":JOIN_GRACE_PERIOD",

@@ -24,7 +24,7 @@ MEMBERS = {
     "algorithms.primary_backup.machine:PrimaryBackupMachine": "patience=takeover_delay",
     "algorithms.replicated.client_request:Request": "answered_by=record_response",
     "algorithms.ring.cassandra:CassandraState": "removal=edition",
-    "nodes.agenda:Agenda": "ticket=reserve_ticket",
+    "nodes.agenda:Agenda": "ticket=reserve_ticket _latest=_last_arrivals _rng=_rngs",
     "nodes.environment:Environment": "ends_remnants=replans_lifted_faults",
     "nodes.faults:When": "deed=trigger",
     "nodes.network:Link": (
