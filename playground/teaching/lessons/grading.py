@@ -31,7 +31,7 @@ from playground.teaching.lessons.library import by_release, continued, released
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
 from playground.teaching.lessons.replay import RecordPlayer
 from playground.teaching.lessons.scene import breach
-from playground.teaching.lessons.wording import lacking, why_refused
+from playground.teaching.lessons.wording import unmet_demands, why_refused
 
 LARGEST = MB
 """Bytes of a solution or a record."""
@@ -342,7 +342,8 @@ class _Examiner:
             player.turn_to(page)
             player.submit(source)
             player.run_on()
-            self.remarks[page] = "; ".join(lacking(player.goal.needs if player.goal else (), player.scene, player.say))
+            missing = unmet_demands(player.goal, player.scene, player.say) if player.goal else []
+            self.remarks[page] = ". ".join(missing)
         return self._grade(self.exercises, None)
 
     # ------------------------------------------------------------ a file of commands
@@ -391,6 +392,6 @@ class _Examiner:
             self._run_until(scene.now + goal.within)
         if not scene.is_reached:
             broken = breach(goal, scene.commands)
-            missing = [player.say(*broken)] if broken else lacking(goal.needs, scene, player.say)
+            missing = [player.say(*broken)] if broken else unmet_demands(goal, scene, player.say)
             missing = [why_refused(goal, scene, player.say)] if scene.dead_end else missing
-            self.remarks[player.number] = "; ".join(refused + missing) if lines else "no valid commands submitted"
+            self.remarks[player.number] = ". ".join(refused + missing) if lines else "no valid commands submitted"

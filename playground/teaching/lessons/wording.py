@@ -128,6 +128,22 @@ def lacking(needs: tuple[Need, ...], scene: Scene, say: Phrases) -> list[str]:
     ]
 
 
+def unmet_demands(goal: Goal, scene: Scene, say: Phrases) -> list[str]:
+    """Return a sentence for each condition of the goal that is not yet met. Its bare text would read like a success."""
+    sentences = []
+    for text, needs in demands(goal, say).items():
+        missing = [need for need in needs if not scene.fulfils(need)]
+        if not missing:
+            continue
+        condition = text.removesuffix(".")
+        facts = lacking(tuple(need for need in missing if not need.text), scene, say)
+        if facts:
+            sentences.append(say("not-yet-met-because", condition, "; ".join(facts)))
+        else:
+            sentences.append(say("not-yet-met", condition))
+    return sentences
+
+
 def why_lost(goal: Goal, scene: Scene, say: Phrases) -> str:
     """Why the watched goal can no longer be reached; empty if nothing says so."""
     if broken := breach(goal, scene.commands):
