@@ -21,7 +21,7 @@ from collections.abc import Callable
 from itertools import chain
 from typing import ClassVar
 
-from algorithms.machine import Record, TimerFired, counted
+from algorithms.machine import Erase, Record, TimerFired, counted
 from algorithms.ring import rules
 from algorithms.ring.expulsion import newly_expelled
 from algorithms.ring.machine import RingMachine
@@ -35,7 +35,9 @@ from algorithms.ring.messages import (
     RingIs,
     Store,
 )
+from algorithms.ring.storage import PREFIX
 from algorithms.ring.table import Ring
+from algorithms.ring.tombstones import purged_clock
 from algorithms.ring.versions import VectorClock, covers
 from nodes.agenda import Arrival
 from nodes.observation import Turn
@@ -462,7 +464,7 @@ class RingNarrator(Narrator):
     def _report_resurrection(self, state: RingState, turn: Turn | None) -> None:
         """Report a deleted value that is back. To the nodes it is an ordinary value, so nothing else would show it."""
         if turn is not None and turn.node in state.states and cites(turn, rules.TOMBSTONE):
-            self._note_dropped_tombstones(state, turn.node)
+            self._note_dropped_tombstones(state, turn)
 
         for (name, key), clock in self._dropped_tombstones.items():
             if _holds_deleted(state, name, key, clock):
@@ -472,10 +474,15 @@ class RingNarrator(Narrator):
                 self._stop_watching(key)
                 return  # The loop still iterates over the old records, which may have this key again.
 
-    def _note_dropped_tombstones(self, state: RingState, name: str) -> None:
-        """Record the tombstones that a node has dropped. Only the last `MAX_KEYS` records are kept."""
-        for key, clock in state.states[name].tombstones.forgotten().items():
-            self._dropped_tombstones[name, key] = clock
+    def _note_dropped_tombstones(self, state: RingState, turn: Turn) -> None:
+        """Record the tombstones that a node has dropped in this turn. Only the last `MAX_KEYS` records are kept."""
+        erased_cells = [effect.cell for effect in turn.effects if type(effect) is Erase]
+        for cell in erased_cells:
+            key = cell.removeprefix(PREFIX)
+            clock = purged_clock(state.states[turn.node], key)
+            if clock is not None:
+                self._dropped_tombstones.pop((turn.node, key), None)  # It becomes the newest record.
+                self._dropped_tombstones[turn.node, key] = clock
         newest = list(self._dropped_tombstones.items())[-MAX_KEYS:]
         self._dropped_tombstones = dict(newest)
 
