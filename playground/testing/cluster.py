@@ -31,6 +31,7 @@ from nodes.world import World
 from playground.io.errors import BadInput
 from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down, removed_nodes
+from playground.runs.commands.one_move_at_a_time import until_accepted
 from playground.runs.conditions.asked_by_tests import TextQuestion, names_now
 from playground.runs.conditions.inquiry import Inquiry
 from playground.runs.playing.blocks import block, block_use_in
@@ -247,7 +248,7 @@ class Cluster(TypedFaults):
     async def do(self, line: str) -> Any:
         """Carry out a command, or any lines of a script. Returns the outcome of a single request, and otherwise
         None. Only the outcomes `Failed` and `Unknown` are false. A refused `cas` is `Ok(False)`, so read its
-        `value`.
+        `value`. As in a script, a change of Cassandra's members first waits for the previous one.
 
         Raises BadInput for a mistake, and AssertionError if an `expect`, a `wait until` or another step fails.
         """
@@ -258,7 +259,10 @@ class Cluster(TypedFaults):
         command: str | Command = line
         if self.session.spec.script_rules:
             command = parse(line, "do", names=names_now(self.session, self._names))
+            await self._until_accepted(command)
             await self._until_elected(command)
+        elif parsed := self.session.among_nodes(line, self._names):
+            await self._until_accepted(parsed)
         done = carry_out(self.session, command, "do", self._names)
         if done.nodes:
             self._names[IT] = done.nodes
@@ -280,6 +284,10 @@ class Cluster(TypedFaults):
         await self._until_elected(command)
         with self._blocks.holding(command, self._names):
             yield
+
+    async def _until_accepted(self, command: Command) -> None:
+        for at in until_accepted(lambda: self.session, command):
+            await self.host.sleep(at - self.world.now)
 
     async def _until_elected(self, command: Command) -> None:
         for at in until_elected(self.session, bind(command, self._names)):

@@ -197,6 +197,8 @@ class Prompt:
         self._session = session
         self._write = write
         self._lines: Queue[bytes] = Queue(1)
+        self._current: tuple[str, Callable[[], Done]] | None = None
+        """The line that is waiting for its turn, and the function that carries it out."""
         self._open: list[Done] = []
         self._notices = 0
 
@@ -214,18 +216,23 @@ class Prompt:
 
     def attend(self) -> None:
         """Carry out a line if one has been typed, and report the requests that have ended."""
-        line = "" if self._lines.empty() else self._lines.get().decode(errors="replace").strip()
-        if line and not line.startswith("#"):
-            self._carry_out(line)
+        if self._current is None and not self._lines.empty():
+            line = self._lines.get().decode(errors="replace").strip()
+            if line and not line.startswith("#"):
+                self._current = line, self._remote.when_accepted(line, "standard input")
+        if self._current is not None:
+            with suppress(NotYet):
+                self._carry_out(*self._current)
+                self._current = None
         for done in list(self._open):
             with suppress(NotYet):
                 how, value = self._remote.outcome(done)
                 self._open.remove(done)
                 self._say(f"{done.text}: {_in_words(done, how, value)}")
 
-    def _carry_out(self, line: str) -> None:
+    def _carry_out(self, line: str, do: Callable[[], Done]) -> None:
         try:
-            done = self._remote.do(line, "standard input")
+            done = do()
         except BadInput as mistake:
             tell(f"playground: {mistake}")
             if not os.isatty(0):  # A person sees the message and types again; a script does not.

@@ -9,10 +9,12 @@ from contextlib import suppress
 import tomli_w
 from msgspec.structs import replace
 
+from playground.debug.travel.final_outcomes import with_final_outcomes
 from playground.debug.travel.sharing import as_scenario, timed_steps
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import adds_node, carry_out
 from playground.runs.commands.one_move_at_a_time import would_wait
+from playground.runs.scenarios.scenario import Scenario, read_scenario, script_scenario
 from playground.session.default_cluster import CLUSTERS, SCREENS, TILES, named_cluster
 from playground.session.editions import FAULT_EDITION, LOAD_EDITION, PRODUCTION_EDITION, ZONE_EDITION
 from playground.session.language import Ask, Command, Who, parse, write
@@ -34,7 +36,7 @@ def as_script(run: Recording, seen: Collection[str] = ()) -> str | None:
 
     Its report has at least the services that the user has `seen`.
     """
-    return header + _steps(run) if (header := header_of(run, seen)) else None
+    return header + _steps(run, header) if (header := header_of(run, seen)) else None
 
 
 def header_of(run: Recording, seen: Collection[str] = ()) -> str:
@@ -52,13 +54,21 @@ def header_of(run: Recording, seen: Collection[str] = ()) -> str:
 def as_file(run: Recording, path: str, seen: Collection[str] = ()) -> str:
     """A script, unless the path ends in .toml or the cluster needs TOML."""
     if not path.lower().endswith(".toml"):
-        return as_script(run, seen) or as_scenario(run, TITLE)
+        return as_script(run, seen) or _as_full_scenario(run)
     match _cluster_of(run, seen):
         case (name, []):
-            tables: dict[str, object] = {"title": TITLE, "use": name, "seed": run.seed, "steps": _steps(run)}
+            steps = _steps(run, header_of(run, seen))
+            tables: dict[str, object] = {"title": TITLE, "use": name, "seed": run.seed, "steps": steps}
             tables["cluster"] = _editions_of(run.spec)
             return tomli_w.dumps(tables, multiline_strings=True)
-    return as_scenario(run, TITLE)
+    return _as_full_scenario(run)
+
+
+def _as_full_scenario(run: Recording) -> str:
+    def read(draft: Recording) -> Scenario:
+        return read_scenario(as_scenario(draft, TITLE), TITLE, "save")
+
+    return as_scenario(with_final_outcomes(run, read), TITLE)
 
 
 def _editions_of(spec: Spec) -> dict[str, int]:
@@ -112,8 +122,12 @@ def _settings_for(spec: Spec, base: Spec) -> list[str] | None:
     return None
 
 
-def _steps(run: Recording) -> str:
-    return timed_steps(replace(run, interventions=tuple(_actions(run))))
+def _steps(run: Recording, header: str) -> str:
+    def read(draft: Recording) -> Scenario:
+        return script_scenario(header + timed_steps(draft), TITLE, "save")
+
+    actions = replace(run, interventions=tuple(_actions(run)))
+    return timed_steps(with_final_outcomes(actions, read))
 
 
 def _actions(run: Recording) -> Iterator[Intervention]:

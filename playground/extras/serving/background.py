@@ -88,7 +88,7 @@ class Served:
 
     def do(self, command: str) -> Done:
         """Carry out a line of the command language. Raises BadInput."""
-        return self._call(lambda: self._remote.do(command, "console"))
+        return self._call(self._remote.when_accepted(command, "console"))
 
     def ask(self, question: str) -> Any:
         """The answer to a question such as `leader(raft)`: a name, a number, a truth value, a list or None."""

@@ -90,10 +90,11 @@ class Control:
     async def _do(self, body: bytes) -> Any:
         command = _read(body, Do, '{"command": "kill n1"}').command
         remote = self._remote
+        do = remote.when_accepted(command, "the command")
 
         def carry_out() -> tuple[Done, float]:
             try:
-                return remote.do(command, "the command"), remote.session.world.now / SECOND
+                return do(), remote.session.world.now / SECOND
             except BadInput as mistake:
                 if self._is_strict:
                     remote.mistakes.append(f"{brief(command)} ({mistake})")

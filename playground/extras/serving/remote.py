@@ -5,13 +5,14 @@ from __future__ import annotations
 import threading
 import time
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from functools import cache
 from typing import Any, TypeVar
 
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.extras.serving.server import Server, real_now
+from playground.runs.commands.one_move_at_a_time import until_accepted
 from playground.runs.commands.several import one_by_one
 from playground.runs.conditions.asked_by_tests import TextQuestion
 from playground.runs.playing.result import RunResult
@@ -122,13 +123,37 @@ class Remote:
 
     def do(self, command: str, where: str) -> Done:
         """Carry out a command, in which `it` means the nodes of the one before. Raises BadInput."""
+        done = next(self._carry_out(command, where, may_wait=False))
+        assert isinstance(done, Done), "Without waits, there is only the result."
+        return done
+
+    def when_accepted(self, command: str, where: str) -> Callable[[], Done]:
+        """What to submit to `do` a command. As in a script, a change of Cassandra's members waits for the last one."""
+        progress = self._carry_out(command, where, may_wait=True)
+        resume_at = 0
+
+        def resume() -> Done:
+            nonlocal resume_at
+            if self.session.world.now >= resume_at:
+                step = next(progress)
+                if isinstance(step, Done):
+                    return step
+                resume_at = step
+            raise NotYet
+
+        return resume
+
+    def _carry_out(self, command: str, where: str, *, may_wait: bool) -> Iterator[int | Done]:
+        """Yield the instants that a membership change should wait for, and finally the result."""
         parsed = self.session.among_nodes(command, self._names)
         singles = one_by_one(self.session, parsed) if parsed and is_several(parsed) else (command,)
         for single in singles:
+            if parsed and may_wait:
+                yield from until_accepted(lambda: self.session, parsed if isinstance(single, str) else single)
             done = self.session.do(single, where, self._names)
         if done.nodes:
             self._names[IT] = done.nodes
-        return done
+        yield done
 
     def outcome(self, done: Done) -> tuple[str, Any]:
         """How a client's request has ended: `ok` with its value, or `failed` or `unknown` with the reason."""

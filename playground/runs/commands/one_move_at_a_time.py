@@ -45,7 +45,7 @@ def moving_service(session: Session, command: Command) -> str:
 
 def until_answered(session: Callable[[], Session], command: Command) -> Generator[int, None, None]:
     """Wait until the earlier changes have their responses, so that this command cannot overtake them."""
-    service = _paced_service(session(), command)
+    service = moving_service(session(), command)
     if not service:
         return
     deadline = session().world.now + longest_reaction(session().spec)
@@ -62,7 +62,7 @@ def until_accepted(
     duration have ended, at `faults_end_at`. After that, the caller sends the command, and the service may reject it.
     The `session` is asked anew each time, since going back in time replaces it.
     """
-    service = _paced_service(session(), command)
+    service = moving_service(session(), command)
     if not service:
         return None
 
@@ -106,15 +106,6 @@ def run_until_accepted(session: Session, command: Command, run_to: Callable[[int
 def would_wait(session: Session, command: Command) -> bool:
     """Return whether `until_accepted` would delay the command now."""
     return next(until_accepted(lambda: session, command), None) is not None
-
-
-def _paced_service(session: Session, command: Command) -> str:
-    """Return the `moving_service`, unless the command names its client.
-
-    Every recorded command does, and a script that was saved from a recording must repeat it at the same instant.
-    """
-    names_client = isinstance(command, Ask) and command.client is not None
-    return "" if names_client else moving_service(session, command)
 
 
 def _awaits_response(session: Session, service: str) -> bool:

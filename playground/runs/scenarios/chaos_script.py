@@ -46,7 +46,9 @@ from playground.runs.scenarios.script_header import (
 from playground.runs.scenarios.single_fault import FAULT, with_fault, without_fault
 from playground.runs.steps.follow import followed_lines, with_time_to_follow, without_follow
 from playground.runs.steps.line import Line
+from playground.runs.steps.saved_steps import marked_as_saved
 from playground.session.default_cluster import FOR_SCRIPTS
+from playground.session.editions import FAULT_EDITION
 from playground.session.language import Names, Step, introduced, names_of, parse_step, write_duration
 from playground.session.language.names import next_name
 from playground.session.language.requests import nodes_of
@@ -172,6 +174,8 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     spec, all_settings = build_cluster(header, overrides, place)
 
     lines = tuple(read_steps(step_texts, spec, place))
+    if FAULT_EDITION in values_by_key(tuple(header.settings.values())):
+        lines = marked_as_saved(lines)
     lines = with_fault(lines, spec, settings, where)
     lines = tuple(with_time_to_follow(lines, spec))
     lines = with_waits(lines, spec)  # Must follow the two calls above, which can change how the script ends.

@@ -34,6 +34,7 @@ from playground.io.escaping import as_argument, brief, visible, visible_lines
 from playground.io.folders import state_folder
 from playground.io.input_file import read_standard_input, read_text
 from playground.io.notices import inform
+from playground.io.release import SIGNATURE
 from playground.io.tables import Table, merged, read_toml
 from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
 from playground.runs.chaos.fitting import for_production, preserving_settings
@@ -72,6 +73,7 @@ from playground.runs.scenarios.toml_tables import (
     step_texts,
 )
 from playground.runs.steps.line import Line
+from playground.runs.steps.saved_steps import marked_as_saved
 from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.editions import FAULT_EDITION, FAULTS_1, LOAD_EDITION, PRODUCTION_EDITION, ZONE_EDITION, ZONES_1
 from playground.session.language import Ask, write_step
@@ -542,6 +544,7 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
     title = root.line("title")
     description = visible_lines(root.text("story", default="")).strip()
     seed = root.whole("seed", default=1)
+    pins_editions = SIGNATURE in source or root.table("cluster").has(FAULT_EDITION)
 
     # Translate product and setting names to the playground's own, and fill in defaults from the preset in `use`.
     # These calls modify `root`, so they must precede `_read_cluster`.
@@ -553,6 +556,8 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
     spec = _read_cluster(root)
     starts_slowly = has_real_start(spec, switches)
     lines = _read_lines(root, spec, where, starts_slowly=starts_slowly)
+    if pins_editions:
+        lines = marked_as_saved(lines)
     chaos = read_chaos_table(root, spec, lines) if root.has("chaos") else None
 
     default_settle = REAL_SETTLE if starts_slowly else time_to_settle(spec, SETTLE)

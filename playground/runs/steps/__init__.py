@@ -12,6 +12,7 @@
     claims               records each step's result, and words those that have failed
     readings             what the steps have seen, for the report
     request_outcomes     whether the requests of the steps have ended as they should
+    saved_steps          recognizes the steps that were saved from a recording
 
 Start with `script`. A step's grammar is in playground/session/language.
 """

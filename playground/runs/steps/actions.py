@@ -16,7 +16,7 @@ be elected, and for a request to be answered.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import nullcontext
 from typing import TYPE_CHECKING
 
@@ -31,9 +31,10 @@ from playground.runs.commands.one_move_at_a_time import Delay, moving_service
 from playground.runs.commands.several import at_an_operators_pace, leaving_nodes
 from playground.runs.commands.standing_faults import StandingFault, restarting_halted
 from playground.runs.commands.step_warnings import WAITED
-from playground.runs.steps.claims import claim
+from playground.runs.steps.claims import claim, refusal_remedy, with_remedy
 from playground.runs.steps.line import Line
 from playground.runs.steps.request_outcomes import StepRequest
+from playground.runs.steps.saved_steps import is_recorded_request
 from playground.runs.steps.state import GRID, LONGEST_WAIT, ScriptState, Thread
 from playground.session.language import parse
 from playground.session.language.names import IT
@@ -80,10 +81,9 @@ def act(
             with restarting_halted(script.session, script.where) if is_random_fault else nullcontext():
                 done, undo = _carry_out(script, action, names, source_line)
         except BadInput as error:
-            expects_refusal = action.refused
-            if line is None or not expects_refusal:
+            if line is None:
                 raise
-            claim(script, line, held=True, detail=str(error))
+            _accept_rejection(script, line, action, error)
             continue
 
         _track_kills(script, action.command, done, is_in_sequence=line is not None)
@@ -204,6 +204,16 @@ def _undo(script: ScriptState, standing: StandingFault) -> Thread:
 # ---------------------------------------------------------------- bookkeeping for the verdict on the steps
 
 
+def _accept_rejection(script: ScriptState, line: Line, action: StepAction, error: BadInput) -> None:
+    """Record that a command marked `refused` was rejected before it was sent. Raises BadInput if it is not marked."""
+    if action.refused:
+        claim(script, line, held=True, detail=str(error))
+    elif isinstance(action.command, Ask):
+        raise BadInput(with_remedy(str(error), refusal_remedy(line, action))) from None
+    else:
+        raise error
+
+
 def _note_progress(script: ScriptState, line: Line, action: StepAction) -> None:
     """Record that the current step is about to give its next command."""
     script.actions_done += 1
@@ -250,6 +260,7 @@ def _track_outcome(script: ScriptState, line: Line, action: StepAction, done: Do
             refused=action.refused,
             is_expected=script.killed_by_chaos.get(Named(client), False),
             client=client,
+            remedy=refusal_remedy(line, action),
         )
         script.asked.append(request)
         script.changes.add(script.session, done.request_id)
@@ -260,15 +271,31 @@ def _track_outcome(script: ScriptState, line: Line, action: StepAction, done: Do
         script.awaited.append((line, done.text))
 
 
+def excuse_pending_requests(script: ScriptState, lines: Sequence[Line]) -> None:
+    """Let the requests fail that were pending when a session was saved. Its recording ends before their responses.
+
+    Call this at the last step. The report still lists each rejection.
+    """
+    if not script.is_saved_session:
+        return
+    answers = script.session.answers
+    answers.copy_outcomes_from(script.session.world)
+    recorded = {line.number for line in lines if is_recorded_request(line)}
+    for index, request in enumerate(script.asked):
+        if request.line in recorded and answers.outcome(request.request_id) is None:
+            script.asked[index] = replace(request, is_expected=True)
+
+
 # ---------------------------------------------------------------- the waits of a chaos script
 
 
 def _until_its_turn(script: ScriptState, action: StepAction, line: Line | None) -> Thread:
     """Delay a membership change until the service can accept it, unless its step expects a rejection.
 
-    A random fault has no `line`, and never waits, so that it also tests the rejections.
+    A random fault has no `line`, and never waits, so that it also tests the rejections. A request that was saved from a
+    recording must be repeated at the same instant.
     """
-    if line is None:
+    if line is None or is_recorded_request(line):
         return
     if action.refused:
         yield from one_move_at_a_time.until_answered(lambda: script.session, action.command)

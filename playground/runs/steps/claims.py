@@ -12,12 +12,13 @@ from playground.runs.conditions.evaluation import calls_in
 from playground.runs.conditions.impossible import impossible
 from playground.runs.steps.line import Claim, Line
 from playground.runs.steps.member_changes import change_complaint
-from playground.runs.steps.request_outcomes import complaint
+from playground.runs.steps.request_outcomes import StepRequest, complaint
 from playground.runs.steps.state import LONGEST_WAIT, ScriptState
 from playground.session.language import write_duration, write_step
 from playground.session.language.conditions import Both, Call, Condition, Either, ValueComparison, asks
 from playground.session.language.figures import BY_QUESTION, RECOVERY, Unit
-from playground.session.language.steps import Expect, ExpectFor, Wait, WaitUntil, introduced
+from playground.session.language.requests import is_several
+from playground.session.language.steps import Expect, ExpectFor, StepAction, Wait, WaitUntil, introduced
 
 MOST_NAMED = 1_000
 """How many failed steps a report names. The limit is only for generated scenarios."""
@@ -107,22 +108,51 @@ def _about_the_loop(script: ScriptState, line: Line, held: bool) -> str:
 
 def with_requests(script: ScriptState) -> list[Claim]:
     """All claims so far by time, and one for each request whose outcome its step either forbids or requires."""
-    world = script.session.world
-    answers = script.session.answers
-    answers.copy_outcomes_from(world)
+    script.session.answers.copy_outcomes_from(script.session.world)
     claims = list(script.claims)
     for request in script.asked:
-        wrong = complaint(request, answers)
-        ended_at = world.answered_at.get(request.request_id, script.now)
-        if request.request_id in script.changes and not script.has_random_faults:
-            setback = script.changes.setback(script.session, request.request_id)
-            wrong = change_complaint(request, setback)
-            ended_at = setback.at if setback else ended_at
+        wrong, ended_at = _check_request(script, request)
+        if wrong and not request.refused:
+            wrong = with_remedy(wrong, request.remedy)
         if wrong or request.refused:
             text = f"{request.text} refused" if request.refused else request.text
             at = ended_at - script.start
             claims.append(Claim(line=request.line, text=text, at=at, held=not wrong, detail=wrong or "refused"))
     return sorted(claims, key=attrgetter("at"))
+
+
+def _check_request(script: ScriptState, request: StepRequest) -> tuple[str, int]:
+    """Return what is wrong with the outcome of a request, or an empty text, and the true time at which it ended."""
+    session = script.session
+    ended_at = session.world.answered_at.get(request.request_id, script.now)
+    if request.request_id not in script.changes or script.has_random_faults:
+        return complaint(request, session.answers), ended_at
+    setback = script.changes.setback(session, request.request_id)
+    return change_complaint(request, setback), setback.at if setback else ended_at
+
+
+def should_say_refused(script: ScriptState, request: StepRequest) -> bool:
+    """Return whether the request's step passes with `refused`, and either has that word or depends on it."""
+    wrong_with, _ = _check_request(script, replace(request, refused=True))
+    wrong_without, _ = _check_request(script, replace(request, refused=False, is_expected=False))
+    return not wrong_with and (request.refused or bool(wrong_without))
+
+
+def refusal_remedy(line: Line, action: StepAction) -> str:
+    """Explain where the word `refused` makes a step accept the rejection of one of its commands."""
+    if is_several(action.command):  # With a count, the word would require the rejection of every request.
+        change = 'give this request its own line, and end the line in "refused"'
+    elif action is getattr(line.step, "actions", (action,))[-1]:
+        change = 'end the line in "refused"'
+    else:
+        change = 'put "refused" after this command'
+    return f"To accept this outcome, {change}"
+
+
+def with_remedy(reason: str, remedy: str) -> str:
+    """Append the remedy to the reason of a failure, as a sentence of its own."""
+    separator = " " if reason.endswith((".", "?")) else ". "
+    return f"{reason}{separator}{remedy}" if remedy else reason
 
 
 def failed_steps(wrong: list[Claim], where: str) -> tuple[str, tuple[Finding, ...]]:

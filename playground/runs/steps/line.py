@@ -16,6 +16,8 @@ class Line(Record, frozen=True):
     """The kind of fault, if it is one of a system's own. The commands do not tell that."""
     is_followed: bool = False
     """Whether the report tells what its commands cause, step by step."""
+    is_saved: bool = False
+    """Whether it is a timed step of a file that pins its editions as a saved run does; see `saved_steps`."""
 
 
 class Claim(Record, frozen=True):

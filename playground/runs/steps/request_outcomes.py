@@ -23,8 +23,11 @@ class StepRequest(Record, frozen=True, tag="Asked"):
     refused: bool
     """Whether the step requires a refusal."""
     is_expected: bool = False
-    """Whether a later expectation has checked the outcome and been met, or a random fault has killed the client."""
+    """Whether a later expectation has checked the outcome and been met, a random fault has killed the client, or the
+    request was pending when its session was saved."""
     client: str = ""
+    remedy: str = ""
+    """How to change the step so that it accepts a rejection."""
 
 
 def not_done(asked: StepRequest, answers: Answers) -> NotDone | None:

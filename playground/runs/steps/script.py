@@ -28,7 +28,7 @@ from nodes.faults import When
 from playground.checks.histories.history import NotDone
 from playground.io.errors import BadInput
 from playground.runs.conditions.inquiry import Inquiry
-from playground.runs.steps.actions import act, until_answered
+from playground.runs.steps.actions import act, excuse_pending_requests, until_answered
 from playground.runs.steps.claims import claim, with_requests
 from playground.runs.steps.expect_and_wait import expect, expect_for, sometimes, wait_until
 from playground.runs.steps.line import Claim, Line
@@ -173,6 +173,7 @@ class Script(ScriptState):
             except BadInput as error:
                 claim(self, line, held=False, detail=str(error), is_invalid=True)
             self._finish_step()
+        excuse_pending_requests(self, lines)
         self.has_ended = True
 
     def _finish_step(self) -> None:
@@ -270,11 +271,18 @@ class Script(ScriptState):
     # ------------------------------------------------------------ the results
 
     def fail_unfired_triggers(self) -> None:
-        """Fail each `when` step whose trigger never fired. A `whenever` step is allowed not to fire."""
+        """Fail each `when` step whose trigger never fired. A `whenever` step is allowed not to fire.
+
+        In a saved session, the step gets a warning instead, because the user has only stopped waiting for it.
+        """
         world = self.session.world
         for line, command_text in self.awaited:
             faults = faults_of(parse(command_text))
-            if any(isinstance(fault, When) and world.awaits(fault) for fault in faults):
+            if not any(isinstance(fault, When) and world.awaits(fault) for fault in faults):
+                continue
+            if self.is_saved_session:
+                self.step_warnings.note(line.number, "unfired", "the trigger never fired")
+            else:
                 claim(self, line, held=False, detail="the trigger never fired")
 
     def end_member_changes(self) -> None:

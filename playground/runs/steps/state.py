@@ -16,6 +16,7 @@ from playground.runs.steps.follow import FollowedCommand
 from playground.runs.steps.line import Claim, Line
 from playground.runs.steps.member_changes import MemberChanges
 from playground.runs.steps.request_outcomes import StepRequest
+from playground.runs.steps.saved_steps import is_saved_session
 from playground.runs.steps.show import ReportBlock
 from playground.session.language import write_step
 from playground.session.language.conditions import Condition
@@ -49,6 +50,8 @@ class ScriptState:
         self.threads: list[tuple[int, int, Thread]] = []
         """A heap, by when each is due and then by when it was put there."""
         self._tickets = 0
+        self.is_saved_session = session.spec.script_rules and is_saved_session(lines)
+        """Whether the steps only repeat a recording. What was unresolved at its end does not fail them."""
 
         # How far the steps have come.
         self.left = deque(lines)
