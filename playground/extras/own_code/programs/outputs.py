@@ -44,7 +44,8 @@ def checking_output(plan: Plan, seen: ProgramObservations) -> Plan:
     ignored: list[OutputFile] = []
     for node, records in handled.items():
         io = seen.io[node]
-        naming = [file for file in io.files if any(map(file.has_contained, records))]
+        files = [file._replace(known_records=records) for file in io.files]
+        naming = [file for file in files if any(map(file.has_contained, records))]
         chosen = [file for file in naming if file.matches(globs)] if globs else _guess_output(naming, records, io)
         ignored += [file for file in naming if file not in chosen]
         if chosen:
@@ -113,6 +114,8 @@ def _guess_output(files: list[OutputFile], records: list[str], io: NodeIo) -> li
     """Select the files that are one node's output, from those that have contained record ids."""
     records = list(dict.fromkeys(records))
     files = [file for file in files if file.is_synced or not _is_log(file, records, io)]
+    if _may_be_row_numbers(records):
+        files = [file for file in files if file.database is None]
     if not any(file.is_synced for file in files) and _is_stored_elsewhere(records, io):
         return []
     written = _written(files, records)
@@ -122,6 +125,11 @@ def _guess_output(files: list[OutputFile], records: list[str], io: NodeIo) -> li
         return []
     deleted = _deleted(files, written)
     return [] if deleted and not _is_rotation(files, written, deleted) else files
+
+
+def _may_be_row_numbers(records: list[str]) -> bool:
+    """Return whether the ids are such small integers that a database's row numbers or counters would match them."""
+    return all(map(str.isdecimal, records)) and any(float(record) <= len(records) for record in records)
 
 
 def _is_log(file: OutputFile, records: list[str], io: NodeIo) -> bool:

@@ -3,7 +3,8 @@
 Start with `checker`. `statements` turns a line into what it states. `records`, `locks`, `leaders`, `requests` and
 `signs` keep the books, and `traces` makes evidence of what else the programs have done. `disturbances` says how long
 they have had to recover, and `settling` waits for that. `variables` and `rules` check the programs'
-variables, and `applied` compares what they print for each index. `durable_output` looks for records in `output_files`.
+variables, and `applied` compares what they print for each index. `durable_output` looks for records in `output_files`,
+which reads SQLite's rows with `databases` and matches ids with `record_ids`.
 """
 
 from playground.extras.hosts.variables import safety

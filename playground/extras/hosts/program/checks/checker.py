@@ -100,6 +100,10 @@ _ANY_NODE = ""
 
 # Advice that is added to findings.
 SYNC_FIRST = "Append to the output file, and call flush() and os.fsync() before committing or acknowledging"
+SYNC_DATABASE = (
+    "Commit the SQLite transaction before committing or acknowledging the record. A power loss can roll back a "
+    "commit, unless you set PRAGMA synchronous=EXTRA, or synchronous=FULL with journal_mode=WAL"
+)
 NO_PROOF = "but an error or a warning counts as work only if you match it with --processed PATTERN"
 
 
@@ -722,7 +726,7 @@ class PromiseChecker:
             if not findings.count(debt.check):  # Only the first finding of a check lists where the programs wait.
                 cause, is_deadlock = self._locate_waiting_programs(debt)
             if debt.check == DURABLE_OUTPUT and not is_deadlock:
-                cause = SYNC_FIRST
+                cause = SYNC_DATABASE if self._output.has_database else SYNC_FIRST
 
             is_lasting = debt.check in LOST_RECORD_CHECKS  # A lost record is dated by when its debt arose.
             at = debt.since if is_lasting else None

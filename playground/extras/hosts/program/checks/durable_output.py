@@ -47,6 +47,12 @@ class DurableOutput:
     def has_orphans(self) -> bool:
         return bool(self._orphans)
 
+    @property
+    def has_database(self) -> bool:
+        """Whether an output file is a SQLite database."""
+        current = (self._files(journals[-1]) for journals in self._journals.values())
+        return any(file.database for files in current for file in files)
+
     def covers(self, node: str) -> bool:
         settings = self._settings
         return bool(settings.output_files) and (not settings.output_nodes or node in settings.output_nodes)
@@ -91,9 +97,12 @@ class DurableOutput:
 
     def _without_stored(self, records: list[str]) -> list[str]:
         """Drop the records that a file contains now, or that a program has deleted."""
+        known = list(self._orphans)
+        for handled in self._in_memory.values():
+            known += handled
         for journals in self._journals.values():
-            for journal in journals:
-                files = self._files(journal)
+            for journal in journals if records else ():
+                files = [file._replace(known_records=known) for file in self._files(journal)]
                 is_current = journal is journals[-1]
                 records = [record for record in records if not _accounts_for(files, record, is_current)]
         return records
