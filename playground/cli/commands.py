@@ -60,6 +60,7 @@ Fault profiles:
   sinks        Like consumers, with power loss just after an offset commit
   leases       Pauses that last until a lock holder's lease expires
   peers        Faults for a cluster of your own programs
+  responses    Like peers, plus lost responses and late retries
 
 Append profile options after a comma, as in --profile swarm,fixed=nodes."""
 

@@ -105,9 +105,10 @@ SECTIONS = {
 @click.option("--known", multiple=True, metavar="TEXT", help=KNOWN)
 @click.option(
     "--profile",
-    type=click.Choice(("deployments", "consumers", "sinks", "leases", "peers", "blackouts", "programs")),
+    type=click.Choice(("deployments", "consumers", "sinks", "leases", "peers", "responses", "blackouts", "programs")),
     metavar="NAME",
-    help="Fault profile for plain programs (default: peers for a cluster, consumers for Kafka consumers, "
+    help="Fault profile for plain programs (default: peers for a cluster, responses for a cluster with --client, "
+    "consumers for Kafka consumers, "
     "sinks for consumers that write to files, leases for programs that compete for a lock, "
     "otherwise deployments). The blackouts profile never sends SIGTERM, and the programs profile takes down "
     "at most one server at a time.",

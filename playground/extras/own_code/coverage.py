@@ -119,6 +119,8 @@ def untried_faults(experiment: Experiment, seeds: Sequence[int]) -> list[str]:
     periods = {"lease expiry": profile.lease_every}
     if experiment.plan.setup.has_consumers:
         periods["a crash just after a commit"] = profile.commit_every
+    if experiment.plan.setup.client:
+        periods["a lost response"] = profile.lost_response_every
     return [fault for fault, period in periods.items() if period and all(seed % period for seed in seeds)]
 
 

@@ -36,7 +36,7 @@ from playground.io.errors import BadInput, RunFailed
 from playground.io.processes import Workers, processes
 from playground.io.run_limits import EndlessTurn
 from playground.io.wording import join_with_and
-from playground.runs.chaos.profiles import PEERS
+from playground.runs.chaos.profiles import PEERS, profile_of
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import new_causes
@@ -96,7 +96,7 @@ class SeedSweep:
         self._known = known
         self._keeps_going = keeps_going
         self._may_find_worse = may_find_worse
-        self._are_peers = scenario.chaos is not None and scenario.chaos.profile == PEERS
+        self._are_peers = scenario.chaos is not None and profile_of(scenario.chaos).schedule == PEERS
         self._is_real_time = is_real_time(scenario.spec)
         self._played: dict[str, FailedRun | None] = {}
         """In real time: the failures of the newest seed, by cause."""

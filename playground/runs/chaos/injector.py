@@ -123,6 +123,11 @@ class Injector(ObservingFaults):
         if hasattr(self.picker, "session"):
             self.session.world.add_observer(watch)
 
+    def is_seed_a_multiple_of(self, number: int) -> bool:
+        """Return whether the seed is a multiple of this number. No seed is a multiple of 0."""
+        seed = str(self.seed)
+        return number > 0 and seed.isdecimal() and int(seed) % number == 0
+
     def permits(self, *verbs: str) -> Names:
         """The commands among `verbs` that may be used."""
         return tuple(verb for verb in verbs if BY_VERB[verb].name in self._permitted)

@@ -6,6 +6,8 @@ programs are seen to react. Half of the faults stay while the next one strikes, 
 
 If the logs are checked, half of the faults first wait for a new commit, and so does the end of the run. Programs that
 write no file are restarted one at a time, and amid other faults only in a quarter of the runs.
+
+A profile may reserve some seeds for the clients' retries; see `lost_responses`.
 """
 
 from __future__ import annotations
@@ -22,6 +24,7 @@ from nodes.world import World
 from playground.runs.chaos.choices import Choices
 from playground.runs.chaos.fault_kinds import KINDS, named
 from playground.runs.chaos.injector import NETWORK, Injector, Lines
+from playground.runs.chaos.lost_responses import LostResponses
 from playground.runs.chaos.picker import Names, minority_of
 from playground.runs.chaos.profiles import WeightedFault
 from playground.runs.chaos.program_lives import Life, Lives
@@ -103,6 +106,8 @@ class PeerSchedule:
         injector.until = sys.maxsize
         yield from injector.wait(0)
         injector.watch(Watch(self._traffic.observe, self._service, self._servers))
+        if self._drops_responses() and (yield from LostResponses(injector, random, self._may_restart).lines()):
+            return
         yield from injector.wait(random.any((chaos.start, chaos.start, chaos.start, random.between(0, chaos.start))))
         joiners = getattr(self._settings, "in_turn", ())
         yield from self._wait_until(lambda: all(map(self._listens, joiners)), LONGEST)
@@ -132,6 +137,11 @@ class PeerSchedule:
             yield from injector.end(earlier if random.sometimes(0.5) and not _is_crash(aim) else None)
         yield from injector.end()
         yield from self._wait_for_a_commit(1)  # Logs that have diverged meet only now.
+
+    def _drops_responses(self) -> bool:
+        injector = self._injector
+        is_possible = "one-way-cut" in self._chaos.kinds and injector.spec.work(self._service) is not None
+        return is_possible and injector.is_seed_a_multiple_of(injector.profile.lost_response_every)
 
     def _round(self, aim: WeightedFault, victims: Names) -> Lines:
         """Begin a fault, and wait until it has lasted long enough."""
@@ -234,6 +244,12 @@ class PeerSchedule:
         if aim.kind == "bounce":
             return victims if len(ranked) > 2 and self._may_return(victims) and not is_barred else ()
         return () if _is_crash(aim) and is_barred else victims
+
+    def _may_restart(self, node: str) -> bool:
+        """Return whether the node is a running server that keeps its state on disk, and may be killed."""
+        self._look_at_programs()
+        is_running = getattr(self._world.view(node, self._service), "role", "") == "running"
+        return is_running and node in self._servers and node in self._savers and node not in self._chaos.spare
 
     def _may_return(self, victims: Names) -> bool:
         return self._may_forget or self._savers.issuperset(victims)

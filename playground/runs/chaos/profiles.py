@@ -33,6 +33,7 @@ PROGRAMS = "programs"
 BLACKOUTS = "blackouts"
 DEPLOYMENTS = "deployments"
 PEERS = "peers"
+RESPONSES = "responses"
 CONSUMERS = "consumers"
 SINKS = "sinks"
 LEASES = "leases"
@@ -233,6 +234,8 @@ class Profile(NamedTuple):
 
     That replaces the other faults. `commit_every` takes precedence if both apply to a seed.
     """
+    lost_response_every: int = 0
+    """If nonzero, seeds that are multiples of this drop responses to the workload's writes, instead of other faults."""
 
     @property
     def is_for_programs(self) -> bool:
@@ -258,7 +261,7 @@ def _focused_swarm(summary: str, kinds: str) -> Profile:
 _SEQUENCES = Profile(summary="", schedule="recovery", light_loads=(True, False), is_thorough=True)
 """The common base of the profiles `recovery`, `outages`, `retries` and `rounds`."""
 
-# Except for `peers`, the profiles for programs all derive from this one. Each `_replace` lists only the differences.
+# The profiles for the clients of a service derive from this one. Each `_replace` lists only the differences.
 _PROGRAMS = Profile(
     summary="A few long faults hit your programs, their links and one server at a time.",
     schedule="programs",
@@ -305,6 +308,33 @@ _SINKS = _DEPLOYMENTS._replace(
     summary="Like `consumers`, but the consumer loses power after its commit, which also discards unsynced output.",
     commit_every=5,
     commit_fault="power-loss",
+)
+
+_PEERS = Profile(
+    summary="Faults hit servers that are your programs, their leader most of all, and last until the others react.",
+    schedule="peers",
+    times=Chaos(start=2 * SECOND, duration=2 * SECOND, longest=600 * SECOND),
+    counts=(2, 3, 4, 6),
+    graceful_runs=0.25,
+    targets=(
+        WeightedFault("isolate", hits="leader", weight=6),
+        WeightedFault("isolate", hits="program", weight=3),
+        WeightedFault("halves", hits="minority", weight=2),
+        WeightedFault("cut", hits="leader", weight=2),
+        WeightedFault("one-way-cut", hits="leader", weight=2),
+        WeightedFault("kill", hits="leader", weight=5),
+        WeightedFault("kill", hits="program", weight=3),
+        WeightedFault("kill", hits="servers", weight=2),
+        WeightedFault("bounce", hits="leader", weight=3),
+        WeightedFault("power-loss", hits="program", weight=1),
+        WeightedFault("power-loss", hits="servers", weight=1),
+        WeightedFault("pause", hits="leader", weight=3),
+        WeightedFault("pause", hits="followers", weight=2),
+        WeightedFault("reorder", hits="servers", weight=4),
+        WeightedFault("reorder", hits="program", weight=2),
+        WeightedFault("slow-link", hits="servers", weight=2),
+        WeightedFault("lose", hits="servers", weight=1),
+    ),
 )
 
 PROFILES: dict[str, Profile] = {
@@ -398,31 +428,10 @@ PROFILES: dict[str, Profile] = {
         summary="Like `sinks`, but every third seed pauses lock holders until their sessions or leases have expired.",
         lease_every=3,
     ),
-    PEERS: Profile(
-        summary="Faults hit servers that are your programs, their leader most of all, and last until the others react.",
-        schedule="peers",
-        times=Chaos(start=2 * SECOND, duration=2 * SECOND, longest=600 * SECOND),
-        counts=(2, 3, 4, 6),
-        graceful_runs=0.25,
-        targets=(
-            WeightedFault("isolate", hits="leader", weight=6),
-            WeightedFault("isolate", hits="program", weight=3),
-            WeightedFault("halves", hits="minority", weight=2),
-            WeightedFault("cut", hits="leader", weight=2),
-            WeightedFault("one-way-cut", hits="leader", weight=2),
-            WeightedFault("kill", hits="leader", weight=5),
-            WeightedFault("kill", hits="program", weight=3),
-            WeightedFault("kill", hits="servers", weight=2),
-            WeightedFault("bounce", hits="leader", weight=3),
-            WeightedFault("power-loss", hits="program", weight=1),
-            WeightedFault("power-loss", hits="servers", weight=1),
-            WeightedFault("pause", hits="leader", weight=3),
-            WeightedFault("pause", hits="followers", weight=2),
-            WeightedFault("reorder", hits="servers", weight=4),
-            WeightedFault("reorder", hits="program", weight=2),
-            WeightedFault("slow-link", hits="servers", weight=2),
-            WeightedFault("lose", hits="servers", weight=1),
-        ),
+    PEERS: _PEERS,
+    RESPONSES: _PEERS._replace(
+        summary="Like `peers`, but every fourth seed drops responses to writes, and delays the clients' retries.",
+        lost_response_every=4,
     ),
 }
 """All profiles, by the name that `--profile` and `Chaos.profile` use."""

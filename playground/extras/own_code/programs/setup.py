@@ -51,7 +51,7 @@ from playground.io.input_file import read_text
 from playground.io.notices import warn
 from playground.io.python_sources import own_sources
 from playground.io.tables import read_toml
-from playground.runs.chaos.profiles import CONSUMERS, DEPLOYMENTS, LEASES, PEERS, PROFILES, PROGRAMS, SINKS
+from playground.runs.chaos.profiles import CONSUMERS, DEPLOYMENTS, LEASES, PEERS, PROFILES, PROGRAMS, RESPONSES, SINKS
 from playground.runs.playing.run import check_names
 from playground.runs.scenarios.built_in import is_built_in, source_of
 from playground.runs.scenarios.scenario import Scenario, load, read_scenario
@@ -563,7 +563,7 @@ def _default_tables(setup: Setup) -> _Table:
         "duration": write_duration(len(window)),
     }
     if setup.is_cluster:
-        chaos |= {"profile": PEERS, "gap": write_duration(setup.pace)}
+        chaos |= {"profile": RESPONSES if setup.client else PEERS, "gap": write_duration(setup.pace)}
     return {"title": "Random faults", "steps": "\n".join(steps), "cluster": cluster, "chaos": chaos}
 
 
