@@ -29,6 +29,7 @@ from rich.text import Text
 from playground.checks.evidence import Remark
 from playground.cli.habits import STANDARD_OUTPUT
 from playground.debug.reports.cases import Suite, junit
+from playground.extras.hosts.program.checks import AT_LEAST_ONCE
 from playground.extras.own_code import report
 from playground.extras.own_code.failure import Failure
 from playground.extras.own_code.memory import Memory
@@ -97,7 +98,7 @@ def test_code(
     LONG_COMPUTATIONS.forget()  # This state is per process, and may describe the code of an earlier test.
     try:
         with _preparation_deadline(limits):
-            experiment = prepare(options, kind)
+            experiment = _prepare(options, kind, retrial)
     except TimeIsUp as timeout:
         unprepared = _report_unprepared(timeout, options, limits)
         _print_rows(unprepared.rows, console)
@@ -139,6 +140,22 @@ def test_code(
 
         debug(examination, options.pdb)
     return examination.exit_code
+
+
+def _prepare(options: Options, kind: Kind, retrial: Retrial | None) -> Experiment:
+    """Plan the test, under the conditions of the saved failure if there is one.
+
+    A test that tracks jobs restarts crashed programs, and so drops the check `no-crash`. A failure may have been saved
+    by a release that did not recognize the jobs.
+    """
+    experiment = prepare(options, kind)
+    if retrial is None:
+        return experiment
+    saved = retrial.recipe.scope
+    has_new_jobs = AT_LEAST_ONCE in experiment.scope.checks and AT_LEAST_ONCE not in saved.checks
+    if has_new_jobs and any(saved.beyond(experiment.scope)):
+        return prepare(replace(options, allow=(*options.allow, AT_LEAST_ONCE)), kind)
+    return experiment
 
 
 def retest_saved_failure(path: str, node: str) -> int | None:

@@ -11,11 +11,15 @@ from algorithms.units import SECOND
 from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.debug.reports.cases import Case, Suite
+from playground.extras.hosts.program.no_crash import NO_CRASH
 from playground.extras.own_code import coverage
 from playground.extras.own_code.failure import Failure, exception_in
 from playground.extras.own_code.node_timeline import timeline_rows
 from playground.extras.own_code.options import Limits, Options
+from playground.extras.own_code.programs.peers import more_to_check
+from playground.extras.own_code.programs.plan import NO_PROPERTY
 from playground.extras.own_code.programs.streaks import LOOK_FOR
+from playground.extras.own_code.programs.work import ONLY_IDS
 from playground.extras.own_code.retrial import Retrial
 from playground.extras.own_code.run_report import Row, cause_rows, run_rows
 from playground.extras.own_code.saving import how_to_look
@@ -207,13 +211,9 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
         return [*_undecided_rows(name, decision), *_remark_rows(evidence)]
     tried = _tried(examination)
     if decision.outcome == "pass":
-        covered = coverage.in_words(examination.checked, evidence)
-        if examination.is_short_of_seeds:
-            covered += f". The time limit expired after {counted(examination.sweep.tried, 'seed')}"
-        narrowing = (choice.sentence for choice in examination.experiment.plan.choices if choice.narrows)
         risk = "".join(f" {remark.sentence}" for remark in evidence.remarks if remark.kind == THIN)
-        lines = (*narrowing, f"No checks failed in {tried}.{risk}", *_real_time_lines(examination))
-        first = [Row(f"✓ {name} passed: {covered}.", "success"), *(Row(f"  {visible(line)}") for line in lines)]
+        lines = (f"No checks failed in {tried}.{risk}", *_real_time_lines(examination))
+        first = [*_pass_rows(examination), *(Row(f"  {visible(line)}") for line in lines)]
     else:
         first = [*_undecided_rows(name, decision), Row(f"  No checks failed in {tried}.")]
     # What qualifies the verdict is never left out. The counts take the room that is left.
@@ -221,6 +221,26 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
     rows = [*first, *_remark_rows(evidence), *known]
     counts = [Row(f"  {visible(line)}") for line in _count_lines(examination, verbose)]
     return [*rows, *counts[: None if verbose else max(1, LONGEST_PASS - printed - len(rows))]]
+
+
+def _pass_rows(examination: Examination) -> list[Row]:
+    """Return the headline of a pass and the choices that narrow it. Only a checked property earns a check mark."""
+    experiment = examination.experiment
+    narrowing = [choice for choice in experiment.plan.choices if choice.narrows]
+    covered = coverage.in_words(examination.checked, examination.evidence)
+    if any(choice.topic == ONLY_IDS for choice in narrowing):
+        covered += "; only ids were compared"
+    if examination.is_short_of_seeds:
+        covered += f". The time limit expired after {counted(examination.sweep.tried, 'seed')}"
+    headline = f"{visible(experiment.name)} passed: {covered}."
+
+    if set(examination.checked) <= {NO_CRASH}:
+        flags = more_to_check(experiment.plan.setup) if experiment.is_of_programs else "--workload NAME"
+        rows = [Row(f"No properties were checked. To add one, use {flags}", "fault"), Row(f"  {headline}")]
+        narrowing = [choice for choice in narrowing if choice.topic != NO_PROPERTY]
+    else:
+        rows = [Row(f"✓ {headline}", "success")]
+    return [*rows, *(Row(f"  {visible(choice.sentence)}") for choice in narrowing)]
 
 
 def _undecided_rows(name: str, decision: Decision) -> list[Row]:

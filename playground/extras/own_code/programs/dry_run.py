@@ -102,6 +102,7 @@ class DryRun:
             match effect:
                 case Send(message=message) | Answer(result=message):  # The second is addressed to a gateway.
                     io.sent.append(getattr(message, "data", b""))
+                    io.sent_at.append(turn.at)
 
     def _read_files(self) -> None:
         for node, io in self.seen.io.items():
@@ -118,9 +119,14 @@ class DryRun:
             self.seen.functions = getattr(self._world.view(CLIENTS[0], PROGRAM), "commands", ())
         gateways = self._gateways(*(service.name for service in self.services))
         self.seen.intakes = tuple(gateway.intake for gateway in gateways)
+        self.seen.workers = tuple(filter(self._has_taken_a_job, self.seen.programs))
         self.seen.leases = tuple(gateway.leases for gateway in gateways)
         sentences = (sentence for gateway in gateways for sentence in gateway.unreal_timeouts())
         self.seen.unreal_timeouts = tuple(dict.fromkeys(sentences))
+
+    def _has_taken_a_job(self, node: str) -> bool:
+        machines = (self._world.machine(node, service.name) for service in self.services)
+        return any(isinstance(machine, Gateway) and machine.intake.has_job for machine in machines)
 
     def _play(self, longest: int, stops_for: Sequence[str]) -> None:
         setup = self._setup

@@ -37,6 +37,8 @@ class NodeIo:
     """They include what was still in the program's buffers."""
     log_files: set[int] = field(default_factory=set)
     """The numbers of the files that a logging library has opened."""
+    sent_at: list[int] = field(default_factory=list)
+    """The time of each item of `sent`."""
 
 
 @dataclass
@@ -78,6 +80,13 @@ class ProgramObservations:
     """The locks that each program has requested from each service."""
     io: dict[str, NodeIo] = field(default_factory=dict)
     """By node, for programs that use a service."""
+    workers: tuple[str, ...] = ()
+    """The nodes whose programs have taken a job from a queue or a topic."""
+
+    @property
+    def senders(self) -> list[str]:
+        """The nodes whose programs may send jobs, because they have not taken any."""
+        return [node for node in self.programs if node not in self.workers]
 
     @property
     def consensus_steps(self) -> list[Step]:

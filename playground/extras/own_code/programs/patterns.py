@@ -58,11 +58,13 @@ class Verb(NamedTuple):
         return rf"{self.start}{self.word}:? +(\S+)"
 
 
-def job_verbs(lines: list[Printed], senders: Collection[str], failed: Collection[str] = ()) -> tuple[Verb, Verb] | None:
+def job_verbs(
+    lines: list[Printed], senders: Collection[str], failed: Collection[str] = (), are_senders_running: bool = False
+) -> tuple[Verb, Verb] | None:
     """How the `senders` say that a job is accepted, and how the others say that it is done; None if they do not.
 
     If a worker names each job several times, as in `got job-7` and `shipped job-7`, the last one counts. It need not
-    name the jobs that have `failed`.
+    name the jobs that have `failed`. Unless the senders are still running, the last job must be done after it is sent.
     """
     named: dict[bool, dict[str, list[tuple[str, int]]]] = {True: defaultdict(list), False: defaultdict(list)}
     for place, line in enumerate(lines):
@@ -77,7 +79,8 @@ def job_verbs(lines: list[Printed], senders: Collection[str], failed: Collection
         for done, work in named[False].items():
             finished = {name for name, _ in work}
             last_sent = max((place for name, place in jobs if name in finished), default=0)
-            if done not in named[True] and names - {*failed} <= finished <= names and last_sent < work[-1][1]:
+            is_in_order = are_senders_running or last_sent < work[-1][1]
+            if done not in named[True] and names - {*failed} <= finished <= names and is_in_order:
                 found.append((jobs[0][1], work[0][1], sent, done))
     if not found:
         return None

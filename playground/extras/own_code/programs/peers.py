@@ -139,8 +139,11 @@ def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties:
 
 def more_to_check(setup: Setup) -> str:
     """The flags that state a property."""
-    others = "--variables, --client, --leader" if setup.is_cluster else "--processed"
-    return f"--progress PATTERN (output that must keep appearing), {others} or --never"
+    if setup.is_cluster:
+        specific = "--client FILE, --variables NAME, --leader PATTERN"
+    else:
+        specific = "--acknowledged PATTERN with --processed PATTERN"
+    return f"{specific}, --progress PATTERN (output that must keep appearing) or --never PATTERN"
 
 
 def _doubting_outsiders(plan: Plan, seen: ProgramObservations) -> Plan:

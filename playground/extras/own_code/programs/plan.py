@@ -27,12 +27,14 @@ from playground.extras.own_code.programs.setup import Setup
 from playground.extras.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
 from playground.extras.own_code.programs.variables import with_variables
 from playground.extras.own_code.programs.work import (
+    checking_endless_jobs,
     checking_input,
     checking_jobs,
     demanding_work,
     doubting_empty_reads,
     doubting_starved_consumers,
     is_unproven,
+    stating_id_comparison,
     unnoticed_loss,
 )
 from playground.extras.own_code.programs.writes import doubting_idleness, without_writes
@@ -45,6 +47,8 @@ from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
 
 NO_PROPERTIES = ("ends", "patience", "variables")
+NO_PROPERTY = "properties"
+"""The topic of the choice to check no results."""
 TEST_FILE = re.compile(r"test_.*\.py|.*_test\.py")
 """The names of the files that pytest collects."""
 SWITCHED_ON_BY = {
@@ -89,8 +93,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     plan = plan.with_setup(has_consumers=bool(seen.consumers))
     if given.input:
         plan = checking_input(plan, seen)
-    if is_queue:
-        plan = checking_jobs(plan, seen)
+    plan = _with_jobs(plan, seen)
     if plan.is_futile and is_unproven(plan):
         return plan
     if not seen.has_failed and not is_unproven(plan):
@@ -114,7 +117,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     if not has_properties and not given.names and not any(choice.narrows for choice in plan.choices):
         reason = "no properties were specified"
         what = "results are not checked"
-        plan = plan.choosing(Choice("properties", reason, what, more_to_check(given), narrows=True))
+        plan = plan.choosing(Choice(NO_PROPERTY, reason, what, more_to_check(given), narrows=True))
     plan = pausing_lock_holders(plan, seen)
     if exception_of(seen.failure) == TooManyMessages.__name__:
         plan = plan.remarking(Remark(MESSAGE_FLOOD, "a message storm ended the dry run", LOOK_FOR))
@@ -122,7 +125,8 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
         fact = f"the code failed in the dry run, but the failure could not be reproduced: {brief(seen.failure, 200)}"
         plan = plan.remarking(Remark(NO_CRASH, fact), forbids_a_pass=True)
     unclaimed = _unclaimed(seen, has_properties)
-    return demanding_work(replace(plan, checks=_checks(plan.setup, seen), unclaimed=unclaimed))
+    plan = replace(plan, checks=_checks(plan.setup, seen), unclaimed=unclaimed)
+    return stating_id_comparison(demanding_work(plan))
 
 
 def _unclaimed(seen: ProgramObservations, has_properties: bool) -> tuple[str, ...]:
@@ -207,14 +211,25 @@ def _with_duration(plan: Plan, seen: ProgramObservations) -> Plan:
     return plan if is_timed else plan.with_setup(duration=max(took - setup.warm_up - LOOK // 2, 10 * MS))
 
 
+def _with_jobs(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Check the jobs of a task queue, whether its senders keep running or exit."""
+    has_endless_sender = any(node not in seen.ended for node in seen.senders)
+    if has_endless_sender and _has_one_address(plan.setup) and (with_jobs := checking_endless_jobs(plan, seen)):
+        return with_jobs
+    return checking_jobs(plan, seen) if _is_task_queue(plan.setup, seen) else plan
+
+
 def _is_task_queue(setup: Setup, seen: ProgramObservations) -> bool:
     """Whether some programs end and others go on working, on a service that has only one address.
 
     While that address leads nowhere, a sender has no other server to try. Its crash would hide what happens to jobs.
     """
-    has_one_address = any(system_of(system).load_adapter().route for system in setup.systems())
     has_both = set() < {*seen.ended} < {*setup.program_nodes()}
-    return has_one_address and has_both and not seen.has_crashed and not setup.promises.get("ends")
+    return _has_one_address(setup) and has_both and not seen.has_crashed and not setup.promises.get("ends")
+
+
+def _has_one_address(setup: Setup) -> bool:
+    return any(system_of(system).load_adapter().route for system in setup.systems())
 
 
 def _with_incomplete_properties(plan: Plan, seen: ProgramObservations) -> Plan:

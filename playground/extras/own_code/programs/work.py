@@ -7,14 +7,16 @@ verdict is undecided, and says how to go on.
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 
 from msgspec.structs import replace
 
 from playground.checks.evidence import Evidence, Remark, Seen
 from playground.extras.hosts.program.calls import ERROR, INFO
-from playground.extras.hosts.program.checks import DURABLE_OUTPUT, PROMISE, RECORDS_PROCESSED
+from playground.extras.hosts.program.checks import ALWAYS, AT_LEAST_ONCE, DURABLE_OUTPUT, PROMISE, RECORDS_PROCESSED
 from playground.extras.hosts.program.complaints import complaint_in
 from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.programs.endless_senders import endless_job_verbs
 from playground.extras.own_code.programs.observations import PATTERNS, ProgramObservations
 from playground.extras.own_code.programs.patterns import NAME, Verb, job_verbs, processed_pattern
 from playground.extras.own_code.programs.rejections import (
@@ -35,6 +37,8 @@ REJECTED = "rejected"
 """The kind of doubt that no line is proof of work."""
 OTHERWISE = "otherwise"
 """The kind of the remark with the less likely way on."""
+ONLY_IDS = "only-ids"
+"""The topic of the choice to compare only the ids of records."""
 REAL_RECORD = """--record '{"id": "{id}", "FIELD": "VALUE"}'"""
 GIVE_A_RECORD = f"provide a realistic record, with {{id}} in a field that the program prints: {REAL_RECORD}"
 PROCESSED = "--processed PATTERN"
@@ -142,11 +146,28 @@ def checking_jobs(plan: Plan, seen: ProgramObservations) -> Plan:
         reason = 'the programs print no lines like "sent ID" and "shipped ID"'
         return plan.choosing(unnoticed_loss(reason, BOTH_PATTERNS))
     sent, done = verbs
-    if quote := _failure_of_jobs(seen, sent, harmless):
+    if quote := _failure_of_jobs(seen, seen.ended, sent, harmless):
         return _unproven_jobs(plan, seen, verbs, quote)
     if proven is None:
         example = next((verb.example for verb in verbs if all(line.text != verb.example for line in clean)), "")
         return _unproven_jobs(plan, seen, verbs, f'a program printed "{brief(example or done.example, 160)}"')
+    return _tracking_jobs(plan, seen, verbs)
+
+
+def checking_endless_jobs(plan: Plan, seen: ProgramObservations) -> Plan | None:
+    """Return the plan that checks the jobs of senders that keep running, or None if the dry run shows no such jobs."""
+    if seen.states(plan.setup, "acknowledged", "processed") or seen.has_failed or AT_LEAST_ONCE in plan.setup.allow:
+        return None
+    harmless = harmless_names(plan.setup, seen)
+    clean = [line for line in seen.lines if line.by_program and not complaint_in(line.text, line.level, harmless)]
+    verbs = endless_job_verbs(clean, seen)
+    if verbs is None or _failure_of_jobs(seen, seen.senders, verbs[0], harmless):
+        return None
+    return _tracking_jobs(plan, seen, verbs)
+
+
+def _tracking_jobs(plan: Plan, seen: ProgramObservations, verbs: tuple[Verb, Verb]) -> Plan:
+    sent, done = verbs
     what = (
         f'a job counts as accepted after output such as "{brief(sent.example, 100)}", '
         f'and as completed after "{brief(done.example, 100)}"'
@@ -155,12 +176,12 @@ def checking_jobs(plan: Plan, seen: ProgramObservations) -> Plan:
     return _guessing(plan, seen, acknowledged=sent.pattern, processed=done.pattern)
 
 
-def _failure_of_jobs(seen: ProgramObservations, sent: Verb, harmless: tuple[str, ...]) -> str:
+def _failure_of_jobs(seen: ProgramObservations, senders: Collection[str], sent: Verb, harmless: tuple[str, ...]) -> str:
     """A clause that quotes the workers, if they complain of nearly every job."""
-    of_senders = (line.text for line in seen.lines if line.node in seen.ended)
+    of_senders = (line.text for line in seen.lines if line.node in senders)
     jobs = {job for text in of_senders for job in re.findall(sent.pattern, text)}
     name = rf"(?<![\w-])(?:{'|'.join(map(re.escape, sorted(jobs)))})(?![\w-])"
-    complaints = Complaints((line for line in seen.lines if line.node not in seen.ended), name, harmless)
+    complaints = Complaints((line for line in seen.lines if line.node not in senders), name, harmless)
     first = complaints.against_nearly_all(jobs)
     return complaints.quote(first) if first else ""
 
@@ -172,6 +193,22 @@ def _unproven_jobs(plan: Plan, seen: ProgramObservations, verbs: tuple[Verb, Ver
     fact = f"an error or a warning does not prove that a job was completed: {quote}"
     advice = f"check that the jobs succeed without faults; if they do, add {BOTH_PATTERNS if sounds_bad else flags}"
     return _unproven(plan, seen, fact, advice)
+
+
+# ---------------------------------------------------------------- what the ids do not show
+
+
+def stating_id_comparison(plan: Plan) -> Plan:
+    """Report that the checks for lost records compare only ids, unless the user's rules check more."""
+    checks = {*plan.checks} - {*plan.setup.allow}
+    places = {AT_LEAST_ONCE: "the printed output", DURABLE_OUTPUT: "the output files"}
+    searched = [place for check, place in places.items() if check in checks]
+    if not searched or ALWAYS in checks:
+        return plan
+    reason = f"only record ids were looked up in {join_with_and(searched)}"
+    what = "a missing or wrong effect, such as a balance, is not detected"
+    flag = "assert an invariant in the program, or match a line that reports a violation with --never PATTERN"
+    return plan.choosing(Choice(ONLY_IDS, reason, what, flag, narrows=True))
 
 
 # ---------------------------------------------------------------- no work at all

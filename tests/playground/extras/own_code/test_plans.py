@@ -75,8 +75,8 @@ SHIPS = {"lines": [Printed(0, "app", "shipped record-1")]}
 PROGRAMS = {  # The flags, the dry run; the checks, and the topics that narrow the test.
     "states nothing": ({}, {}, {"no-crash"}, ["properties"]),
     "ends": ({}, {"ended": {"app": 500_000}}, {"no-crash", "ends"}, ["properties"]),
-    "names its records": (FED, SHIPS, {"at-least-once"}, ["restart"]),
-    "must not crash": (FED | {"restart": False}, SHIPS, {"no-crash", "at-least-once"}, []),
+    "names its records": (FED, SHIPS, {"at-least-once"}, ["restart", "only-ids"]),
+    "must not crash": (FED | {"restart": False}, SHIPS, {"no-crash", "at-least-once"}, ["only-ids"]),
     "names no record": (FED, {}, {"no-crash"}, ["records"]),
     "acknowledges nothing": ({"promises": {"processed": "shipped"}}, SHIPS, set(), ["records", "restart"]),
     "keeps talking": ({}, {"talk": {"app": [1, 2, 3, 4]}, "now": 5}, {"no-crash", "progress"}, ["properties"]),

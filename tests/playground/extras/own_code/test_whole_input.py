@@ -148,7 +148,9 @@ def test_talk_alone_is_not_called_progress(capsys):
     code, report, facts = report_of(capsys, "app.py")
     assert (code, facts["checked"]) == (0, ["no-crash"])
     assert "passed: no crashes. Nothing else was checked." in report
-    assert "--progress PATTERN" in report
+    verdict = next(line for line in report.splitlines()[1:] if not line.startswith(" "))
+    assert "✓" not in report
+    assert all(flag in verdict for flag in ("--acknowledged", "--processed", "--progress", "--never"))
     assert "progress" in report_of(capsys, "app.py", "--progress", "tick")[2]["checked"]
 
 
