@@ -118,7 +118,7 @@ def test_a_record_replays_and_a_forged_one_is_noticed(shell: Shell) -> None:
         ("one", "power-loss n2", 0, "3 of 3 points"),
         ("one", "answer 1 no\ngoal 1\nkill n2", 0, "4 of 4 points"),
         ("two", "kill n2\nkill n4", 0, "6 of 6 points"),
-        ("two", "goal 1\nkill n3\ngoal 2\nkill n4", 1, "n2 is up; n3 is down"),
+        ("two", "goal 1\nkill n3\ngoal 2\nkill n4", 1, '"n3 is up" is not yet met (n3 is down)'),
         ("two", "", 1, "0 of 6 points"),
         ("two", "goal 3", 2, "unknown goal 3"),
         ("two", "goal 1\nkil n2\ngoal 2\nkill n4", 1, "3 of 6 points"),
