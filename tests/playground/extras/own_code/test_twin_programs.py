@@ -65,10 +65,12 @@ def test_only_every_fourth_seed_differs_from_the_profile_peers():
 
 
 @pytest.mark.slow
-def test_a_commit_that_is_not_synced_is_found(command):
-    code, report, facts = command("orders.py", "ledger.py NORMAL", "--seeds", "30")
-    assert (code, failed_checks(facts)) == (1, ["durable-output"])
-    assert "PRAGMA synchronous" in report
+def test_a_commit_that_is_not_synced_is_found():
+    scenario = prepare(Options(programs=("orders.py", "ledger.py NORMAL")), "programs").scenario
+    checks = (check for seed in range(1, 31) for check in Run.of(scenario, seed).play().result().checks)
+    failed = next(check for check in checks if check.verdict != "pass")
+    assert failed.name == "durable-output"
+    assert "PRAGMA synchronous" in failed.findings[0].cause
 
 
 @pytest.mark.parametrize("seeds", cases(slow=[3], long=[40]))
