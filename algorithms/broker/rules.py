@@ -126,6 +126,7 @@ FENCE = Rule(
     "KIP-631",
     "Controller[|s] @ fence[s] broker {broker}: by [its|their] clock, no heartbeat has come for a session timeout.",
 )
+FENCE_AFTER_SHUTDOWN = FENCE.worded("Controller[|s] @ fence[s] broker {broker} after its controlled shutdown.")
 UNFENCE = Rule("broker.kip-631.unfence", "KIP-631", "Controller[|s] @ unfence[s] broker {broker}.")
 UNFENCED = UNFENCE.worded("Broker[|s] @ [is|are] unfenced and may now lead partitions.")
 MOVE_LEADERSHIPS = Rule(

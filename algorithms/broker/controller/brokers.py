@@ -124,10 +124,10 @@ def status(image: Image, request: BrokerHeartbeatRequest) -> BrokerHeartbeatResp
 
 
 def fence(draft: Draft, broker: str) -> None:
-    """Fence a broker that has been silent for too long."""
+    """Fence a broker whose session has expired. Without `exact_lifecycle`, that also ends a controlled shutdown."""
     known = draft.image.brokers[broker]
     draft.put(BrokerRegistrationChangeRecord(broker, known.broker_epoch, True, known.is_shutting_down))
-    draft.explain(rules.FENCE, broker=broker)
+    draft.explain(rules.FENCE_AFTER_SHUTDOWN if known.is_shutting_down else rules.FENCE, broker=broker)
     broker_is_down(draft, broker)
 
 
