@@ -46,8 +46,8 @@ class RemoveTopicRecord(Record, frozen=True):
 class PartitionRecord(Record, frozen=True):
     """A partition. `leader` is empty while no replica can lead; `replicas` begins with the preferred leader.
 
-    A reassignment adds the replicas in `adding`, each at up to `throttle` bytes a second (0: no limit), and removes
-    those in `removing` (KIP-455).
+    A reassignment adds the replicas in `adding`, and removes those in `removing` (KIP-455). Its `throttle` is in bytes
+    per second, and 0 means no limit.
     """
 
     partition: TopicPartition

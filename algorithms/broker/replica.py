@@ -216,6 +216,7 @@ class Fetcher:
     __slots__ = (
         "asking",
         "behind",
+        "is_caught_up",
         "is_stale",
         "outstanding",
         "partitions",
@@ -238,6 +239,8 @@ class Fetcher:
         """The partitions that back off, or are throttled, until this local time."""
         self.behind: dict[TopicPartition, None] = {}
         """The partitions that are catching up. They are tracked only with `catch_up_records`."""
+        self.is_caught_up: dict[TopicPartition, bool] = {}
+        """Whether the latest records that were fetched reached the leader's high watermark."""
         self.outstanding = 0
         """The correlation id of the request under way; 0: none."""
         self.is_stale = False

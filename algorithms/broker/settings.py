@@ -177,6 +177,12 @@ class BrokerSettings(Record, frozen=True):
     catch_up_records: int = 0
     """The most records of a partition in one response to a replica that is catching up. The next response waits until
     both brokers have done that work. 0 means no such pacing; a `capacity` turns it on."""
+    throttle_per_broker: bool = False
+    """As in Kafka, `reassign --throttle` limits each broker, and delays only replicas that are out of sync. If off, it
+    limits each new replica until the reassignment ends. Always on from edition 7 of `production`."""
+    reassignment_records: int = 0
+    """A replication quota in records per second, for all partitions that are being reassigned. 0 means no limit;
+    `transfer_throttle` sets it."""
 
     def voters(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
         """The controllers among the cluster's first `nodes`."""

@@ -21,6 +21,7 @@ from algorithms.broker.messages import (
     Response,
 )
 from algorithms.broker.quorum import metadata_quorum
+from algorithms.broker.quota import Quota
 from algorithms.broker.replica import Attempt, Completion, Fetcher, Replica, WaitingMarkers, WaitingProduce
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
@@ -170,6 +171,8 @@ class State(Explaining):
         """By leader."""
         self.pending_transfers = 0
         """The `TransferDone` messages that have not yet come back."""
+        self.quotas: dict[str, Quota] = {}
+        """The replication quotas that have counted any traffic, by direction and unit."""
 
         self.parked: dict[tuple[str, int], Parked] = {}
         """By client id and correlation id."""

@@ -12,6 +12,8 @@ from msgspec.structs import replace
 from algorithms import kv
 from algorithms.connections import Disconnected
 from algorithms.machine import Effect, Event, Received, Record, Saved, Send, SetTimer, Terminate, handlers
+from algorithms.raft import publishing
+from algorithms.raft import rules as raft_rules
 from algorithms.raft.etcd import (
     EtcdServer,
     ForwardingMachine,
@@ -22,10 +24,11 @@ from algorithms.raft.etcd import (
     take_request,
 )
 from algorithms.raft.messages import Configuration
+from algorithms.raft.publishing import Published, Publisher, take_publish
 from algorithms.raft.rafthttp import STREAMS, LinkHeartbeat, OpenStream, Streams
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated import rules
-from algorithms.replicated.messages import ClientRequest, ClientResponse, Connect, GoAway
+from algorithms.replicated.messages import ClientRequest, ClientResponse, Connect, GoAway, Publish
 from algorithms.replicated.requests import hand_over
 from algorithms.replicated.server import NEVER, Caller, Status
 from algorithms.replicated.window import FixedWindow
@@ -47,7 +50,7 @@ class Shutdown:
 class Member(EtcdServer):
     """The state, with the connections."""
 
-    __slots__ = ("backlog", "deferred", "is_ready", "shutdown", "streams", "woke_at")
+    __slots__ = ("backlog", "deferred", "is_ready", "publisher", "shutdown", "streams", "woke_at")
 
     heartbeats_overtake = True
     window_type = FixedWindow
@@ -55,8 +58,9 @@ class Member(EtcdServer):
     def __init__(self, name: str, configuration: Configuration, settings: RaftSettings) -> None:
         super().__init__(name, configuration, _in_whole_ticks(settings))
         self.streams = Streams(self)
+        self.publisher = Publisher(self, self.streams)
         self.is_ready = False
-        """Whether it has had a leader in this life. etcd serves only after a write of its own (`publishV3`)."""
+        """Whether it has published itself in this incarnation or, without `publish_before_serving`, had a leader."""
         self.backlog: dict[str, None] = {}
         """The clients that have connected before that."""
         self.woke_at = NEVER
@@ -77,6 +81,13 @@ class Member(EtcdServer):
             self.effects.append(Send(caller.source, response, at_once=True))
         else:
             self.pass_on(caller.source, response)
+
+    def apply(self, payload: Record, index: int) -> None:
+        """Apply a committed entry, which may be the one that this member waits for."""
+        if type(payload) is Publish:
+            self.publisher.applied(payload)
+        else:
+            super().apply(payload, index)
 
     def successor(self) -> str | None:
         """The voter that has been connected longest, even if it has just fallen silent (`longestConnected`)."""
@@ -176,11 +187,18 @@ def take_deferred(state: Member) -> None:
     state.deferred.clear()
 
 
+def published(state: Member, source: str, message: Published) -> None:
+    """Start to serve, since this member has caught up."""
+    state.explain(raft_rules.PUBLISHED)
+    _begin_to_serve(state)
+
+
 def _begin_to_serve(state: Member) -> None:
     state.is_ready = True
     for client in state.backlog:
         connect(state, client, Connect())
     state.backlog.clear()
+    _shift_quorum_checks(state)
 
 
 # ---------------------------------------------------------------- shutting down
@@ -232,13 +250,14 @@ class MemberMachine(ForwardingMachine):
 
     state_type = Member
     on_message = ForwardingMachine.on_message | handlers(
-        open_stream, link_heartbeat, take_answer, disconnected, connect, take_or_defer
+        open_stream, link_heartbeat, take_answer, disconnected, connect, take_or_defer, take_publish, published
     )
     on_timer: ClassVar = {
         **ForwardingMachine.on_timer,
         "link_heartbeat": lambda state: state.streams.send_heartbeats(),
         "read_timeout": lambda state: state.streams.check_read_timeouts(),
         "dial": lambda state: state.streams.dial_again(),
+        publishing.TIMER: lambda state: state.publisher.start_attempt(),
         "awake": take_deferred,
         "drain": stop_serving,
         "shut_down": await_successor,
@@ -259,15 +278,18 @@ class MemberMachine(ForwardingMachine):
         if state.log.configuration != self._dialled:
             self._dialled = state.log.configuration
             state.streams.dial_members()
-        if not state.is_ready and state.leader is not None:
+        if not state.is_ready and state.settings.publish_before_serving:
+            state.publisher.propose_if_possible()
+        elif not state.is_ready and state.leader is not None:
             _begin_to_serve(state)
-            _shift_quorum_checks(state)
         return effects
 
     def boot(self, saved: Saved) -> None:
         """Restore what the last life saved."""
         super().boot(saved)
         self.state.streams.start()
+        if self.state.settings.publish_before_serving:
+            self.state.publisher.start_attempt()
 
     def asked(self, request_id: int, command: Record) -> None:
         """Requests of an operator."""

@@ -16,6 +16,7 @@ from algorithms.replicated.messages import (
     ClientResponse,
     KeepAlive,
     NoOp,
+    Publish,
     TransferLeadership,
 )
 from algorithms.replicated.state_machine import Contents
@@ -47,7 +48,7 @@ class Entry(Record, frozen=True):
     """One entry of the log. Its index is its number in the journal."""
 
     term: int
-    payload: ClientCommand | Configuration | NoOp | Carried
+    payload: ClientCommand | Configuration | NoOp | Carried | Publish
 
 
 # ---------------------------------------------------------------- what is on disk

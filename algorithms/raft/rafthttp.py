@@ -90,6 +90,10 @@ class Streams:
         if stream not in self._heard_at or (request.needs_one and not self._wait_to_dial(stream)):
             self._dial(stream)
 
+    def can_send_to(self, peer: str) -> bool:
+        """Return whether the peer has opened the stream for messages other than entries."""
+        return (peer, MESSAGES.name) in self._writing
+
     def send_heartbeats(self) -> None:
         """Keep idle streams from timing out."""
         effects = self._state.effects

@@ -28,7 +28,7 @@ from algorithms.raft.messages import (
 )
 from algorithms.raft.snapshots import begin_transmission, is_being_sent, receive_chunk, take_if_due
 from algorithms.raft.state import LeaderState, Progress, State, become_follower, see_newer_term
-from algorithms.replicated.messages import Carried, ClientCommand, NoOp
+from algorithms.replicated.messages import Carried, ClientCommand, NoOp, Publish
 from algorithms.replicated.window import size_of
 
 FROM_THE_START = 1
@@ -37,7 +37,9 @@ FROM_THE_START = 1
 # ---------------------------------------------------------------- leaders: sending
 
 
-def append_entry(state: State, leading: LeaderState, payload: ClientCommand | Configuration | NoOp | Carried) -> int:
+def append_entry(
+    state: State, leading: LeaderState, payload: ClientCommand | Configuration | NoOp | Carried | Publish
+) -> int:
     """Append an entry to the leader's log, and send it to all followers while the disk writes it. Returns its index."""
     log = state.log
     entry = Entry(state.current_term, payload)

@@ -30,6 +30,16 @@ class NoOp(Record, frozen=True):
     which nothing was proposed (Paxos Made Simple, section 3)."""
 
 
+class Publish(Record, frozen=True):
+    """The entry by which an etcd member announces its start, and the message that proposes it to the leader.
+
+    `proposed_at` is a time on the member's wall clock. It distinguishes the attempts, as etcd's request ids do.
+    """
+
+    member: str
+    proposed_at: int
+
+
 class Carried(Record, frozen=True):
     """A record of the machine that carries this one, as the brokers' metadata are. The consensus does not look into
     it."""

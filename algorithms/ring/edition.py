@@ -27,3 +27,5 @@ class EditionRules(NamedTuple):
     """With strict quorums, a replica responds to a read from its own data alone, so no hint can hide a value."""
     completes_writes: bool = False
     """An acknowledged write still reaches its remaining replicas, or leaves hints, if the ring changes."""
+    speculates_once: bool = False
+    """A read queries one extra replica at most, also with `ALWAYS`, and prefers the replicas in the ring's order."""

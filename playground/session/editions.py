@@ -46,8 +46,10 @@ LATEST_FAULTS = 2
 
 LOAD_1 = 1
 """The load edition of release 1.2.0, in which a move of data never waits for a server's capacity."""
-LATEST_LOAD = 2
-"""The load edition in which moves of data queue for capacity, and timeouts that assume fast servers adapt to it."""
+LOAD_2 = 2
+"""The load edition of release 1.3.0, in which moves of data queue for capacity, and timeouts adapt to it."""
+LATEST_LOAD = 3
+"""The load edition in which `transfer_throttle` slows only those of Kafka's partitions that are being reassigned."""
 
 PRODUCTION_1 = 1
 PRODUCTION_2 = 2
@@ -55,6 +57,7 @@ PRODUCTION_3 = 3
 PRODUCTION_4 = 4
 PRODUCTION_5 = 5
 PRODUCTION_6 = 6
+PRODUCTION_7 = 7
 
 FAULT_EDITION = "fault_edition"
 LOAD_EDITION = "load_edition"
@@ -125,6 +128,14 @@ class ProductionRules(NamedTuple):
     """A change of Cassandra's ring keeps no replica from getting a write that is in flight, or its hint."""
     requires_changes: bool = False
     """A step fails if its change of Cassandra's ring was rejected, has failed, or is blocked at the last step."""
+    has_load_3: bool = False
+    """A capacity may follow the third load edition. Without it, the second is the latest that applies."""
+    has_replication_quotas: bool = False
+    """Kafka's throttle is a quota for each broker, and `add node` and `remove node` set none."""
+    speculates_once: bool = False
+    """A Cassandra read queries at most one extra replica, in the order of the snitch, with or without a capacity."""
+    publishes_members: bool = False
+    """An etcd member accepts clients only after it has applied an entry of its own. Without it, a leader is enough."""
 
 
 _OF_0_8 = ProductionRules(release="0.8.0")
@@ -166,6 +177,13 @@ _OF_1_3 = _OF_1_2._replace(
     completes_writes=True,
     requires_changes=True,
 )
+_OF_1_4 = _OF_1_3._replace(
+    release="1.4.0",
+    has_load_3=True,
+    has_replication_quotas=True,
+    speculates_once=True,
+    publishes_members=True,
+)
 PRODUCTION = {
     PRODUCTION_1: _OF_0_8,
     PRODUCTION_2: _OF_0_9,
@@ -173,6 +191,7 @@ PRODUCTION = {
     PRODUCTION_4: _OF_1_1,
     PRODUCTION_5: _OF_1_2,
     PRODUCTION_6: _OF_1_3,
+    PRODUCTION_7: _OF_1_4,
 }
 LATEST_PRODUCTION = max(PRODUCTION)
 """What `use production` gives."""
@@ -189,6 +208,8 @@ def load_edition_of(release: Release | None) -> int:
     """Return the load edition of a run that names none. `release` has stored it; None if a person wrote it."""
     if release is not None and release.is_before("1.3.0"):
         return LOAD_1
+    if release is not None and release.is_before("1.4.0"):
+        return LOAD_2
     return LATEST_LOAD
 
 

@@ -98,7 +98,7 @@ def read_setting(spec: Spec, key: str, value: Any, in_service: bool = False) -> 
 def _real_word(meaning: ServiceSetting, value: Any) -> ResolvedSetting | None:
     """Our own names take the real system's words, as in `ring.w=QUORUM`. They have no unit that goes without saying."""
     with suppress(BadInput):
-        notation = meaning.notation._replace(only_words=True)
+        notation = meaning.notation._replace(only_words=not meaning.notation.has_own_syntax)
         return ResolvedSetting(meaning, read_real(meaning.service.kind, meaning.path, value, notation))
     return None
 

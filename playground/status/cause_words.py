@@ -60,6 +60,8 @@ CLAUSES = {
     Reason.BANDWIDTH: "messages are queued behind a bandwidth limit of {subject}{on_links}",
     Reason.FIRST_FETCH: "replication has not yet resumed{on_links} after a leader change",
     Reason.NOT_FETCHING: "{subject} has stopped fetching from the leader, and the ISR has not shrunk yet",
+    Reason.REPLICAS_NOT_MARKED_DOWN: "coordinators are still sending reads to {awaited}, and a read queries at most "
+    "{needed} of its replicas (speculative_retry)",
     Reason.BLOCKED_MESSAGES: "{subject} messages are blocked{on_links}",
 }
 

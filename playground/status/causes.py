@@ -77,6 +77,8 @@ class Reason(StrEnum):
     NOT_FETCHING = "not-fetching"
     BLOCKED_MESSAGES = "blocked-messages"
     """A link drops or holds all messages of one type."""
+    REPLICAS_NOT_MARKED_DOWN = "replicas-not-marked-down"
+    """A read queries only some of its replicas, and too many of those are missing."""
 
 
 OF_MISSING_ALONE = (Reason.CLIENT_CUT_OFF, Reason.TOO_FEW_IN_SYNC, Reason.NO_REPLICA, Reason.NO_REPLICA_IN_SYNC)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from algorithms import kv
 from algorithms.machine import Append
 from algorithms.replicated.client_view import words
-from algorithms.replicated.messages import Carried, ClientCommand, ClientRequest, ClientResponse, NoOp
+from algorithms.replicated.messages import Carried, ClientCommand, ClientRequest, ClientResponse, NoOp, Publish
 from algorithms.replicated.server import Server
 from nodes.node import Node
 from playground.io.escaping import visible
@@ -199,6 +199,8 @@ def payload_words(payload: object, room: int) -> str:
             return clip(visible(words(command)), room)
         case NoOp():
             return clip("no-op", room)
+        case Publish():
+            return clip("publish", room)
         case Carried():
             return clip("record", room)
         case _:

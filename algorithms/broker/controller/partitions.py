@@ -96,7 +96,16 @@ def reassign(draft: Draft, request: AlterPartitionReassignmentsRequest) -> Admin
     )
     draft.explain(rules.REASSIGN, partition=record.partition, old=tuple(before), replicas=tuple(target))
     draft.change(record, finished(draft, moving))
+    if request.throttle and draft.settings.throttle_per_broker:
+        _throttle_all(draft, request.throttle)
     return AdministrationResponse(*header)
+
+
+def _throttle_all(draft: Draft, throttle: int) -> None:
+    """Give every reassignment in progress the latest rate, as kafka-reassign-partitions.sh does."""
+    for record in tuple(draft.image.partitions.values()):
+        if record.adding:
+            draft.change(record, msgspec.structs.replace(record, throttle=throttle))
 
 
 def _held(record: PartitionRecord) -> tuple[str, ...]:

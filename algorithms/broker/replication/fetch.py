@@ -37,7 +37,7 @@ from algorithms.broker.messages.external import (
 )
 from algorithms.broker.records import batch_size
 from algorithms.broker.replica import Replica
-from algorithms.broker.replication import catch_up
+from algorithms.broker.replication import catch_up, throttling
 from algorithms.broker.replication.leader import follower_fetched, preferred_replica
 from algorithms.broker.state import Parked, State
 from algorithms.broker.topics import NO_TOPIC_ID
@@ -57,7 +57,10 @@ def fetch(state: State, source: str, request: FetchRequest) -> None:
 
 def _respond(state: State, source: str, request: FetchRequest, found: tuple[FetchedPartition, ...]) -> None:
     state.send(source, FetchResponse(request.client_id, request.correlation_id, partitions=found))
-    if request.replica and state.settings.catch_up_records:
+    if not request.replica:
+        return
+    throttling.record_traffic(state, found, throttling.Side.LEADER)
+    if state.settings.catch_up_records:
         catch_up.await_transfer(state, found)
 
 
@@ -161,10 +164,15 @@ def _read_all(state: State, request: FetchRequest) -> list[FetchedPartition]:
     """Read each partition in turn, up to `max_bytes` in all but at least one batch (KIP-74)."""
     found: list[FetchedPartition] = []
     room = request.max_bytes
+    settings = state.settings
+    may_throttle = bool(request.replica) and (settings.throttle_per_broker or settings.reassignment_records > 0)
     for asked in request.partitions:
         if found and found[-1].batches:
             room -= sum(map(batch_size, found[-1].batches))
-        found.append(_read(state, request, asked, room))
+        result = _read(state, request, asked, room)
+        if may_throttle:
+            result = throttling.within_quota(state, request.replica, result, found)
+        found.append(result)
     return found
 
 

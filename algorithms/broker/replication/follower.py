@@ -25,7 +25,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.data import NO_EPOCH, EpochAsked, EpochEnd, FetchedPartition, FetchPartition
 from algorithms.broker.records import RecordBatch, batch_size
 from algorithms.broker.replica import Fetcher, Replica, SentFetch
-from algorithms.broker.replication import catch_up
+from algorithms.broker.replication import catch_up, throttling
 from algorithms.broker.state import State
 from algorithms.broker.storage import begin_at, checkpoint, truncate, write
 from algorithms.broker.topics import TopicPartition
@@ -52,6 +52,7 @@ def unfollow(state: State, partition: TopicPartition) -> None:
             del fetcher.partitions[partition]
             fetcher.asking.pop(partition, None)
             fetcher.behind.pop(partition, None)
+            fetcher.is_caught_up.pop(partition, None)
             fetcher.waiting_until.pop(partition, None)
 
 
@@ -77,11 +78,13 @@ def ask(state: State, leader: str) -> None:
     if not ready:
         state.timer(f"fetcher {leader}", max(1, min(fetcher.waiting_until.values()) - state.now))
         return
-    if state.pending_transfers:
+    if state.pending_transfers:  # `catch_up.transfer_done` resumes this fetcher.
         ready = [partition for partition in ready if partition not in fetcher.behind]
-        if not ready:  # `catch_up.transfer_done` usually resumes this fetcher before the timer does.
-            state.timer(f"fetcher {leader}", max(1, state.settings.replica_fetch_backoff))
-            return
+    if state.quotas:
+        ready = [partition for partition in ready if not throttling.should_follower_throttle(state, fetcher, partition)]
+    if not ready:
+        state.timer(f"fetcher {leader}", max(1, state.settings.replica_fetch_backoff))
+        return
     number = fetcher.outstanding = state.correlation()
     state.timer(f"fetcher {leader}", state.fetch_timeout(fetcher))
     questions = (
@@ -158,6 +161,7 @@ def fetched(state: State, source: str, response: FetchResponse) -> None:
         fetcher.outstanding = 0
     if state.settings.catch_up_records:
         catch_up.await_transfer(state, response.partitions)
+    throttling.record_traffic(state, response.partitions, throttling.Side.FOLLOWER)
     asked = {fetch.partition: fetch for fetch in sent.request.partitions}
     for result in response.partitions:
         replica = state.replicas.get(result.partition)
@@ -207,11 +211,14 @@ def _append(state: State, fetcher: Fetcher, replica: Replica, found: FetchedPart
         fetcher.behind[replica.partition] = None
     else:
         fetcher.behind.pop(replica.partition, None)
-    _throttle(state, fetcher, replica, found.batches)
+    if found.batches or replica.partition not in fetcher.is_caught_up:
+        fetcher.is_caught_up[replica.partition] = log.end_offset >= found.high_watermark
+    if not state.settings.throttle_per_broker:
+        _throttle(state, fetcher, replica, found.batches)
 
 
 def _throttle(state: State, fetcher: Fetcher, replica: Replica, batches: tuple[RecordBatch, ...]) -> None:
-    """Hold a replica that a reassignment adds to the bytes a second that it may fetch (KIP-73)."""
+    """Without `throttle_per_broker`: hold each replica that a reassignment adds to the throttle's bytes per second."""
     record = state.image.partitions.get(replica.partition)
     if record is not None and record.throttle and batches and state.name in record.adding:
         wait = sum(map(batch_size, batches)) * 1_000_000 // record.throttle

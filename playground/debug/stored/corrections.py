@@ -155,6 +155,13 @@ CORRECTIONS = (
         "production's load and Cassandra's changes of members; production_edition=5 gives the run of 1.2.0",
         production_edition=editions.PRODUCTION_6,
     ),
+    # A throttle delayed in-sync replicas, a read speculated at all replicas, and a new etcd member served too early.
+    Correction(
+        "1.4.0",
+        ("raft", "ring", "broker"),
+        "production's throttles, speculative reads and etcd's readiness; production_edition=6 gives the run of 1.3.0",
+        production_edition=editions.PRODUCTION_7,
+    ),
 )
 
 

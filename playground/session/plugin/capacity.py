@@ -48,6 +48,10 @@ class Capacity:
         """Return whether the client never repeats a failed request, so that `retries` applies to the workload."""
         return False
 
+    def applies_throttle_itself(self, spec: Spec) -> bool:
+        """Return whether the servers apply `transfer_throttle` by their own rules, instead of in their work queues."""
+        return False
+
     def why_ignored(self, key: str, service: ServiceSpec) -> str:
         """Say why a field of `LoadSpec` does nothing for the service; empty if it does something."""
         return ""

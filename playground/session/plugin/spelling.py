@@ -24,6 +24,8 @@ class Notation(NamedTuple):
     read: Callable[[str], Any] | None = None
     """Gives our value for any other text. Raises BadInput with the rest of a sentence: `must be ...`."""
     only_words: bool = False
+    has_own_syntax: bool = False
+    """Whether `read` accepts no bare numbers, so that it can also read values that are given under our own name."""
 
 
 class Changes(NamedTuple):

@@ -13,7 +13,7 @@ from algorithms.broker.messages.data import FetchResponse, ProduceRequest, Trans
 from algorithms.broker.replication.catch_up import count_records
 from algorithms.units import MS, SECOND
 from nodes.work import PASSING_ON, Context, Cost, Prices
-from playground.session.editions import LOAD_1
+from playground.session.editions import LOAD_1, LOAD_2
 from playground.session.load import senders_to
 from playground.session.plugin.capacity import Capacity, stated
 from playground.session.spec import ServiceSpec, Spec
@@ -61,13 +61,25 @@ class BrokerCapacity(Capacity):
     workload = BrokerWorkload(keys=240)
 
     def server_values(self, service: ServiceSpec, spec: Spec) -> Mapping[str, Any]:
-        """A response to a replica that is catching up has a fifth of a second's work, or less under a throttle."""
+        """A response to a replica that is catching up has a fifth of a second's work.
+
+        In the second load edition, a throttle makes it smaller.
+        """
         if spec.load_edition == LOAD_1:
             return {}
         records_per_second = spec.load.capacity / PASSING_ON
-        if spec.load.transfer_throttle:
-            records_per_second = min(records_per_second, spec.load.transfer_throttle)
-        return {"catch_up_records": ceil(records_per_second / 5)}
+        throttle = spec.load.transfer_throttle
+        values = {}
+        if throttle and self.applies_throttle_itself(spec):
+            values["reassignment_records"] = throttle
+        elif throttle:
+            records_per_second = min(records_per_second, throttle)
+        values["catch_up_records"] = ceil(records_per_second / 5)
+        return values
+
+    def applies_throttle_itself(self, spec: Spec) -> bool:
+        """Only a broker knows which of its transfers belong to a reassignment."""
+        return spec.load_edition > LOAD_2
 
     def client_values(self, client: Any, service: ServiceSpec, spec: Spec) -> Mapping[str, Any]:
         capacity = spec.load.capacity

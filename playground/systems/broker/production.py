@@ -7,11 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from msgspec.structs import replace
+
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.tcp.channels import channel_of
 from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
+from playground.session.editions import ProductionRules
 from playground.session.plugin.production import Default, Production
 from playground.systems.broker.assumptions import ASSUMPTIONS, DIFFERENCES
 from playground.systems.broker.real_setting_names import SPELLING
@@ -157,6 +160,11 @@ def time_to_start(settings: BrokerSettings) -> int:
     return elections + heartbeats + settings.group_initial_rebalance_delay
 
 
+def in_edition(settings: BrokerSettings, rules: ProductionRules) -> BrokerSettings:
+    """Turn on the rules that the edition has, whatever the settings say."""
+    return replace(settings, throttle_per_broker=True) if rules.has_replication_quotas else settings
+
+
 PRODUCTION = Production(
     product="Kafka 4.3",
     longest_reaction=60 * SECOND,
@@ -166,6 +174,7 @@ PRODUCTION = Production(
     channel_of=channel_of,
     time_to_start=time_to_start,
     design=design,
+    in_edition=in_edition,
     spelling=SPELLING,
     assumptions=ASSUMPTIONS,
     differences=DIFFERENCES,

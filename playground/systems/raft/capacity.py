@@ -5,6 +5,7 @@ from __future__ import annotations
 from algorithms import kv
 from algorithms.raft.machine import RaftMachine, RaftServer
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, InstallSnapshot, InstallSnapshotResponse
+from algorithms.raft.publishing import Published
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.work import AFTER_ALL_WORK, FREE, ONE_COPY, PASSING_ON, Context, Cost, Prices
 from playground.systems.replicated.capacity import LogCapacity, LogGauges, acknowledgement, request_cost
@@ -41,6 +42,11 @@ def _acknowledging(message: AppendEntriesResponse, context: Context) -> Cost:
     cause = context.cause
     is_heartbeat = type(cause) is AppendEntries and not cause.entries
     return FREE if is_heartbeat and context.machine.state.heartbeats_overtake else AFTER_ALL_WORK
+
+
+def _published(message: Published, context: Context) -> Cost:
+    """A member reaches its own entry only after the work for all earlier ones."""
+    return AFTER_ALL_WORK
 
 
 def _sending_snapshot(message: InstallSnapshot, context: Context) -> Cost:
@@ -80,7 +86,7 @@ CAPACITY = LogCapacity(
     Prices(
         receiving={ClientRequest: _request, AppendEntries: _storing},
         sending={AppendEntries: _passing_on, AppendEntriesResponse: acknowledgement},
-        receiving_in_context={ClientRequest: _request_in_context},
+        receiving_in_context={ClientRequest: _request_in_context, Published: _published},
         sending_in_context={
             ClientResponse: _responding,
             AppendEntriesResponse: _acknowledging,

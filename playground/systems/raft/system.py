@@ -34,13 +34,14 @@ from algorithms.raft.messages import (
     Message,
     Snapshot,
 )
+from algorithms.raft.publishing import Published
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
 from algorithms.raft.reconfiguration import StrictMachine, StrictReturningMachine
 from algorithms.raft.settings import RaftSettings
 from algorithms.raft.without_tcp import EtcdMachine, imitates_etcd
 from algorithms.replicated.client import LogClient
 from algorithms.replicated.etcdctl import OperatorsClient
-from algorithms.replicated.messages import Connect, Connected, GoAway, NotProposed, RequestTimedOut
+from algorithms.replicated.messages import Connect, Connected, GoAway, NotProposed, Publish, RequestTimedOut
 from algorithms.replicated.round_robin import GrpcClient
 from algorithms.replicated.without_tcp import RoundRobinClient
 from algorithms.without_tcp import ConnectionReset
@@ -239,6 +240,8 @@ class RaftMessaging(Messaging):
         RequestTimedOut,
         NotProposed,
         AnswerSent,
+        Publish,
+        Published,
         OpenStream,
         LinkHeartbeat,
         Disconnected,

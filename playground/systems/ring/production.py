@@ -28,8 +28,13 @@ def design(settings: RingSettings, nodes: tuple[str, ...]) -> str:
 
 
 def in_edition(settings: RingSettings, rules: ProductionRules) -> RingSettings:
-    """Earlier editions have random tokens, whatever the setting says."""
-    return settings if rules.allocates_tokens else replace(settings, allocate_tokens_for=0)
+    """Apply the edition's rules for tokens and for the dynamic snitch, whatever the settings say."""
+    if not rules.allocates_tokens:
+        settings = replace(settings, allocate_tokens_for=0)
+    if rules.speculates_once and not settings.measures_reads:
+        # Without a capacity, reads take no time on a server, so a percentile would only measure the network's jitter.
+        settings = replace(settings, measures_reads=True, speculative_percentile=0)
+    return settings
 
 
 PRODUCTION = Production(

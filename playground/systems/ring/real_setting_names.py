@@ -13,7 +13,7 @@ from playground.io.ranges import CENTURY
 from playground.session.plugin.spelling import Changes, Notation, Spelling
 
 PERCENTILE_99 = 10 * MS
-"""The time that stands for the 99th percentile of the read latencies. With a capacity, servers measure it instead."""
+"""The time that stands for a percentile of the read latencies. With a capacity, servers measure it instead."""
 QUORUM = "QUORUM"
 ALL = "ALL"
 LEVELS = {
@@ -53,13 +53,69 @@ def _suspicion_time(text: str) -> int:
 
 
 class _Percentile(int):
-    """The value of `99p`, which `completed` must be able to tell from a fixed time of the same length."""
+    """A value such as `99p`, which `completed` must be able to tell from a fixed time of the same length."""
+
+    percent: float = 99
+    shortest = 0
+    longest = 0
+    """The bounds that `MAX(...)` and `MIN(...)` put on the wait (us); 0 means none."""
+
+
+_BOUNDS = ("speculative_retry_min", "speculative_retry_max")
+_NUMBER = r"([0-9]{1,9}(?:\.[0-9]*)?|\.[0-9]+)"
+_FIXED = re.compile(rf"{_NUMBER} ?ms", re.IGNORECASE)
+_PERCENTILE = re.compile(rf"{_NUMBER}p(?:ercentile)?", re.IGNORECASE)
+_HYBRID = re.compile(r"(min|max)\(([^,]*),([^,]*)\)", re.IGNORECASE)
 
 
 def _speculative_retry(text: str) -> int:
-    if not (found := re.fullmatch(r"([0-9]{1,9}(\.[0-9]+)?) ?ms", text.lower())):
-        raise BadInput(f'cannot be "{brief(text)}"; expected a duration like 10ms or one of 99p, ALWAYS, NONE')
-    return round(float(found[1]) * MS)
+    """Read a time, a percentile, or a combination of both (`SpeculativeRetryPolicy.fromString`)."""
+    if hybrid := _HYBRID.fullmatch(text):
+        return _hybrid_policy(text, hybrid[1].lower(), (hybrid[2].strip(), hybrid[3].strip()))
+    if fixed := _FIXED.fullmatch(text):
+        return round(float(fixed[1]) * MS)
+    if percentile := _PERCENTILE.fullmatch(text):
+        return _percentile_policy(text, float(percentile[1]))
+    examples = "10ms, 99p, MIN(99p,50ms), MAX(99p,50ms), ALWAYS or NONE"
+    raise BadInput(f'cannot be "{brief(text)}"; expected a value like {examples}')
+
+
+def _percentile_policy(text: str, percent: float) -> _Percentile:
+    if not 0 < percent < 100:
+        raise BadInput(f'cannot be "{brief(text)}"; a percentile must be above 0 and below 100')
+    policy = _Percentile(PERCENTILE_99)
+    policy.percent = percent
+    return policy
+
+
+def _hybrid_policy(text: str, function: str, arguments: tuple[str, str]) -> int:
+    times = [found for argument in arguments if (found := _FIXED.fullmatch(argument))]
+    percentiles = [found for argument in arguments if (found := _PERCENTILE.fullmatch(argument))]
+    if not times or not percentiles:
+        raise BadInput(f'cannot be "{brief(text)}"; MIN and MAX take one percentile and one time, as in MIN(99p,50ms)')
+
+    policy = _percentile_policy(text, float(percentiles[0][1]))
+    time = round(float(times[0][1]) * MS)
+    if function == "max":
+        policy.shortest = time
+    elif time:
+        policy.longest = time
+    else:
+        return 0  # The minimum is always 0 ms, but a bound of 0 would mean no limit.
+    return policy
+
+
+def _speculation_settings(changes: Changes) -> dict[str, Any]:
+    """Return the further settings that a new `speculative_retry` changes."""
+    policy = changes.values["speculative_retry"]
+    wanted: dict[str, Any] = {path: changes.values.get(path, 0) for path in _BOUNDS}
+    if isinstance(policy, _Percentile):
+        wanted["speculative_retry_min"] = policy.shortest
+        wanted["speculative_retry_max"] = policy.longest
+        wanted["speculative_percentile"] = changes.values.get("speculative_percentile") or policy.percent
+    elif policy == PERCENTILE_99:
+        wanted["speculative_percentile"] = 0
+    return {path: value for path, value in wanted.items() if value != changes.after(path)}
 
 
 def _rate(text: str) -> int:
@@ -97,6 +153,7 @@ NOTATIONS = {
             "ALWAYS": 0,
         },
         read=_speculative_retry,
+        has_own_syntax=True,
     ),
     "phi_convict_threshold": Notation(
         {str(phi): _suspicion_time(str(phi)) for phi in range(5, 17)}, read=_suspicion_time
@@ -122,10 +179,8 @@ def completed(changes: Changes) -> dict[str, Any]:
             found[path] = replicas.get(changes.values[path], changes.values[path])
         elif "n" in changes.real and was_quorum and changes.before(path) != replicas[QUORUM]:
             found[path] = replicas[QUORUM]
-    if changes.values.get("speculative_retry") == PERCENTILE_99:
-        is_percentile = isinstance(changes.values["speculative_retry"], _Percentile)
-        if is_percentile != bool(changes.after("speculative_percentile")):
-            found["speculative_percentile"] = 99 if is_percentile else 0
+    if "speculative_retry" in changes.values:
+        found |= _speculation_settings(changes)
     if "speculative_retry" in changes.real:  # A read looks at its deadline only after this wait.
         timeout = changes.after("read_timeout") or changes.after("operation_timeout")
         found["speculative_retry"] = min(changes.after("speculative_retry"), timeout)

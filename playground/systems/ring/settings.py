@@ -21,6 +21,8 @@ RANGES: Ranges = {
     "virtual_nodes": Range(1, 1_000),
     **dict.fromkeys(("hint_lifetime", "tombstone_grace", "remove_dead_after"), TIME_OR_NONE),
     **dict.fromkeys(("replica_timeout", "read_timeout", "speculative_retry"), TIME_OR_NONE),
+    **dict.fromkeys(("speculative_retry_min", "speculative_retry_max"), TIME_OR_NONE),
+    "speculative_percentile": Range(0, 100),
     "allocate_tokens_for": Range(0, NODES.most),
     "buckets": Range(1, 10_000),
     "transfer_chunk": SOME,

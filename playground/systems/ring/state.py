@@ -45,6 +45,7 @@ from playground.systems.ring.narration.blocked_move import BlockedMove, blocked_
 from playground.systems.ring.narration.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.recovery import why_not_calm
 from playground.systems.ring.shards import down_for_coordinators, down_ranges, range_names, range_of, unreached_ranges
+from playground.systems.ring.speculation import why_reads_miss_quorum
 
 MOST_COPIES = 10_000
 """The most stored copies for which each key's replicas are counted. More would make every status update too slow."""
@@ -213,6 +214,12 @@ class RingState(ServiceState):
     def out_of_reach(self, client: str, is_read: bool) -> Mapping[str, Cause]:
         """Return the working key ranges whose quorum this client cannot reach, each with its cause."""
         return unreached_ranges(self.servers, self.ring, self.sides, self.settings, client, is_read)
+
+    def why_stranded(self, client: str) -> Cause | None:
+        """Return why reads may time out at every coordinator, although their quorum is available."""
+        return why_reads_miss_quorum(
+            self.servers, self.states, self.settings, self.timeline.spec.client.request_timeout
+        )
 
     @classmethod
     def inputs(cls, machine: Any) -> object:

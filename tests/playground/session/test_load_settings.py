@@ -106,7 +106,7 @@ def test_only_a_run_with_load_needs_the_newer_format():
     spec = read('set services=["paxos","raft"] / set capacity=80 / set traffic=33 / set shed_after=0ms').spec
     content = save(Recording(spec, 1, (), SECOND))
     assert load(content, "run.json").spec == spec
-    assert json.loads(content)["version"] == 12
+    assert json.loads(content)["version"] == 13
     earlier = read('set services=["raft"] / set capacity=80 / set load_edition=1').spec
     assert json.loads(save(Recording(earlier, 1, (), SECOND)))["version"] == 11
     assert json.loads(save(Recording(read("seed 1").spec, 1, (), SECOND)))["version"] == 1
@@ -131,3 +131,9 @@ def test_a_trio_program_can_overload_its_cluster(name):
     assert figures.throughput < 50
     assert figures.utilization > 100
     assert 1 < figures.overloaded_for < 2
+
+
+def test_a_recording_without_a_capacity_stores_no_load_edition():
+    """Release 1.3.0 can otherwise not read a run that uses nothing new."""
+    content = save(Recording(read('set services=["raft"]').spec, 1, (), SECOND))
+    assert "load_edition" not in json.loads(content)["spec"]["load"]

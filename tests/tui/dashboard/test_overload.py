@@ -172,7 +172,7 @@ def test_keyframes_share_the_samples_of_the_load():
 def test_a_saved_script_names_the_cluster_and_needs_no_setting():
     with closing(Watched()) as board:
         assert as_script(board.run.session.recording()).startswith(
-            "use screen-with-capacity\nset fault_edition=2\nset load_edition=2\nseed 1\n"
+            "use screen-with-capacity\nset fault_edition=2\nset load_edition=3\nseed 1\n"
         )
 
 

@@ -14,8 +14,9 @@ from algorithms.raft.messages import (
     RequestVoteResponse,
     TimeoutNow,
 )
+from algorithms.raft.publishing import Published
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
-from algorithms.replicated.messages import Connect, Connected, GoAway, NotProposed, RequestTimedOut
+from algorithms.replicated.messages import Connect, Connected, GoAway, NotProposed, Publish, RequestTimedOut
 from algorithms.without_tcp import ConnectionReset
 from tui.drawing.glyphs import Kind
 from tui.systems import replicated
@@ -74,6 +75,8 @@ MESSAGES: dict[type[Record], Label] = {
     NotProposed: Label(Kind.ANSWER, lambda error: f"no leader {error.sequence}"),
     RequestTimedOut: Label(Kind.ANSWER, lambda error: f"timed out {error.sequence}"),
     AnswerSent: Label(Kind.BEAT, "response sent"),
+    Publish: Label(Kind.OTHER, lambda proposal: f"publish {proposal.member}"),
+    Published: Label(Kind.BEAT, "published"),
     LinkHeartbeat: Label(Kind.BEAT, "link alive"),
 }
 

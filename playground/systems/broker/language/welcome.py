@@ -94,7 +94,7 @@ def _moving_to(record: PartitionRecord, target: tuple[str, ...]) -> PartitionRec
 
 
 def welcome(world: World, service: str, node: str) -> Welcome:
-    """The reassignments. Each is throttled to take about a second."""
+    """Plan the reassignments that give the node its share."""
     image = lookup.newest_image(world, service)
     asked = _as_asked(world, service, image) if image is not None else []
     partitions = [record for record in asked if record.partition.topic not in INTERNAL]
@@ -152,7 +152,18 @@ def _as_controller(world: World, service: str, node: str, removed: Collection[st
 def _commands(world: World, service: str, plan: Mapping[TopicPartition, tuple[str, ...]]) -> tuple[str, ...]:
     commands = []
     for partition, replicas in plan.items():
-        leader = lookup.leading_replica(world, service, partition)
-        throttle = max(SLOWEST, round(leader.log.size if leader is not None else 0, -3))
+        throttle = _throttle(world, service, partition)
         commands.append(write(Ask(Reassign(partition, tuple(map(Named, replicas)), throttle, WAIT), None, service)))
     return tuple(commands)
+
+
+def _throttle(world: World, service: str, partition: TopicPartition) -> int:
+    """Return the rate at which the move takes about a second, so that it can be watched.
+
+    With Kafka's quotas there is no throttle, as by default in its tool. One would also slow the user's own moves.
+    """
+    if any(state.settings.throttle_per_broker for state in lookup.brokers(world, service).values()):
+        return 0
+    leader = lookup.leading_replica(world, service, partition)
+    size = leader.log.size if leader is not None else 0
+    return max(SLOWEST, round(size, -3))

@@ -19,6 +19,7 @@ from playground.session.load import load_of
 from playground.systems.broker import lookup
 from playground.systems.broker.checks.groups import without_owner
 from playground.systems.broker.faults.variations import PROCESSORS
+from playground.systems.broker.state.throttles import ThrottleLifter
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
@@ -54,7 +55,7 @@ def _throttled_time(world: World, service: str) -> int:
         state.replicas[partition].log.size * SECOND // record.throttle
         for partition, record in (image.partitions.items() if image is not None else ())
         for state in states
-        if record.throttle and partition in state.replicas
+        if record.throttle and partition in state.replicas and not state.settings.throttle_per_broker
     ]
     return max(waits, default=0) + max(copies, default=0)
 
@@ -186,6 +187,7 @@ class BrokerSettling:
         self._looked_at = -LOOK
         self._unrest = ""
         self._is_in_overtime = False
+        self._throttles = ThrottleLifter(session, service)
 
     def look(self) -> str | None:
         world = self._session.world
@@ -193,6 +195,7 @@ class BrokerSettling:
             return None
         self._looked_at = world.now
         self._restart_shut_down()
+        self._throttles.lift()
         self._unrest = self._session.state(self._service).unsettled or self._work()
         if self._unrest:
             return None

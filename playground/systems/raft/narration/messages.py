@@ -5,9 +5,10 @@ from __future__ import annotations
 from algorithms import kv
 from algorithms.raft import messages as raft
 from algorithms.raft.expiry import AnswerSent
+from algorithms.raft.publishing import Published
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
 from algorithms.replicated.client_view import words
-from algorithms.replicated.messages import ClientCommand, NoOp
+from algorithms.replicated.messages import ClientCommand, NoOp, Publish
 from playground.io.escaping import brief
 from playground.session.plugin.speech import Saying, Sayings, numbered
 from playground.systems.replicated.narration.messages import REPLICATED
@@ -53,6 +54,8 @@ def _short_append(request: raft.AppendEntries) -> str:
             content = f"try {key}={new}"
         case [ClientCommand(command=command)]:
             content = words(command)
+        case [Publish(member)]:
+            content = f"publish {member}"
         case [payload]:
             content = "no-op" if isinstance(payload, NoOp) else "config"
         case payloads:
@@ -104,6 +107,8 @@ SAYINGS: Sayings = {
     raft.TimeoutNow: Saying("Take over: start an election now."),
     raft.LogSaved: Saying("My disk has the log up to entry {match_index}."),
     AnswerSent: Saying("My answer has left.", routine=True),
+    Publish: Saying("Put into the log that {member} has started."),
+    Published: Saying("I have applied my publish entry.", routine=True),
     OpenStream: Saying("Send to me on this connection."),
     LinkHeartbeat: Saying("This connection works.", routine=True),
 }

@@ -215,7 +215,7 @@ def test_scripts_run_on_the_cluster_of_the_dashboard():
     """If the dashboard changes on purpose, apply the difference here with `changed`, and leave the scripts' alone."""
     whole, three = script("use dashboard\nheal").spec, script("heal").spec
     assert script("use screen\nheal").spec == replace(unlimited_showcase(), script_rules=True)
-    assert script("use screen-with-capacity\nset load_edition=2\nheal").spec == replace(showcase(), script_rules=True)
+    assert script("use screen-with-capacity\nset load_edition=3\nheal").spec == replace(showcase(), script_rules=True)
     assert three.services == whole.services[:3]
 
 
