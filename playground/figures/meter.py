@@ -267,6 +267,7 @@ class ServiceMeter:
         shards = self._state_class.shards_of(self._timeline, client, request_id, command)
         request = OpenRequest(client, request_id, turn.at, command, shards=shards, is_read=is_read)
         self.open[key] = request
+        self._servers.context.traffic.add(shards, is_from_workload=not is_external)
         if self.load is not None:
             self.load.begin(turn.at)
 

@@ -272,6 +272,11 @@ class ServiceState:
         """Return the `shards` needed by a request that the client has just started; none by default."""
         return ()
 
+    @classmethod
+    def topic_of(cls, shard: str) -> str:
+        """Return the topic to which a shard belongs; empty if the system has no topics."""
+        return ""
+
     @property
     def shards(self) -> Collection[str]:
         """The names of all shards; none unless the system has a `shard_noun`."""

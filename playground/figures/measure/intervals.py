@@ -33,6 +33,8 @@ class Interval(Record, frozen=True):
     """How many shards the service had; 0 if it is not sharded."""
     witnessed: tuple[str, ...] = ()
     """If all shards count as down only because nothing was served: those that were asked, or seen to be down."""
+    is_of_idle_topic: bool = False
+    """Whether the shard's topic has no traffic, so that only the state of the servers shows the interval."""
 
     @property
     def is_presumed(self) -> bool:

@@ -198,7 +198,8 @@ class Outages:
     def _unmet(self, down: Sequence[Interval], met: Sequence[Interval]) -> tuple[list[Interval], list[Interval]]:
         """The times `down` of parts that nobody has asked: those during an outage, and those outside of any.
 
-        The first widen the outage, and are cut to its time, so that only requests decide how long it is.
+        The first widen the outage, and are cut to its time, so that only requests decide how long it is. A topic
+        without traffic keeps its own times.
         """
         alongside: list[Interval] = []
         unasked = []
@@ -208,7 +209,9 @@ class Outages:
             ends = [
                 own.until for own in met_by_part.get(interval.part, ()) if own.overlap(interval.since, interval.until)
             ]
-            if not ends:
+            if not ends and self._context.traffic.is_idle(interval.shard):
+                unasked.append(replace(interval, is_of_idle_topic=True))
+            elif not ends:
                 by_time.setdefault((interval.since, interval.until), []).append(interval)
             elif interval.until - max(ends) > CLIENT_IDLE_TIME:  # The clients have stopped.
                 unasked.append(replace(interval, since=max(ends)))

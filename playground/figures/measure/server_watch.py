@@ -9,6 +9,7 @@ from playground.figures.measure.down_shards import DownShards
 from playground.figures.measure.load import LoadMeter
 from playground.figures.measure.obstacles import ObstacleLog, ObstacleSampler
 from playground.figures.measure.service_context import ServiceContext
+from playground.figures.measure.topic_traffic import TopicTraffic
 from playground.figures.measure.unavailability import UnavailabilityTracker
 from playground.status.timeline import Timeline
 
@@ -31,6 +32,7 @@ class ServerWatch:
         self._cache = DiagnosisCache(timeline)
         self._sampler = ObstacleSampler(timeline)
         self._on_change = on_change
+        self._topic_of = timeline.kind.topic_of
         state = timeline.state()
         timeouts = {
             client: ClientTimeout(state.timeout_of(client), timeline.timeout(state.client_timeout, client))
@@ -44,6 +46,7 @@ class ServerWatch:
             timeouts=timeouts,
             load=load.congestion if load else None,
             obstacles=ObstacleLog(),
+            traffic=TopicTraffic(),
         )
         self.down = DownShards(timeline.slow_threshold)
         self.unavailabilities = UnavailabilityTracker(timeline)
@@ -84,6 +87,8 @@ class ServerWatch:
     def _take(self, diagnosis: Diagnosis, now: int) -> None:
         before = self.context.diagnoses.latest
         if self.context.diagnoses.add(diagnosis, now):
+            if diagnosis.shards != before.shards:
+                self.context.traffic.topics.update({shard: self._topic_of(shard) for shard in diagnosis.shards})
             self._on_change(before, now)
             if self.has_started:
                 self._follow(now)

@@ -8,6 +8,7 @@ from typing import NamedTuple, Protocol
 from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis
 from playground.figures.measure.intervals import Part
 from playground.figures.measure.obstacles import ObstacleLog
+from playground.figures.measure.topic_traffic import TopicTraffic
 from playground.status.slow_threshold import LONG_WAIT_FACTOR
 from playground.status.state import WHOLE
 
@@ -36,6 +37,8 @@ class ServiceContext(NamedTuple):
     """The meter of the queues, if the servers have a capacity."""
     obstacles: ObstacleLog = ObstacleLog()
     """What the clients' requests were waiting for. The default stays empty."""
+    traffic: TopicTraffic = TopicTraffic()
+    """Which topics have traffic. The default has no topics."""
 
     def is_down(self, part: Part) -> bool:
         """Whether the servers cannot serve the part now."""

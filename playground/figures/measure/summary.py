@@ -23,7 +23,7 @@ class OutageLog(NamedTuple):
     until: int
     outages: Sequence[Interval]
     unasked: Sequence[Interval]
-    """What was down although no request met it. It counts towards no figure of outages."""
+    """What was down although no request met it. Only that of topics without traffic is `counted`."""
     of_clients: Mapping[str, Sequence[Interval]]
     """By client: its outages that were none of the service, if it had any."""
     clients: Collection[str]
@@ -45,9 +45,15 @@ class OutageLog(NamedTuple):
     def kinds(self) -> int:
         return len(self.sent)
 
+    @property
+    def counted(self) -> Sequence[Interval]:
+        """The intervals that the metrics on outages cover: the `outages`, and the downtime of idle topics."""
+        idle = [interval for interval in self.unasked if interval.is_of_idle_topic]
+        return [*self.outages, *idle] if idle else self.outages
+
     def times(self, since: int, until: int) -> list[range]:
         """When anything was down. As people count them, outages that overlap or nearly touch are one."""
-        times = joined((*self.forgotten, *times_of(self.outages)), self.context.slow_threshold)
+        times = joined((*self.forgotten, *times_of(self.counted)), self.context.slow_threshold)
         return list(filter(None, (range(max(time.start, since), min(time.stop, until)) for time in times)))
 
     def wholly_down(self, since: int, until: int) -> list[range]:
@@ -60,7 +66,7 @@ def summary(log: OutageLog, since: int, until: int, ends: Counter[End], slow: in
     """The figures of a window whose requests have had these `ends`. So many of those that were served were `slow`."""
     served = ends[End.OK] + ends[End.REFUSED]
     requests = ends.total()
-    intervals = within(log.outages, since, until)
+    intervals = within(log.counted, since, until)
     outage = longest_of(intervals, log)
     longest = outage.length if outage else 0
     times = log.times(max(since, log.ready_at), until)

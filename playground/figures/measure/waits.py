@@ -30,7 +30,7 @@ def with_longest_outages(
     at_least = list(figures.at_least)
     if figures.outage and figures.outage.is_open:
         at_least.append("longest_outage")
-    if any(outage.is_open for outage in log.outages):
+    if any(outage.is_open for outage in log.counted):
         at_least.append("total_outage")
     # `unfinished` returns the time range of the ongoing full outage, so `len` is that outage's duration.
     if longest_full and longest_full == len(service_outages.full.unfinished(now)):

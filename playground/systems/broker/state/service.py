@@ -61,6 +61,11 @@ class BrokerState(PartitionState):
         """Return the names of the partitions needed by a request that the client has just started."""
         return partitions_of(timeline, client, request_id, command)
 
+    @classmethod
+    def topic_of(cls, shard: str) -> str:
+        """Return the topic of a partition such as `orders/3`."""
+        return shard.rpartition("/")[0]
+
     @property
     def shards(self) -> Collection[str]:
         """The names of all partitions, except those of internal topics."""
