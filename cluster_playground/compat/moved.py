@@ -23,6 +23,7 @@ from cluster_playground.compat.moved_0_9_0 import OF_0_9_0
 from cluster_playground.compat.moved_1_0_0 import OF_1_0_0
 from cluster_playground.compat.moved_1_1_0 import OF_1_1_0
 from cluster_playground.compat.moved_1_2_0 import OF_1_2_0
+from cluster_playground.compat.moved_1_3_0 import OF_1_3_0
 
 _NOW_METHODS = {
     "balancer": "server client check check_workload refusal resolve request status",
@@ -39,6 +40,7 @@ _NOW_METHODS = {
 """The functions of each system's module `system` that have become methods of its parts."""
 
 MOVED = {
+    **OF_1_3_0,
     **OF_1_2_0,
     **OF_1_1_0,
     **OF_1_0_0,

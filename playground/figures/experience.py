@@ -257,6 +257,8 @@ class Measurement:
     def recent_experience(self, now: int, since: int) -> Experience:
         """Return only what the steps from the instant `since` on need. Its cost does not grow with the run."""
         log = self.meter.final_log(now, since)
+        # An outage can have started before the step that triggered it, and needs all its requests.
+        since = min([since, *(outage.since for outage in log.outages)])
         recent = takewhile(lambda request: request.ended >= since, reversed(self._requests))
         return self._without_strips(self.meter.recent_figures(log), log, reversed(list(recent)))
 

@@ -45,6 +45,9 @@ class RequestStats(Record, frozen=True):
     """The latency fields that are lower bounds, because they depend on a request that did not succeed."""
     slowest_success: int | None = None
     """The highest latency of a request that succeeded."""
+    success_p50: int | None = None
+    success_p99: int | None = None
+    """The percentiles of the requests that succeeded. The other percentiles include those that timed out."""
 
     @property
     def unserved(self) -> int:
@@ -77,7 +80,7 @@ def stats_of(requests: Sequence[Request], slow_threshold: int) -> RequestStats:
     p50, p99, longest = percentiles
     by_field = zip(LATENCY_FIELDS, percentiles, strict=True)
     at_least = tuple(field for field, latency in by_field if latency.is_lower_bound)
-    successes = (request.took for request in requests if request.is_served and request.kind is Kind.PLAIN)
+    successes = sorted(request.took for request in requests if request.is_served and request.kind is Kind.PLAIN)
     return RequestStats(
         sent=len(requests),
         failed=failed,
@@ -88,6 +91,8 @@ def stats_of(requests: Sequence[Request], slow_threshold: int) -> RequestStats:
         latency_max=longest.value,
         at_least=at_least,
         slowest_success=max(successes, default=None),
+        success_p50=percentile(successes, 50) if successes else None,
+        success_p99=percentile(successes, 99) if successes else None,
     )
 
 
@@ -103,7 +108,13 @@ def differ(one: Sequence[Request], other: Sequence[Request], slow_threshold: int
     for slower, faster in ((one, other), (other, one)):
         if is_slower(slower, faster, slow_threshold, MIN_GAP_BETWEEN_GROUPS):
             return True
+    return fail_differently(one, other)
 
+
+def fail_differently(one: Sequence[Request], other: Sequence[Request]) -> bool:
+    """Return whether two groups of requests clearly differ in their failure rate."""
+    if not one or not other:
+        return False
     failed = sum(not request.is_served for request in one)
     other_failed = sum(not request.is_served for request in other)
     gap = abs(failed / len(one) - other_failed / len(other))

@@ -22,6 +22,7 @@ from playground.io.notices import listening
 
 IN_ASCII = {"✓": "v", "✗": "x", "│": "|", "├": "|", "┤": "|", "─": "-", "┄": "-", "█": "#", "●": "o", "…": "~"}
 IN_ASCII |= dict.fromkeys("┌┐└┘", "+") | {"▇": "#", "▄": "=", "░": ":", "·": ".", "≥": ">", "→": ">"}
+IN_ASCII |= {"≤": "<", "–": "-"}
 """The symbols of reports, for a locale that has only ASCII; those of the screen are in `tui.drawing.glyphs`."""
 
 

@@ -9,6 +9,7 @@
     steps        carries out the steps of a script
     conditions   answers questions, and so evaluates the conditions of "expect" and "wait until"
     checking     a session with its checkers and meters
+    incidents    the record of a run's outages, with their faults and failed requests, which every view reads
     commands     what a command does to the cluster, and what it leaves undone
 
 Start with `playing`, and its module "run". Nothing here imports a system.

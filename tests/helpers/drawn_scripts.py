@@ -114,3 +114,49 @@ def members_script(seed):
             servers.remove(node)
         at += chance.choice((200, 600, 2_000))
     return "\n".join((*lines, f"wait {chance.choice((300, 3_000, 3_000))}ms\n"))
+
+
+OVERLAPPING = (
+    *["kill {a}"] * 5, *["pause {a}"] * 2, *["isolate {a}"] * 2, "kill {a} {b}", "power-loss {a}", "shut down {a}",
+    "partition {a} {b} | rest", "cut {a} {b}", "mute {a}", "isolate {client}", "disk {a} full", "disk {a} slow 300ms",
+    "slow {a} -- * 200ms", "lose {a} -- * 50%", "stop {service} on {a}",
+)  # fmt: skip
+MEMBER_CHANGES = ("add node", "remove node {a}")
+
+
+def overlapping_script(seed):
+    """One system under two to four faults that mostly overlap, often 50 to 500 ms apart, with changes of members."""
+    chance = Random(f"overlapping {seed}")
+    service = chance.choice(list(SETTINGS))
+    is_production = seed % 5 == 0
+    scale = 4 if is_production else 1
+    count = chance.choice((3, 5, 5))
+    lines = ["use production", "set workload.rate=6"] if is_production else []
+    lines += [f"seed {seed}", f'set services=["{service}"]', f"set nodes={count}"]
+
+    servers = [f"n{number}" for number in range(1, count + 1)]
+    changed_at = chance.randrange(8)
+    at = 1_500
+    for number in range(chance.randint(2, 4)):
+        a, b = chance.sample(servers, 2)
+        form = chance.choice(MEMBER_CHANGES[: 1 + (count > 3)] if number == changed_at else OVERLAPPING)
+        fault = form.format(a=a, b=b, service=service, client=chance.choice(("app1", "app2")))
+        if form in OVERLAPPING and chance.random() < 0.7:
+            fault += f" for {scale * chance.choice((700, 1_500, 3_000))}ms"
+        lines.append(f"at {at}ms {fault}")
+        at += chance.choice((chance.randint(50, 500), scale * chance.randint(500, 1_500)))
+    return "\n".join((*lines, f"wait {scale * 2}s\n"))
+
+
+def with_needless_step(script, seed):
+    """The script with a step that repairs what is not broken."""
+    chance = Random(f"needless {seed}")
+    lines = script.splitlines()
+    times = {index: int(line.split()[1].removesuffix("ms")) for index, line in enumerate(lines) if line[:3] == "at "}
+    at = chance.randrange(500, max(times.values()))
+    steps = ["load 1", "resume c1"]
+    if not any(word in script for word in ("isolate", "partition", "cut", "mute", "--")):
+        steps.append("heal")
+    place = min(index for index, time in times.items() if time > at)
+    lines.insert(place, f"at {at}ms {chance.choice(steps)}")
+    return "\n".join((*lines, ""))

@@ -50,7 +50,7 @@ class CostRow(NamedTuple):
     """What was done, from long to short."""
     cells: dict[str, list[Fact]]
     """By service: what followed, the worst first."""
-    severity: tuple[int, int] = (0, 0)
+    severity: tuple[int, ...] = (0, 0)
     """A key by which the row with the highest impact is the greatest."""
     nodes: frozenset[str] = frozenset()
     """The nodes that the action names, or whose faults it ends."""
@@ -58,6 +58,8 @@ class CostRow(NamedTuple):
     """By service: the time from the action to the next one that can affect the service. It is empty if this cannot."""
     is_final: bool = False
     """Whether it can no longer change."""
+    severities: Mapping[str, tuple[int, ...]] = MappingProxyType({})
+    """The `severity` of the impact on each service."""
 
     @property
     def is_open(self) -> bool:
@@ -66,9 +68,13 @@ class CostRow(NamedTuple):
 
     def worst(self, preferred: str) -> str:
         """Return the service on which the action had the highest impact. The `preferred` one wins a tie."""
-        from playground.runs.reports.cost_cells import severity  # The first screen needs nothing of the reports.
 
-        return max(self.cells, key=lambda service: (severity(self.cells[service]), service == preferred))
+        def rank(service: str) -> tuple[tuple[int, ...], int, bool]:
+            # Without any impact, a service in which something has changed is the more interesting one.
+            weight = max(fact.weight for fact in self.cells[service])
+            return self.severities.get(service, ()), weight, service == preferred
+
+        return max(self.cells, key=rank)
 
 
 class _Count(NamedTuple):
@@ -177,7 +183,6 @@ def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
 def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) -> list[CostRow]:
     """Make the latest rows for this instant, oldest first."""
     # The first screen needs nothing of the reports.
-    from playground.runs.reports.cost_cells import severity
     from playground.runs.reports.so_far import latest_steps
     from tui.dashboard.step_names import names_of_step
 
@@ -194,9 +199,10 @@ def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) ->
             time=step.time,
             names=names_of_step(run.session, step),
             cells=cells,
-            severity=severity(chain.from_iterable(cells.values())),
+            severity=step.impact.severity,
             nodes=nodes,
             reactions=reaction_times,
+            severities={service: reaction.impact.severity for service, reaction in step.reactions.items()},
         )
         ends = [time.stop for time in row.reactions.values()]
         ends += [fault.until for fault in step.faults]

@@ -89,7 +89,7 @@ def marked_row(rows: Sequence[CostRow]) -> CostRow | None:
     from playground.runs.reports.cost_cells import Weight  # The first screen needs nothing of the reports.
 
     worst = worst_row(rows)
-    weight, _ = worst.severity
+    weight = worst.severity[0]
     return worst if weight >= Weight.DELAY else None
 
 

@@ -11,7 +11,7 @@ from playground.debug.travel.keyframes import progress_of
 from playground.figures.measure.history import RequestHistory
 from playground.runs.reports.headline import measured_sentences
 from playground.runs.reports.holdings_table import HoldingHistory, developments
-from playground.runs.reports.layout import phase_table_lines, summary_lines, timeline_lines, wrapped
+from playground.runs.reports.layout import outage_lines, phase_table_lines, summary_lines, timeline_lines, wrapped
 from playground.runs.reports.results import results_of
 from playground.runs.reports.so_far import overview_so_far
 from playground.runs.reports.strips import Strips, histories_of, names_of_strips
@@ -40,7 +40,7 @@ class ReportSoFar(NamedTuple):
     strips: list[tuple[str, RequestHistory]]
     margin: int
     timeline: list[Text]
-    """The phase table, followed by the steps."""
+    """The phase table, the outages and the events."""
     table: list[Text]
     """The summary."""
     headline: list[Text]
@@ -67,9 +67,10 @@ def _report(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSo
     strips = Strips(overview, widths.strips, MOST_LANES)
     results = results_of(overview, verbose=True)
 
-    timeline = list(timeline_lines(results.timeline, widths.timeline))
-    if phases := phase_table_lines(results, widths.timeline):
-        timeline = [*phases, Text(), *timeline]
+    timeline = list(timeline_lines(results.events, widths.timeline))
+    for table in (list(outage_lines(results.outages, widths.timeline)), phase_table_lines(results, widths.timeline)):
+        if table:
+            timeline = [*table, Text(), *timeline]
     headline = " ".join(measured_sentences(results))
     return ReportSoFar(
         faults=list(strips.fault_lines()),

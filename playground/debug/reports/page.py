@@ -28,6 +28,7 @@ from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run, played
 from playground.runs.reports.figure_table import sweep_rows
 from playground.runs.reports.holdings_table import developments, holdings_tables, idle_notes, token_notes
+from playground.runs.reports.outage_table import OUTAGE_LEGEND
 from playground.runs.reports.phase_table import phase_blocks, phase_grid, phase_legend
 from playground.runs.reports.report import RunReport, report_of
 from playground.runs.reports.sentences import check_lines, guarantee_words, summary_lines
@@ -109,6 +110,8 @@ def _report_values(report: RunReport) -> dict[str, object]:
         "holdings": list(holdings_tables(report.holdings, WIDEST)),
         "token_notes": [*idle_notes(report.holdings), *token_notes(report.holdings)],
         "timeline": None,
+        "outages": None,
+        "outage_legend": OUTAGE_LEGEND,
         "phases": (),
         "plot": "",
         "holdings_plot": "",
@@ -118,7 +121,8 @@ def _report_values(report: RunReport) -> dict[str, object]:
         return values
 
     overview = results.overview
-    values["timeline"] = results.timeline
+    values["timeline"] = results.events
+    values["outages"] = results.outages
     if moved := [history for history in developments(result.figures, only_changed=False) if history.moves]:
         values["holdings_plot"] = holdings_plot(moved, overview.until)
     if overview.has_load:

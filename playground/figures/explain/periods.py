@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -17,6 +18,17 @@ from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG, LONG_WAIT_F
 
 MOST_PERIODS = 20
 """So many stay in the figures of a whole run, which sweeps keep."""
+
+
+GroupKey = Callable[[Interval, Sequence[CausePhase]], Hashable]
+"""Maps an interval and its causes to a value. Only intervals with equal values can be in one group."""
+
+
+class IntervalGroup(NamedTuple):
+    """A `period`, with the intervals that it stands for and the causes of each."""
+
+    period: Period
+    phases: Mapping[Interval, Sequence[CausePhase]]
 
 
 def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
@@ -41,38 +53,82 @@ def lasting_shards(log: OutageLog) -> frozenset[str]:
     return frozenset(outage.shard for outage in (*asked, *unasked) if not outage.is_presumed)
 
 
+def groups_in(log: OutageLog, key: GroupKey) -> Iterator[IntervalGroup]:
+    """Yield everything that was down in the whole log, in groups that went down together and have the same `key`."""
+    whole = range(log.until + LONG_WAIT_FACTOR * log.context.slow_threshold)
+    yield from _groups(log.outages, log, whole, log.clients, key)
+    for period, phases in _groups(log.unasked, log, whole, (), key):
+        yield IntervalGroup(replace(period, is_asked=False), phases)
+    for client, own in log.of_clients.items():
+        for period, phases in _groups(own, log, whole, [client], key):
+            yield IntervalGroup(replace(period, client=client), phases)
+
+
+def split_by_reason(group: IntervalGroup) -> list[Period]:
+    """Divide a group whose shards were down for different main reasons into a period for each."""
+    by_reason: dict[Hashable, list[Interval]] = {}
+    for interval, phases in group.phases.items():
+        by_reason.setdefault(_main_reason(interval, phases), []).append(interval)
+    if len(by_reason) == 1 or group.period.pauses:
+        return [group.period]
+
+    periods = []
+    for intervals in by_reason.values():
+        phases = _with_steady_overloads(common_phases([group.phases[interval] for interval in intervals]))
+        periods.append(replace(_period_of(intervals), phases=tuple(phases)))
+    return periods
+
+
+def _main_reason(interval: Interval, phases: Sequence[CausePhase]) -> Reason | None:
+    main = main_cause(phases, length=0)
+    return main.reason if main else None
+
+
 def _periods(
     intervals: Sequence[Interval], log: OutageLog, since: int, until: int, clients: Collection[str]
 ) -> Iterator[Period]:
+    return (group.period for group in _groups(intervals, log, range(since, until), clients, _main_reason))
+
+
+def _groups(
+    intervals: Sequence[Interval], log: OutageLog, window: range, clients: Collection[str], key: GroupKey
+) -> Iterator[IntervalGroup]:
+    since = window.start
+    until = window.stop
     intervals = [interval for interval in intervals if not interval.is_presumed]  # A sentence names only what was seen.
     late: set[Interval] = set()
-    for series in series_in(intervals, log, range(since, until), clients):
+    for series in series_in(intervals, log, window, clients):
         late.update(series)
         onset = _onset(series[0], log.context, clients)
         if onset < until:
-            period = replace(_period_of(series), is_earlier=onset < since)
-            yield with_pauses(replace(period, phases=series_phases(series, log, range(since, until), clients)), series)
+            of_series = series_phases(series, log, window, clients)
+            period = replace(_period_of(series), is_earlier=onset < since, phases=of_series)
+            own_phases = {interval: _within(of_series, interval.since, interval.until) for interval in series}
+            yield IntervalGroup(with_pauses(period, series), own_phases)
+
     near = (interval for interval in intervals if interval.meets(since, until) and interval not in late)
     onsets = {interval: _onset(interval, log.context, clients) for interval in near}
     inside = [interval for interval, onset in onsets.items() if onset < until]
     phases = {interval: _within(all_phases_of(interval, log.context, clients), since, log.until) for interval in inside}
     parts = by_part(inside)
-    alike: dict[tuple[str, bool, bool, Reason | None], list[Interval]] = {}
+    alike: dict[tuple[str, bool, bool, Hashable], list[Interval]] = {}
     for interval in inside:
         twin = _twin(interval, parts, log.context.slow_threshold)
         only = kind_of(interval.is_read) if log.kinds > 1 and twin is None else ""
         model = twin if twin and interval.is_read else interval  # The reads of a shard are told with its writes.
         is_earlier = onsets[model] < since
-        main = None if is_earlier else main_cause(_within(phases[model], since, until), length=0)
+        likeness = None if is_earlier else key(model, _within(phases[model], since, until))
         lasts = _lasts(interval, log, clients)
-        alike.setdefault((only, is_earlier, lasts, main.reason if main else None), []).append(interval)
+        alike.setdefault((only, is_earlier, lasts, likeness), []).append(interval)
+
     for (only, is_earlier, lasts, _), own in alike.items():
         groups = [own] if is_earlier else [part for group in _simultaneous(own) for part in _by_length(group)]
         for group in groups:
-            begun = _begun_before(
-                _with_steady_overloads(common_phases([phases[interval] for interval in group])), until
-            )
-            yield replace(_period_of(group), only=only, lasts=lasts, is_earlier=is_earlier, phases=begun)
+            own_phases = {interval: phases[interval] for interval in group}
+            common = _with_steady_overloads(common_phases(list(own_phases.values())))
+            begun = _begun_before(common, until)
+            period = replace(_period_of(group), only=only, lasts=lasts, is_earlier=is_earlier, phases=begun)
+            yield IntervalGroup(period, own_phases)
 
 
 def _with_steady_overloads(phases: Sequence[CausePhase]) -> list[CausePhase]:

@@ -24,22 +24,25 @@ def request_cause(log: OutageLog, client: str, since: int, until: int) -> Cause 
     Of several causes, this returns the one that held for longest. An empty `client` stands for all clients. The result
     does not imply that any request was affected, so call this only for a window that has such requests.
     """
-    context = log.context
     clients = [client] if client else log.clients
     own_outages = [outage for outage in log.of_clients.get(client, ()) if outage.shard == WHOLE]
     # An outage starts with its first request, a moment after its cause. That moment says nothing about other requests.
-    margin = LONG * context.slow_threshold
+    margin = LONG * log.context.slow_threshold
     down = [range(time.start - margin, time.stop) for time in (*log.wholly_down(since, until), *times_of(own_outages))]
+    phase = waiting_phase(log.context, clients, WHOLE, _gaps(range(since, until), down))
+    return phase.cause if phase else None
 
+
+def waiting_phase(
+    context: ServiceContext, clients: Collection[str], shard: str, times: Sequence[range]
+) -> CausePhase | None:
+    """Return the main cause for which the clients' requests to a shard failed or waited in these times, if any."""
     phases: list[CausePhase] = []
-    for time in _gaps(range(since, until), down):
-        phases += _obstacle_phases(context, clients, WHOLE, time, wait=context.slow_threshold)
-    if not phases:
-        for time in _gaps(range(since, until), [*down, *log.times(since, until)]):
-            phases += _diagnosed_phases(context, clients, WHOLE, time)
-    if not phases:
-        return None
-    return common_cause(phase.cause for phase in _longest_mechanism(phases))
+    for time in times:
+        phases += _obstacle_phases(context, clients, shard, time, wait=context.slow_threshold)
+    for time in () if phases else times:
+        phases += _diagnosed_phases(context, clients, shard, time)
+    return _longest_phase(phases) if phases else None
 
 
 def with_obstacles(

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
-from itertools import pairwise
+from itertools import groupby, pairwise
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -40,12 +41,12 @@ class RequestHistory(Struct, frozen=True):
     until: int = 0
     served: tuple[Span, ...] = ()
     troubled: tuple[Span, ...] = ()
-    """The times of slow or failed requests."""
+    """The times at which slow or failed requests were sent."""
     outages: tuple[Span, ...] = ()
     partly_down: tuple[Span, ...] = ()
     unread: tuple[Span, ...] = ()
     failed: tuple[Span, ...] = ()
-    """The times of the requests among those that ended with an error or a timeout."""
+    """The send times of the requests among those that ended with an error or a timeout."""
     slow_threshold: int = SLOW_THRESHOLD
 
     def with_outages(self, intervals: Sequence[Interval], log: OutageLog) -> RequestHistory:
@@ -70,7 +71,7 @@ class RequestHistory(Struct, frozen=True):
                 last -= 1  # That slice has the answer which has ended it.
             for place in range(max(0, first), min(count, last + 1)):
                 found[place] = quality
-        return found
+        return _without_pauses(found, most=PAUSE * count // (until - since))
 
     def _from_best_to_worst(self) -> Iterator[tuple[Quality, int, int]]:
         by_quality = {
@@ -82,6 +83,18 @@ class RequestHistory(Struct, frozen=True):
             Quality.OUTAGE: self.outages,
         }
         return ((quality, *span) for quality, spans in by_quality.items() for span in spans)
+
+
+def _without_pauses(slices: Sequence[Quality], most: int) -> list[Quality]:
+    """Extend each slow or failed request to the next request, if at most so many slices lie between them."""
+    filled: list[Quality] = []
+    for quality, run in groupby(slices):
+        length = len(list(run))
+        is_inner = bool(filled) and len(filled) + length < len(slices)
+        is_pause = quality is Quality.NOT_ASKED and is_inner and length <= most
+        follows_trouble = is_pause and filled[-1] in (Quality.SLOW, Quality.FAILED)
+        filled += [filled[-1] if follows_trouble else quality] * length
+    return filled
 
 
 def _spans(times: Iterable[range]) -> tuple[Span, ...]:
@@ -107,26 +120,42 @@ class Spans:
                 self.add(*span)
 
 
+class SendTimes(Spans):
+    """Instants that can be added in any order, because requests do not end in the order in which they were sent."""
+
+    def insert(self, at: int) -> None:
+        """Add one instant."""
+        place = bisect_right(self.all, at, key=lambda span: span[0])
+        later = self.all[place:]
+        del self.all[place:]
+        self.add(at, max(at, self.all[-1][1]) if self.all else at)
+        for span in later:
+            self.add(*span)
+
+
 class HistoryRecorder:
-    """Notes when requests were served, and when they took the time `slow_threshold` or failed."""
+    """Notes when requests were served, and when those were sent that took the time `slow_threshold` or failed."""
 
     def __init__(self, slow_threshold: int) -> None:
         self._slow_threshold = slow_threshold
         self._served = Spans(PAUSE)
-        self._troubled = Spans(slow_threshold // 10)
-        self._failed = Spans(slow_threshold // 10)
+        self._troubled = SendTimes(slow_threshold)
+        self._failed = SendTimes(slow_threshold)
 
     def add(self, request: Request) -> None:
         """Take a request that has just ended."""
-        spans = self._troubled if request.is_troubled(self._slow_threshold) else self._served
         began = request.began if request.kind is Kind.PLAIN else request.ended
-        spans.add(began, request.ended)
+        if request.is_troubled(self._slow_threshold):
+            self._troubled.insert(began)
+        else:
+            self._served.add(began, request.ended)
         if request.end is End.FAILED or request.end is End.UNKNOWN:
-            self._failed.add(began, request.ended)
+            self._failed.insert(began)
 
     def history(self, log: OutageLog, overdue: Sequence[Request]) -> RequestHistory:
-        """The history with the service's outages. `overdue` begins with the oldest request."""
-        waiting = [(request.began, log.until) for request in overdue[:1]]
+        """The history with the service's outages, and with the `overdue` requests as slow ones."""
+        sent = (range(request.began, request.began) for request in overdue)
+        waiting = _spans(joined(sent, pause=self._slow_threshold))
         history = RequestHistory(
             log.until,
             served=tuple(self._served.all),

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -13,7 +14,7 @@ from playground.figures.words.labels import value_of
 from playground.figures.words.outages import instant
 from playground.io import wording
 from playground.io.escaping import visible
-from playground.status.holdings import Belongings, HandOver, Held, Move, Shares, UnderReplication
+from playground.status.holdings import Belongings, Held, Move, Shares, UnderReplication
 from playground.status.words import lasting, listed, they
 
 FEW = 3
@@ -23,6 +24,14 @@ AT_ONCE = 300_000
 REASSIGNMENT = "reassignment"
 """The topic of the assumption that says who moves Kafka's replicas."""
 _GENERIC_NAME = "the broker"
+
+
+class Dated(NamedTuple):
+    """A sentence on something that happened or started at the instant `at`, which the sentence does not repeat."""
+
+    at: int | None
+    """None for a state that remained at the end of the run."""
+    sentence: str
 
 
 def move_sentences(
@@ -35,30 +44,67 @@ def move_sentences(
     compares_modulo: bool = True,
     names_product: bool = True,
 ) -> Iterator[str]:
-    """Describe a step's moves and under-replication. Only `verbose` includes transient under-replication.
+    """Yield the sentences of `dated_moves`, each with its time."""
+    options = MoveOptions(verbose, is_reassignment_known, compares_modulo, names_product)
+    return map(with_time, dated_moves(figures, of_step, time, options))
 
-    `compares_modulo` adds how many replicas hash mod n would move. `names_product` calls the broker "Kafka".
-    """
-    product = "Kafka" if names_product else _GENERIC_NAME
+
+def with_time(dated: Dated) -> str:
+    """Format a sentence for a place that does not show its time."""
+    return f"{'At the end' if dated.at is None else f'At {instant(dated.at)}'}: {dated.sentence}"
+
+
+class MoveOptions(NamedTuple):
+    """What the sentences on moves include."""
+
+    verbose: bool = False
+    """Whether to include transient under-replication."""
+    is_reassignment_known: bool = False
+    """Whether the report already states that Kafka moves no replica by itself."""
+    compares_modulo: bool = True
+    """Whether to add how many replicas hash mod n would move."""
+    names_product: bool = True
+    """Whether to call the broker "Kafka"."""
+
+
+def dated_moves(figures: ServiceFigures, of_step: Sequence[Move], time: range, options: MoveOptions) -> Iterator[Dated]:
+    """Describe a step's moves, and the under-replication that started in its `time`."""
+    product = "Kafka" if options.names_product else _GENERIC_NAME
     for moves in by_holding(of_step):
-        if moves[0].kind is Held.COPIES:
-            yield from map(visible, _copies(moves, time, compares_modulo))
-        elif moves[0].kind is Held.REPLICAS:
-            yield from map(visible, _replicas(moves, time, is_explained=not is_reassignment_known, product=product))
-        elif words := _BY_KIND.get(moves[0].kind):
-            yield from map(visible, words(moves, time))
+        for at, sentence in _of_holding(moves, time, options, product):
+            yield Dated(at, visible(sentence))
         name = moves[-1].after.name
         if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
-            is_known = is_reassignment_known or has_reassignment(moves)
-            yield from map(visible, _left_uneven(moves[-1], figures, product, is_reassignment_known=is_known))
+            is_known = options.is_reassignment_known or has_reassignment(moves)
+            for sentence in _left_uneven(moves[-1], figures, product, is_reassignment_known=is_known):
+                yield Dated(None, visible(sentence))
     for period in figures.shortages:
         if period.copies and period.shrunk_at in time:
-            yield _too_few_copies(period, *period.copies)
+            yield Dated(period.shrunk_at, _too_few_copies(period, *period.copies))
 
     of_nodes = (period for period in figures.shortages if period.nodes)
     periods = [period for period in of_nodes if (period.widened_at if period.is_open else period.since) in time]
-    told = [period for period in periods if verbose or period.is_open or _has_ended_by_move(period, figures.moves)]
-    yield from (_format_under_replication(period, figures, product) for period in told[-FEW:])
+    told = [it for it in periods if options.verbose or it.is_open or _has_ended_by_move(it, figures.moves)]
+    for period in told[-FEW:]:
+        yield Dated(None if period.is_open else period.since, _format_under_replication(period, figures, product))
+
+
+def _of_holding(moves: Sequence[Move], time: range, options: MoveOptions, product: str) -> Iterator[Dated]:
+    kind = moves[0].kind
+    if kind in _BY_KIND:
+        yield from _BY_KIND[kind](moves)
+        return
+    if kind not in _OF_DATA:
+        return
+
+    is_one_by_one = kind is Held.COPIES and len(moves) <= FEW
+    for own in ([move] for move in moves) if is_one_by_one else [moves]:
+        since = max(own[0].since, time.start)
+        if kind is Held.COPIES:
+            sentences = _copies(own, range(since, since), options.compares_modulo)
+        else:
+            sentences = _replicas(own, range(since, since), not options.is_reassignment_known, product)
+        yield from (Dated(since, sentence) for sentence in sentences)
 
 
 def has_reassignment(of_step: Sequence[Move]) -> bool:
@@ -139,7 +185,7 @@ def balance_sentences(service: str, figures: ServiceFigures, field: str) -> Iter
     found: Iterable[str] = ()
     if field == "moved_share":
         data = by_holding(move for move in figures.moves if move.kind.is_data)
-        found = (sentence for moves in data for sentence in _BY_KIND[moves[0].kind](moves, range(0)))
+        found = (sentence for moves in data for sentence in _OF_DATA[moves[0].kind](moves, range(0)))
     elif field == "under_replicated_for" and figures.shortages:
         found = [_format_under_replication(max(figures.shortages, key=lambda period: period.length), figures)]
     elif field == "busiest_share" and figures.busiest:
@@ -230,36 +276,37 @@ def _members(move: Move, place: str = "") -> Iterator[str]:
 # ---------------------------------------------------------------- what has one holder
 
 
-def _leaders(moves: Sequence[Move], time: range) -> Iterator[str]:
-    """Describe the leader changes, each with its time. A partition without a leader is reported as an outage."""
-    by_time: dict[str, list[HandOver]] = {}
+def _leaders(moves: Sequence[Move]) -> Iterator[Dated]:
+    """Describe the leader changes. A partition without a leader is reported as an outage."""
+    by_time: dict[str, tuple[int, dict[str, str]]] = {}
+    count = 0
     for move in moves:
         for handover in move.hand_overs:
             if handover.new not in ("", handover.old):
-                by_time.setdefault(instant(move.until), []).append(handover)
+                # Of two changes of a partition at one displayed time, only the second has lasted.
+                _, leaders = by_time.setdefault(instant(move.until), (move.until, {}))
+                leaders[handover.item] = handover.new
+                count += 1
     if len(by_time) <= FEW:
-        yield from (_new_leaders(changes, at) for at, changes in by_time.items())
+        yield from (Dated(at, _new_leaders(leaders)) for at, leaders in by_time.values())
         return
-    first, *_, last = by_time
-    count = sum(map(len, by_time.values()))
-    yield f"Partition leaders change {count:,} times, first at {first} and last at {last}."
+    (first, _), *_, (last, _) = by_time.values()
+    yield Dated(first, f"Partition leaders change {count:,} times, last at {instant(last)}.")
 
 
-def _new_leaders(changes: Sequence[HandOver], at: str) -> str:
-    """Describe the leader changes of one instant."""
+def _new_leaders(leaders: Mapping[str, str]) -> str:
+    """Describe the new leaders of one instant, which are given by partition."""
     partitions: dict[str, list[str]] = {}
-    for change in sorted(changes, key=lambda change: (len(change.item), change.item)):
-        partitions.setdefault(change.new, []).append(change.item)
-    count = len({change.item for change in changes})
-    if count > FEW:
-        leaders = sorted(partitions, key=lambda node: (len(node), node))
-        return f"{they(leaders, 'takes', 'take')} over leadership of {count:,} partitions at {at}."
-    clauses = [f"{node} leads {listed(own)}" for node, own in partitions.items()]
-    text = ", and ".join(clauses) if len(clauses) < FEW else wording.join_with_and(clauses)
-    return f"From {at}, {text}."
+    for partition in sorted(leaders, key=lambda name: (len(name), name)):
+        partitions.setdefault(leaders[partition], []).append(partition)
+    if len(leaders) > FEW:
+        nodes = sorted(partitions, key=lambda node: (len(node), node))
+        return f"{they(nodes, 'takes', 'take')} over leadership of {len(leaders):,} partitions."
+    clauses = [f"{node} now leads {listed(own)}" for node, own in partitions.items()]
+    return f"{', and '.join(clauses) if len(clauses) < FEW else wording.join_with_and(clauses)}."
 
 
-def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
+def _partitions(moves: Sequence[Move]) -> Iterator[Dated]:
     move = added_up(moves)
     group = f'the group "{move.after.group}"'
     moved = len({handover.item for handover in move.hand_overs if handover.new not in ("", handover.old)})
@@ -276,10 +323,11 @@ def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
     elif stopped:
         text += f", {'and' if moved else 'but'} consumption pauses {_pauses(moves)}"
     changes = [change for change in moves if change.joined or change.left]
+    at = max((move.until for move in moves if move.hand_overs), default=moves[-1].until)
     if changes and (opening := next(_members(added_up(changes), group), "")):
-        yield f"{opening}: {text}."
+        yield Dated(at, f"{opening}: {text}.")
     elif moved:
-        yield f"In {group}, {text}."
+        yield Dated(at, f"In {group}, {text}.")
 
 
 def _pauses(moves: Sequence[Move]) -> str:
@@ -314,9 +362,9 @@ def _left_uneven(last: Move, figures: ServiceFigures, product: str, *, is_reassi
         yield f"{they(unused, 'receives', 'receive')} no replicas{why}."
     elif shares.kind is Held.PARTITIONS and shares.unheld and shares.counts:
         count = len(shares.unheld)
-        yield f"At the end, {counted(count, 'partition')} {'is' if count == 1 else 'are'} not being consumed."
+        yield f"{counted(count, 'partition')} {'is' if count == 1 else 'are'} not being consumed."
     elif shares.kind is Held.PARTITIONS and shares.idle:
-        yield f"At the end, {idle_words(shares)}."
+        yield f"{idle_words(shares)}."
 
 
 def idle_words(group: Shares) -> str:
@@ -330,7 +378,7 @@ def idle_words(group: Shares) -> str:
     return text
 
 
-def _sessions(moves: Sequence[Move], time: range) -> Iterator[str]:
+def _sessions(moves: Sequence[Move]) -> Iterator[Dated]:
     """Sessions that took something with them are told one by one, if they are few."""
     ends = [replace(move, hand_overs=(handover,)) for move in moves for handover in move.hand_overs]
     costly = [end for end in ends if end.hand_overs[0].belongings]
@@ -340,14 +388,16 @@ def _sessions(moves: Sequence[Move], time: range) -> Iterator[str]:
         yield _expiry(others)
 
 
-def _expiry(moves: Sequence[Move]) -> str:
+def _expiry(moves: Sequence[Move]) -> Dated:
     expired = expired_sessions(moves)
-    at = instant(moves[0].until)
-    lost = _lost([handover.belongings for handover in expired if handover.belongings])
     if len(expired) == 1:
-        return f"The session of {expired[0].old} expires at {at}{lost and ', which removes '}{lost}."
-    clients = wording.join_with_and(sorted({handover.old for handover in expired}))
-    return f"{len(expired):,} sessions of {clients} expire, the first at {at}{lost and ', which removes '}{lost}."
+        sentence = f"The session of {expired[0].old} expires"
+    else:
+        clients = wording.join_with_and(sorted({handover.old for handover in expired}))
+        sentence = f"{len(expired):,} sessions of {clients} expire, the last at {instant(moves[-1].until)}"
+    if lost := _lost([handover.belongings for handover in expired if handover.belongings]):
+        sentence += f", which removes {lost}"
+    return Dated(moves[0].until, f"{sentence}.")
 
 
 def _lost(belongings: Sequence[Belongings]) -> str:
@@ -364,42 +414,45 @@ def _lost(belongings: Sequence[Belongings]) -> str:
     return wording.join_with_and(parts) if parts else ""
 
 
-def _locks(moves: Sequence[Move], time: range) -> Iterator[str]:
-    changes = [(handover, instant(move.until)) for move in moves for handover in move.hand_overs]
+def _locks(moves: Sequence[Move]) -> Iterator[Dated]:
+    changes = [(handover, move.until) for move in moves for handover in move.hand_overs]
     if len(changes) > FEW:
         if count := added_up(moves).moved:
-            yield f"A lock passes to another client {counted(count, 'time')}."
+            times = f"{counted(count, 'time')} until {instant(moves[-1].until)}"
+            yield Dated(moves[0].until, f"A lock passes to another client {times}.")
         return
     for handover, at in changes:
         if not handover.new:
-            yield f"{handover.old} holds the lock {handover.item} until {at}."
+            yield Dated(at, f"{handover.old} no longer holds the lock {handover.item}.")
         elif handover.new == handover.old:
-            yield f"{handover.new} reacquires the lock {handover.item} at {at}."
+            yield Dated(at, f"{handover.new} reacquires the lock {handover.item}.")
         else:
-            yield f"The lock {handover.item} passes from {handover.old} to {handover.new} at {at}."
+            yield Dated(at, f"The lock {handover.item} passes from {handover.old} to {handover.new}.")
 
 
 # ---------------------------------------------------------------- members
 
 
-def _votes(moves: Sequence[Move], time: range) -> Iterator[str]:
+def _votes(moves: Sequence[Move]) -> Iterator[Dated]:
     move = added_up(moves)
     for clause in _members(move, "the voter set"):
-        yield f"{clause} at {instant(move.until)} (now {counted(len(move.after.counts), 'voter')})."
+        yield Dated(move.until, f"{clause} (now {counted(len(move.after.counts), 'voter')}).")
 
 
-def _workers(moves: Sequence[Move], time: range) -> Iterator[str]:
+def _workers(moves: Sequence[Move]) -> Iterator[Dated]:
     if len(moves) > FEW:
-        yield f"The workers in rotation change {len(moves):,} times."
-    else:
-        yield from (
-            f"{clause} at {instant(move.until)}." for move in moves for clause in _members(move, "the rotation")
-        )
+        times = f"{len(moves):,} times, last at {instant(moves[-1].until)}"
+        yield Dated(moves[0].until, f"The workers in rotation change {times}.")
+        return
+    for move in moves:
+        yield from (Dated(move.until, f"{clause}.") for clause in _members(move, "the rotation"))
 
 
-_BY_KIND: dict[Held, Callable[[Sequence[Move], range], Iterator[str]]] = {
+_OF_DATA: dict[Held, Callable[[Sequence[Move], range], Iterator[str]]] = {
     Held.COPIES: _copies,
     Held.REPLICAS: _replicas,
+}
+_BY_KIND: dict[Held, Callable[[Sequence[Move]], Iterator[Dated]]] = {
     Held.LEADERS: _leaders,
     Held.PARTITIONS: _partitions,
     Held.VOTES: _votes,

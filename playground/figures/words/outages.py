@@ -158,7 +158,7 @@ def cause_ending(cause: str, interval: str, *, is_next: bool = False) -> str:
     `interval` is empty if the cause held throughout. `is_next` means that an earlier cause precedes this one.
     """
     if interval or is_next:
-        return f". Cause {interval or 'after that'}: {visible(cause)}"
+        return f". {(interval or 'after that').capitalize()}, {visible(cause)}"
     return f": {visible(cause)}"
 
 

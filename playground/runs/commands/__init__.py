@@ -9,6 +9,7 @@
     given_commands         the commands that a person gave, read back from a recording
     descriptions           a command as a short phrase, for reports
     fault_spans            from when to when each fault was in force
+    fault_parts            what each fault did to each node and link, and for how long
     no_effect              whether a fault changes nothing, and why
     step_warnings          the commands that have done less than they seem to
     circumstances          the facts of a run that tell which assumptions matter

@@ -13,6 +13,7 @@ from nodes.touches import Target
 from playground.figures.recovery import RecoveryWork, Removal
 from playground.io.errors import BadInput
 from playground.runs.commands.descriptions import describe
+from playground.runs.commands.fault_parts import FaultPart, part_of_halt, parts_of_command
 from playground.runs.commands.given_commands import GivenCommand, given_commands
 from playground.runs.commands.given_commands import resized_service as resized_service
 from playground.runs.commands.halts import Halt
@@ -60,6 +61,22 @@ class FaultSpan(Record, frozen=True):
     """If a stopped node was still in its `start_time` after `until`: when that ended, or when the run did."""
     back_at: int | None = None
     """When the last stopped node had booted again, if that is later than `until`. None if one did not boot."""
+    parsed: Command | None = None
+    """The `command` as a value; None for what has happened by itself."""
+    parts: tuple[FaultPart, ...] = ()
+    """What it did to each node and link, and when that ended."""
+
+    @property
+    def verb(self) -> str:
+        """The name of the fault or request, such as `kill`, `partition` or `add node`; empty for any other span."""
+        match self.parsed:
+            case OnNodes(name) | OnLinks(name):
+                return name
+            case Partition():
+                return "partition"
+            case Ask(request):
+                return verb_of(request)
+        return ""
 
     @property
     def in_words(self) -> str:
@@ -103,8 +120,8 @@ def halt_spans(halts: Sequence[Halt], end: int) -> Iterator[FaultSpan]:
     """A span for each time in which a node had stopped without a command, up to the instant `end`."""
     for halt in halts:
         if halt.since < end and not halt.is_startup:
-            until = end if halt.until is None else min(halt.until, end)
-            yield FaultSpan(halt.label, halt.since, until, node=halt.node, is_command=False)
+            part = part_of_halt(halt, end)
+            yield FaultSpan(halt.label, halt.since, part.until, node=halt.node, is_command=False, parts=(part,))
 
 
 def with_events(
@@ -161,15 +178,18 @@ def span_of(fault: GivenCommand, end: int, startups: Sequence[Halt] = ()) -> Fau
     command = _with_stars(recorded, fault.nodes)
     targets = tuple(dict.fromkeys(_targets(command)))
     typed = _as_typed(recorded) if ZONE in recorded.typed else None  # Parsing is slow, and only zones matter here.
+    until = fault.until(end)
     span = FaultSpan(
         command_label(recorded, command),
         recorded.at,
-        fault.until(end),
+        until,
         targets=targets,
         services=_touched_services(fault),
         place=fault.place,
         description=describe(command, typed),
         short_description=describe(command, typed, is_short=True),
+        parsed=command,
+        parts=tuple(parts_of_command(fault, command, until)),
     )
     if fault.is_fault and isinstance(command, OnNodes) and command.fault in _STOPPING:
         return _with_startups(span, startups, end)
@@ -178,11 +198,14 @@ def span_of(fault: GivenCommand, end: int, startups: Sequence[Halt] = ()) -> Fau
 
 def _with_startups(span: FaultSpan, startups: Sequence[Halt], end: int) -> FaultSpan:
     """Extend the span by the start-ups of its nodes that were in progress when it ended."""
+    own = [halt for halt in startups if halt.node in span.targets and span.since <= halt.since <= span.until]
+    span = replace(span, parts=(*span.parts, *(part_of_halt(startup, end) for startup in own)))
+
     ends = []
     has_booted = True
-    for startup in startups:
+    for startup in own:
         until = end if startup.until is None else min(startup.until, end)
-        if startup.node in span.targets and span.since <= startup.since <= span.until < until:
+        if span.until < until:
             ends.append(until)
             # The final healing boots every node at `end`, which says nothing about its start-up.
             has_booted &= until < end and not startup.is_cancelled

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import permutations
 
 from msgspec.structs import replace
@@ -56,7 +56,7 @@ def _part_of(fault: Fault) -> Part:
     if isinstance(fault, faults.OfKind):
         return type(fault.fault), (fault.source, fault.target, fault.kind)
     fields = ("node", "service", "source", "target")
-    return type(fault), tuple(getattr(fault, field) for field in fields if hasattr(fault, field))
+    return type(fault), tuple(getattr(fault, name) for name in fields if hasattr(fault, name))
 
 
 def is_repair(fault: Fault) -> bool:
@@ -122,6 +122,10 @@ class StandingFault:
     """How many parts it had at first."""
     ended_at: int | None = None
     """When a later command ended its last part (us)."""
+    part_ends: dict[Part, int] = field(default_factory=dict)
+    """The parts that later commands have ended, each with the time (us)."""
+    repeated_parts: dict[Part, None] = field(default_factory=dict)
+    """Those among them that the later command has injected again."""
 
     def narrowed(self, command: Command, parts: Iterable[Part]) -> list[Command]:
         """Its own `command`, or the one that undoes it, for only these parts if others have been ended."""
@@ -170,8 +174,12 @@ class StandingFaults:
         for older in self._all:
             for part in ended_parts(done, [part for part in older.parts if part[0] not in covering]):
                 del older.parts[part]
-            if isinstance(command, SetLoad) and not is_timed:
-                older.parts.pop(_LOAD, None)
+                older.part_ends[part] = at
+                if part in parts:
+                    older.repeated_parts[part] = None
+            if isinstance(command, SetLoad) and not is_timed and _LOAD in older.parts:
+                del older.parts[_LOAD]
+                older.part_ends[_LOAD] = at
             if not older.parts:
                 older.ended_at = at
         self._all = [fault for fault in (*self._all, new) if fault.parts]

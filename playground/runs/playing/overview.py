@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from functools import cached_property
+from typing import TYPE_CHECKING
+
 from msgspec import field
 
 from algorithms.machine import Record
@@ -10,11 +13,14 @@ from playground.figures.experience import Experience
 from playground.figures.record import ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
 
+if TYPE_CHECKING:
+    from playground.runs.incidents.record import Incidents
+
 MANY_TYPED = 50
 """So many requests of steps or programs are as good as a workload."""
 
 
-class Overview(Record, frozen=True):
+class Overview(Record, frozen=True, dict=True, gc=True):
     """The services by name, up to the final healing at `until` (us)."""
 
     until: int
@@ -35,6 +41,13 @@ class Overview(Record, frozen=True):
     """The state of each service's servers at the instant `until`."""
     products: dict[str, str] = field(default_factory=dict)
     """In `production`: the real system that each service imitates, such as "etcd"."""
+
+    @cached_property
+    def incidents(self) -> dict[str, Incidents]:
+        """The record of each service's outages and degradations. It is built on first use, which a sweep avoids."""
+        from playground.runs.incidents.building import incidents_of
+
+        return {name: incidents_of(name, experience, self.faults) for name, experience in self.experiences.items()}
 
     def label_of(self, service: str) -> str:
         """Return the service's name for the rows and columns of a report."""

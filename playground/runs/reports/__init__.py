@@ -11,8 +11,9 @@ These modules provide its content:
 
     results         the measured part, which the dashboard also builds for the run `so_far`
     incident        divides the run into steps, at the `step_times`; `moves_by_step` and `lingering` find the causes
-    phases          the requests and outages of each step, which `phase_table` formats
-    timeline        the causes in each step, with `step_labels`, `request_notes`, `leader_notes` and `moments`
+    phases          the requests that were sent in each step, which `phase_table` formats
+    outage_table    a row for each incident; `request_notes` quotes the errors
+    timeline        the steps and events, with `step_events`, `step_labels`, `leader_notes` and `moments`
     client_recovery when the clients were back to normal
     summary         the rows at the end, with a column for each service
     headline        the opening sentences, with the `impact` on each service and the `outcomes` of changes
@@ -22,5 +23,6 @@ These modules provide its content:
     figure_table    the table of all metrics, for -v and for sweeps
     sentences       the remaining sentences
 
-All measurements come from playground/figures. The HTML and JUnit reports are in playground/debug/reports.
+All measurements come from playground/figures, and all outages from the record in playground/runs/incidents. The HTML
+and JUnit reports are in playground/debug/reports.
 """

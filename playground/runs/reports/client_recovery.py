@@ -1,8 +1,8 @@
 """Determines when the clients of a service were back to normal after a run's steps. Times are microseconds.
 
-Clients have recovered when the last outage has ended, no new request fails or is slow, and the median latency is no
-longer clearly above the baseline. Earlier requests may still time out after that. A report claims a recovery only if
-enough normal requests follow to confirm it.
+Clients have recovered when the last incident has ended, and the median latency is no longer clearly above its earlier
+level. Earlier requests may still time out after that. A request that is slow by chance does not count. A report claims
+a recovery only if enough normal requests follow to confirm it.
 """
 
 from __future__ import annotations
@@ -14,10 +14,11 @@ from itertools import pairwise
 from algorithms.machine import Record
 from algorithms.units import MS
 from playground.figures.experience import Experience
-from playground.figures.measure.requests import End, Request
-from playground.figures.request_stats import is_slower
+from playground.figures.measure.requests import Request
+from playground.runs.incidents.latency import LatencyRise, latency_rises
+from playground.runs.incidents.record import Incident, Incidents
 from playground.runs.reports.incident import Step
-from playground.runs.reports.step_labels import is_idle
+from playground.status.slow_threshold import CLIENT_IDLE_TIME
 
 MIN_NORMAL_REQUESTS = 5
 """The number of requests that must be sent after the impact has ended, and succeed promptly, to confirm a recovery."""
@@ -44,87 +45,113 @@ class ClientRecovery(Record, frozen=True):
     at: int | None = None
     """The time after which new requests were normal, if the state is `RECOVERED` or `UNCONFIRMED`."""
     step_at: int | None = None
-    """When the last step before that time started that can affect the service.
-
-    It is None if there is no such step, or if an earlier fault that is still active may be the real cause.
-    """
+    """When the last incident was triggered or, if that is later, when one of its faults ended; None if unknown."""
     follows_repair: bool = False
     """Whether that step only ended faults."""
     last_failure_at: int | None = None
     """When the last failed request ended. It may have been sent long before."""
+    latency_normal_at: int | None = None
+    """The time after which no new request was slow, and the median was as usual; None if both always held, or never."""
+    is_latency_high: bool = False
+    """Whether requests were still slow or pending when the run ended."""
 
 
 def client_recovery(
-    service: str, experience: Experience, steps: Sequence[Step], by_step: Sequence[Sequence[Request]]
+    service: str,
+    experience: Experience,
+    steps: Sequence[Step],
+    by_step: Sequence[Sequence[Request]],
+    rises: Sequence[LatencyRise] | None = None,
 ) -> ClientRecovery:
-    """Determine the recovery of a service's clients. `by_step` has the requests that count under each step."""
+    """Determine the recovery of a service's clients. `by_step` has the requests that count under each step.
+
+    A caller that has the `latency_rises` already can pass them.
+    """
     has_baseline = steps[0].is_start and len(steps) > 1
-    first = 1 if has_baseline else 0
-    baseline = by_step[0] if has_baseline else ()
-    requests = [request for own in by_step[first:] for request in own]
-    if not requests:
+    if not any(by_step[1:] if has_baseline else by_step):
         return ClientRecovery(RecoveryState.NO_TRAFFIC)
 
-    threshold = experience.slow_threshold
-    run_end = experience.log.until
-    troubled = [request for request in requests if request.is_troubled(threshold)]
-    outages = [period for step in steps for period in step.reactions[service].figures.periods if period.is_asked]
-    has_pending = any(request.end is End.WAITING and request.ended >= run_end for request in troubled)
-    if has_pending or any(outage.lasts for outage in outages):
-        return ClientRecovery(RecoveryState.NOT_RECOVERED)
-
-    impacts = [request.began for request in troubled]
-    impacts += [outage.until for outage in outages if outage.until > steps[first].time.start]
-    last_used = max(number for number, own in enumerate(by_step) if own)
-    for number in range(first, last_used + 1):
-        # The median can stay high although no request is slow. It then counts as high until the step ends.
-        latest_impact = max(impacts, default=-1)
-        later_requests = [request for request in by_step[number] if request.began > latest_impact]
-        if is_slower(later_requests, baseline, threshold):
-            if number == last_used:
-                return ClientRecovery(RecoveryState.NOT_RECOVERED)
-            impacts.append(later_requests[-1].began)
-    if not impacts:
+    recorded = [incident for step in steps for incident in step.reactions[service].incidents]
+    if rises is None:
+        rises = latency_rises(experience, Incidents(recorded))
+    incidents = [incident for incident in recorded if _counts(incident, has_baseline=has_baseline)]
+    if not incidents and not rises:
         return ClientRecovery(RecoveryState.NO_IMPACT)
 
-    own_steps = [step for step in steps if step.reactions[service].is_touched and not is_idle(step)]
-    recovered_at = _not_before_its_cause(max(impacts), own_steps[first:])
-    normal_requests = sum(request.began > recovered_at for request in requests)
-    is_quiet = run_end - recovered_at > _longest_lull(steps[-1], by_step[-1], threshold)
+    last_failure_at = max((request.ended for incident in recorded for request in incident.failed), default=None)
+    latency_normal_at = _latency_normal_at(incidents, rises, experience.slow_threshold)
+    run_end = experience.log.until
+    has_pending = any(request.ended >= run_end for incident in incidents for request in incident.pending)
+    is_latency_high = has_pending or any(rise.lasts for rise in rises)
+    if is_latency_high or any(incident.period.lasts for incident in incidents):
+        return ClientRecovery(
+            state=RecoveryState.NOT_RECOVERED,
+            last_failure_at=last_failure_at,
+            latency_normal_at=None if is_latency_high else latency_normal_at,
+            is_latency_high=is_latency_high,
+        )
+
+    last = max(incidents, key=_end_of, default=None)
+    recovered_at = max([*map(_end_of, incidents), *(rise.until for rise in rises)])
+    normal_requests = sum(request.began > recovered_at for request in experience.requests)
+    is_quiet = last is None or run_end - recovered_at > _longest_lull(last, run_end)
     is_confirmed = normal_requests >= MIN_NORMAL_REQUESTS and is_quiet
 
-    last_step = [step for step in own_steps if step.time.start <= recovered_at][-1]
-    has_own_outage = any(not period.is_earlier for period in last_step.reactions[service].figures.periods)
-    is_reference = not last_step.is_start and (last_step.is_repair or has_own_outage or not last_step.earlier)
+    step_at = None
+    follows_repair = False
+    if last is not None and last.trigger is not None and _end_of(last) == recovered_at:
+        step_at = max([last.trigger.at, *(end for end in _fault_ends(last) if end <= recovered_at)])
+        follows_repair = last.trigger.is_end or step_at > last.trigger.at
     return ClientRecovery(
         state=RecoveryState.RECOVERED if is_confirmed else RecoveryState.UNCONFIRMED,
         at=recovered_at,
-        step_at=last_step.time.start if is_reference else None,
-        follows_repair=last_step.is_repair,
-        last_failure_at=max((request.ended for request in troubled if not request.is_served), default=None),
+        step_at=step_at,
+        follows_repair=follows_repair,
+        last_failure_at=last_failure_at,
+        latency_normal_at=latency_normal_at,
     )
 
 
-def _not_before_its_cause(last_impact: int, steps: Sequence[Step]) -> int:
-    """Return the time of the recovery, given when the last affected request was sent or the last outage ended.
+def _counts(incident: Incident, *, has_baseline: bool) -> bool:
+    """Return whether clients had to recover from an incident."""
+    if not incident.period.is_asked or (incident.is_startup and has_baseline):
+        return False
+    if not incident.is_minor or incident.faults:
+        return True
+    return incident.trigger is not None and incident.period.until - incident.trigger.at < CLIENT_IDLE_TIME
+
+
+def _fault_ends(incident: Incident) -> list[int]:
+    return [part.until for fault in incident.faults for part in fault.parts if part.until > part.since]
+
+
+def _end_of(incident: Incident) -> int:
+    """Return when an outage ended, or when the last request of a degradation was sent.
 
     That request can predate the fault that caught it in flight. If the impact lasts until a repair, it predates the
     repair. Neither must make the recovery seem to precede its step.
     """
-    if steps and last_impact < steps[0].time.start:
-        return steps[0].time.start
-    for step in steps:
-        if step.is_repair and 0 < step.time.start - last_impact <= LAST_REQUEST_GAP:
-            return step.time.start
-    return last_impact
+    until = incident.period.until
+    if incident.trigger is not None:
+        until = max(until, incident.trigger.at)
+    repairs = [end for end in _fault_ends(incident) if 0 < end - until <= LAST_REQUEST_GAP]
+    return until if incident.is_outage else min(repairs, default=until)
 
 
-def _longest_lull(last_step: Step, requests: Sequence[Request], slow_threshold: int) -> int:
-    """Return the longest pause between two failed or slow requests while a fault is still active; otherwise 0.
+def _latency_normal_at(incidents: Sequence[Incident], rises: Sequence[LatencyRise], slow_threshold: int) -> int | None:
+    ends = [rise.until for rise in rises]
+    for incident in incidents:
+        late = [request for request in incident.requests if request.took >= slow_threshold]
+        if late:
+            ends.append(min(max(request.ended for request in late), _end_of(incident)))
+    return max(ends, default=None)
+
+
+def _longest_lull(incident: Incident, run_end: int) -> int:
+    """Return the longest pause between two requests of a degradation whose fault is still active; otherwise 0.
 
     A fault such as packet loss hits a request now and then, so an equally long pause at the end proves nothing.
     """
-    if not last_step.faults and not last_step.earlier:
+    if incident.is_outage or run_end not in _fault_ends(incident):
         return 0
-    starts = [request.began for request in requests if request.is_troubled(slow_threshold)]
-    return max((later - earlier for earlier, later in pairwise(starts)), default=0)
+    return max((later.began - earlier.began for earlier, later in pairwise(incident.requests)), default=0)

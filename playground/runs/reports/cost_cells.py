@@ -1,14 +1,12 @@
 """Says in a few words what one step of a run cost one service, for a cell of the dashboard's table.
 
-A cell is made from the same `Reaction` as the sentences of `timeline`, so the screen and the report of a run agree.
+A cell is made from the incidents that the step has triggered, so the screen and the report of a run agree.
 Each fact has a noun, and a tense that tells whether it is over. Times are microseconds.
 """
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
-from enum import IntEnum
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
@@ -16,25 +14,18 @@ from algorithms.units import SECOND
 from playground.figures.explain.step_load import SHORTEST
 from playground.figures.measure.intervals import joined
 from playground.figures.record import Period
+from playground.runs.incidents.ranking import Weight as Weight
 from playground.runs.reports.incident import Reaction
 from playground.status.backlog import Unread
 from playground.status.holdings import Held, Move
 from playground.status.slow_threshold import LONG, SLOW_THRESHOLD
-from playground.status.words import at_least, lasting, listed
+from playground.status.words import at_least, in_tenths, lasting, listed
 
 TOO_EARLY = LONG * SLOW_THRESHOLD
 """So soon after an action, a request that it has stopped may not even be slow yet."""
 
 SETTLED = SECOND
 """A step that has ended a fault, or has changed the members, may do harm for so long."""
-
-COMMIT_DISCOUNT = 10
-"""Divides the time in which a consumer group cannot commit, so that it ranks below an outage that stops writes."""
-
-SUSTAINED_OVERLOAD = 2 * SECOND
-"""An overload of at least this length ranks among the outages."""
-OVERLOAD_DISCOUNT = 4
-"""Divides the length of such an overload, because the service still serves most requests."""
 
 MOVED_NOUNS = {
     Held.COPIES: ("replica", "replicas"),
@@ -44,21 +35,6 @@ MOVED_NOUNS = {
 }
 
 
-class Weight(IntEnum):
-    """How bad a fact is, from harmless to worst."""
-
-    NOTHING = 0
-    CHANGE = 1
-    """Something has moved or was elected, which is no harm by itself."""
-    DELAY = 2
-    """Requests were slow, or consumers fell behind."""
-    ERRORS = 3
-    """Requests failed or were stale, or a single client was not served."""
-    OUTAGE = 4
-    STILL_DOWN = 5
-    LOSS = 6
-
-
 class Fact(NamedTuple):
     """One thing that followed an action."""
 
@@ -66,7 +42,7 @@ class Fact(NamedTuple):
     wordings: tuple[str, ...]
     """From long to short."""
     size: int = 0
-    """A time or a count, which ranks facts of one weight. An outage of some shards counts by their fraction."""
+    """The time or the count that it states."""
     is_open: bool = False
     """Whether it can change although nothing new happens, as the length of an outage does."""
     terse: tuple[str, ...] = ()
@@ -89,22 +65,6 @@ class Present(NamedTuple):
     """Whether the step has ended a fault. Any other step gets no credit for a recovery."""
 
 
-def severity(facts: Iterable[Fact]) -> tuple[int, int]:
-    """Return a key that ranks cells or rows by impact: the worst kind of fact, and the total size of that kind.
-
-    An outage ranks by its downtime, whether or not it has ended. A sustained overload counts as a shorter outage.
-    """
-    sizes = Counter[Weight]()
-    for fact in facts:
-        if fact.is_overload and fact.size >= SUSTAINED_OVERLOAD:
-            sizes[Weight.OUTAGE] += fact.size // OVERLOAD_DISCOUNT
-        elif fact.weight is Weight.STILL_DOWN:
-            sizes[Weight.OUTAGE] += fact.size
-        else:
-            sizes[fact.weight] += fact.size
-    return max(sizes.items())
-
-
 def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]:
     """Return the facts of a reaction, the worst first. There is always at least one."""
     if not reaction.is_touched:
@@ -119,6 +79,10 @@ def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]
     if reaction.back_at is not None and present.is_repair:
         after = lasting(reaction.back_at - reaction.time.start)
         return [Fact(Weight.CHANGE, (f"recovered after {after}", f"back after {after}")), *changes]
+
+    if reaction.contributed:
+        wordings = ("contributed to an outage", "part of an outage")
+        return [Fact(Weight.CHANGE, wordings), *changes]
 
     # There was no leader for a while, which only chance has kept from the clients.
     if reaction.elected:
@@ -152,12 +116,13 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
     if lost := len(reaction.lost):
         yield Fact(Weight.LOSS, (f"{counted(lost, 'write')} lost",), lost)
 
-    begun = [period for period in figures.periods if not period.is_earlier]
-    yield from _outages([period for period in begun if not period.client], shard_noun)
+    begun = figures.periods
+    outages = [incident for incident in reaction.incidents if incident.is_outage and not incident.period.client]
+    if outages:
+        yield _outages([outage.period for outage in outages], shard_noun)._replace(size=reaction.impact.downtime)
     for unavailability in reaction.unavailabilities:
         words = f"no {unavailability.work} for {lasting(unavailability.length)}"
-        size = unavailability.length // COMMIT_DISCOUNT if unavailability.group else unavailability.length
-        yield Fact(Weight.OUTAGE, (words,), size, is_open=unavailability.until >= now)
+        yield Fact(Weight.OUTAGE, (words,), unavailability.length, is_open=unavailability.until >= now)
 
     if stale := figures.stale_reads:
         yield Fact(Weight.ERRORS, (counted(stale, "stale read"),), stale)
@@ -210,12 +175,11 @@ def _overload(reaction: Reaction, present: Present) -> Fact | None:
     return Fact(Weight.ERRORS, wordings, length, is_open=is_latest, is_overload=True)
 
 
-def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:
-    """Yield one fact for all the outages that a step has started. It begins with their total."""
+def _outages(periods: Sequence[Period], shard_noun: str) -> Fact:
+    """Return one fact for all the outages that a step has triggered. It begins with their total."""
     if any(period.lasts for period in periods):
-        yield _ongoing_outage(periods, shard_noun)
-    elif periods:
-        yield _ended_outage(periods, shard_noun)
+        return _ongoing_outage(periods, shard_noun)
+    return _ended_outage(periods, shard_noun)
 
 
 def _ongoing_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
@@ -240,7 +204,7 @@ def _ongoing_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
         outages = f"{counted(len(times), 'outage')}, {at_least(sum(map(len, times)))}"
         wordings = (f"{outages} total, {subject.names[0]}still down", f"{outages}, {still_down}")
         terse = (f"{counted(len(times), 'outage')}, {still_down}", still_down)
-    return Fact(Weight.STILL_DOWN, wordings, _downtime(periods), is_open=True, terse=terse)
+    return Fact(Weight.STILL_DOWN, wordings, is_open=True, terse=terse)
 
 
 def _ended_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
@@ -252,28 +216,21 @@ def _ended_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
         wordings: tuple[str, ...] = (f"{outages} total", outages)
         if subject.total:
             wordings = (f"{subject.names[-1]}went down in {outages} total", f"{subject.names[-1]}in {outages}")
-        return Fact(Weight.OUTAGE, wordings, _downtime(periods), is_open, terse=(outages,))
+        return Fact(Weight.OUTAGE, wordings, is_open=is_open, terse=(outages,))
 
-    time = lasting(max(period.longest for period in periods))
+    shortest = min(period.shortest for period in periods)
+    longest = max(period.longest for period in periods)
+    time = lasting(longest)
+    if in_tenths(shortest) != in_tenths(longest):
+        time = f"{shortest / SECOND:,.1f}–{in_tenths(longest)}"
     wordings = (f"{subject.names[0]}{subject.was} down for {time}",)
     wordings += tuple(f"{name}{subject.was} down {time}" for name in subject.names)
     terse = (f"{subject.number}{subject.was} down {time}", f"{subject.number}down {time}")
-    return Fact(Weight.OUTAGE, wordings, _downtime(periods), is_open, terse)
+    return Fact(Weight.OUTAGE, wordings, is_open=is_open, terse=terse)
 
 
 def _times_of(periods: Sequence[Period]) -> Sequence[range]:
     return joined(range(period.since, period.until) for period in periods)
-
-
-def _downtime(periods: Sequence[Period]) -> int:
-    """Add up the lengths of outages, each weighted by the fraction of the shards that it affected."""
-    total = 0
-    for period in periods:
-        if period.shards and period.shard_count:
-            total += period.longest * len(period.shards) // period.shard_count
-        else:
-            total += period.longest
-    return total
 
 
 class _Subject(NamedTuple):

@@ -1,4 +1,4 @@
-"""The headline of a report: what was lost or stayed down, the impact on each service, what moved, and the verdict.
+"""The headline of a report: a paragraph for each affected service, the worst first, then what moved, and the verdict.
 
 The checks run after all faults are cleared, so they alone would hide what stayed down. `impact` has the sentences on
 outages, failed requests and latency.
@@ -15,7 +15,7 @@ from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.figures.record import LoadWindow, ServiceFigures
-from playground.figures.words.load import load_headline
+from playground.figures.words.load import load_headline, overload_sentence
 from playground.figures.words.moves import expired_sentence, moved_sentence
 from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
@@ -23,8 +23,7 @@ from playground.io.wording import join_with_and
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.weaknesses import HANGING, HARMS
-from playground.runs.reports.client_recovery import RecoveryState
-from playground.runs.reports.impact import impact_sentences
+from playground.runs.reports.impact import ServiceImpact, unaffected_sentences
 from playground.runs.reports.outcomes import leader_outcome, outcome_sentences
 from playground.runs.reports.results import Results, results_of
 from playground.runs.reports.sentences import tally, verdict_line
@@ -69,6 +68,8 @@ def headline_sentences(result: RunResult, results: Results | None) -> list[str]:
         verdict = "No guarantee was broken."
     else:
         return []
+    if result.excused and len(sentences) > 1:  # "That loss" would seem to refer to the last service.
+        return [*sentences, verdict]
     # The verdict is short, and shares a line with the last item.
     return [*sentences[:-1], " ".join([*sentences[-1:], verdict])]
 
@@ -76,14 +77,66 @@ def headline_sentences(result: RunResult, results: Results | None) -> list[str]:
 def measured_sentences(results: Results, found_by_checks: Sequence[str] = ()) -> list[str]:
     """Describe what a run has measured. `found_by_checks` has further clauses on lasting damage."""
     overview = results.overview
-    services = [replace(figures, title=overview.title_of(name)) for name, figures in overview.figures.items()]
-    impact = [*impact_sentences(overview, results.phases), *_unrecovered(results)] if results.phases else []
-    if len(services) == 1 and impact:
-        impact[0] = " ".join([impact[0], *leader_outcome(overview)])
+    services = {name: replace(figures, title=overview.title_of(name)) for name, figures in overview.figures.items()}
+    windows = [reaction.load.calm for step in results.steps for reaction in step.reactions.values()]
+    calm_windows = [window for window in windows if window]
     risks = [visible(value.headline) for row in results.summary for value in row.values.values()]
-    reactions = [reaction for step in results.steps for reaction in step.reactions.values()]
-    windows = [reaction.load.calm for reaction in reactions if reaction.load.calm]
-    return _sentences(services, found_by_checks, [*risks, *impact], windows)
+    if not results.phases:
+        return _sentences(list(services.values()), found_by_checks, risks, calm_windows)
+
+    impacts = {name: ServiceImpact(overview, name, results.latency_rises.get(name, ())) for name in services}
+    paragraphs = []
+    unaffected = []
+    for name in sorted(services, key=lambda name: impacts[name].impact.severity, reverse=True):
+        paragraph = _paragraph(name, services[name], impacts[name], results)
+        if paragraph:
+            paragraphs.append(paragraph)
+        elif _has_requests(name, overview):
+            unaffected.append(impacts[name])
+
+    is_alone = len(services) == 1
+    for sentence in unaffected_sentences(unaffected, with_latency=is_alone and overview.has_load):
+        paragraphs.append(" ".join([sentence, *(leader_outcome(overview) if is_alone else ())]))
+    everything = list(services.values())
+    load = "" if any(figures.overloads for figures in everything) else load_headline(everything, calm_windows)
+    stuck = [_sentence(clause) for clause in found_by_checks]
+    return list(filter(None, [*stuck, *paragraphs, *risks, load, _changes(everything)]))
+
+
+def _has_requests(service: str, overview: Overview) -> bool:
+    return bool(overview.figures[service].requests) and service not in overview.idle
+
+
+def _paragraph(service: str, figures: ServiceFigures, impact: ServiceImpact, results: Results) -> str:
+    """Describe one service: lost data first, then its worst outage and the outcome. It is empty if all went well."""
+    overview = results.overview
+    has_incidents = impact.is_affected and _has_requests(service, overview)
+    losses = list(_losses([figures]))
+    remaining = list(_behind([figures]))
+    if not (has_incidents and impact.states_what_lasts):
+        remaining = [*_down([figures]), *_unserved([figures]), *remaining]
+
+    sentences = [_sentence("; ".join(losses)) if losses else ""]
+    if figures.overloads:
+        sentences.append(overload_sentence(figures))
+    if has_incidents:
+        sentences.append(impact.text())
+    if remaining:
+        sentences.append(f"At the end, {together(remaining)}.")
+    sentences += [_stale_reads([figures]), _consumers([figures])]
+    if not any(sentences):
+        return ""
+
+    if not impact.is_affected and _has_requests(service, overview):
+        sentences += unaffected_sentences([impact], with_latency=False)
+    end_states = {service: overview.end_states[service]} if service in overview.end_states else {}
+    sentences += leader_outcome(replace(overview, end_states=end_states))
+    return " ".join(filter(None, sentences))
+
+
+def _changes(services: Sequence[ServiceFigures]) -> str:
+    changes = [moved_sentence(services), *outcome_sentences(services), expired_sentence(services)]
+    return " ".join(filter(None, changes))
 
 
 def _sentences(
@@ -92,27 +145,15 @@ def _sentences(
     impact: Sequence[str],
     windows: Sequence[LoadWindow] = (),
 ) -> list[str]:
+    """Describe a run that has too few requests for a paragraph on each service."""
     damage = _harm(services, found_by_checks)
     load = load_headline(services, windows)
     # An overload explains what stayed down, so it comes first unless data was lost.
     is_load_first = any(service.overloads for service in services) and not any(_losses(services))
     opening = [load, damage] if is_load_first else [damage, load]
 
-    changes = [moved_sentence(services), *outcome_sentences(services), expired_sentence(services)]
-    sentences = [*opening, *impact, _stale_reads(services), _consumers(services), " ".join(filter(None, changes))]
+    sentences = [*opening, *impact, _stale_reads(services), _consumers(services), _changes(services)]
     return list(filter(None, sentences))
-
-
-def _unrecovered(results: Results) -> Iterator[str]:
-    """Yield a sentence on the services whose clients were still affected, although nothing was down at the end."""
-    titles = []
-    for service, recovery in results.recoveries.items():
-        figures = results.overview.figures[service]
-        is_reported = any(period.lasts for period in figures.periods) or figures.is_lower_bound("overloaded_for")
-        if recovery.state is RecoveryState.NOT_RECOVERED and not is_reported:
-            titles.append(results.overview.title_of(service))
-    if titles:
-        yield f"Clients of {join_with_and(titles)} were still affected when the run ended."
 
 
 def _consumers(services: Sequence[ServiceFigures]) -> str:

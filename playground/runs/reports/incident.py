@@ -1,34 +1,36 @@
 """Sums up what each service did in each step of a run. `step_times` says when steps begin, and `timeline` words them.
 
 A step begins with a fault or a repair. A service's *reaction* to it lasts until the next step that can affect that
-service. An effect stands under the step in which it began, unless `moves_by_step` or `lingering` finds that an earlier
-step has caused it. Times are microseconds of true time.
+service. An incident and its requests stand under the step of its trigger, which the record in
+`playground.runs.incidents` names. Any other effect stands under the step in which it began, unless `moves_by_step` or
+`lingering` finds that an earlier step has caused it. Times are microseconds of true time.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from itertools import chain
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from playground.figures.experience import Experience
-from playground.figures.explain.periods import periods_in
 from playground.figures.explain.step_load import StepLoad, load_in
-from playground.figures.measure.intervals import joined, times_of
-from playground.figures.measure.requests import End, Request
-from playground.figures.measure.summary import kind_of
-from playground.figures.record import Period, ServiceFigures
+from playground.figures.measure.intervals import Interval
+from playground.figures.measure.requests import Kind, Request
+from playground.figures.measure.summary import summary
+from playground.figures.record import ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.incidents.ranking import Impact, Weight, total_impact
+from playground.runs.incidents.record import Incident, Incidents, Trigger
 from playground.runs.playing.overview import Overview
-from playground.runs.reports.lingering import GroupCauses, step_still_active, step_that_raised_load, unassigned_by_step
+from playground.runs.reports.lingering import GroupCauses, step_that_raised_load, unassigned_by_step
 from playground.runs.reports.moves_by_step import moves_by_boundary, step_behind
 from playground.runs.reports.step_times import Boundary, boundaries_of, times_between
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.holdings import Move
-from playground.status.slow_threshold import LONG, SLOW_THRESHOLD
+from playground.status.slow_threshold import LONG
 from playground.status.timeline import Leadership
 from playground.status.unavailability import Unavailability
 
@@ -67,6 +69,27 @@ class Reaction(NamedTuple):
     """The length of the overloads that its raised load has caused, but that began only in a later step."""
     inherits_overload: bool = False
     """Whether its overload is the `later_overload` of an earlier step."""
+    incidents: Sequence[Incident] = ()
+    """The incidents that the step has triggered, however late."""
+    contributed: Sequence[Incident] = ()
+    """The outages that needed one of the step's faults too, but that another step has triggered."""
+    stale_at: Sequence[int] = ()
+    """The instants of the stale reads that stand under the step."""
+
+    @property
+    def impact(self) -> Impact:
+        """The impact of everything that stands under the step."""
+        overloaded_for = self.later_overload
+        if not self.inherits_overload:
+            begun = (part.overload for part in self.load.overloads if part.overload.since in self.time)
+            overloaded_for += sum(overload.length for overload in begun)
+        others = Impact(
+            lost_writes=len(self.lost),
+            overloaded_for=overloaded_for,
+            errors=self.figures.stale_reads or 0,
+            lag=sum(lag.length for lag in (*self.behind, *self.held_back)),
+        )
+        return total_impact([others, *(incident.impact for incident in self.incidents)])
 
     @property
     def unexplained(self) -> int:
@@ -98,17 +121,18 @@ class Step(NamedTuple):
         return not self.faults and bool(self.ended or self.repairs)
 
     @property
+    def impact(self) -> Impact:
+        """The impact on all services. Its `severity` ranks the steps."""
+        return total_impact(reaction.impact for reaction in self.reactions.values())
+
+    @property
     def harm(self) -> tuple[bool, int, int]:
-        """A key by which the worst step is the greatest."""
-        reactions = self.reactions.values()
-        periods = [period for own in reactions for period in own.figures.periods if not period.is_earlier]
-        lengths = [period.longest for period in periods]
-        lengths += (unavailability.length for own in reactions for unavailability in own.unavailabilities)
-        lengths += (lag.length for own in reactions for lag in (*own.behind, *own.held_back))
-        lengths += (len(part.overload.within(own.time)) for own in reactions for part in own.load.overloads)
-        requests = sum(own.unexplained + (own.figures.stale_reads or 0) for own in reactions)
-        is_lasting = any(period.lasts for period in periods) or any(own.lost for own in reactions)
-        return is_lasting, max(lengths, default=0), requests
+        """Whether data was lost or an outage lasts, the time of the degraded service, and the affected requests."""
+        impact = self.impact
+        outages = (period for reaction in self.reactions.values() for period in reaction.figures.periods)
+        is_lasting = impact.weight is Weight.LOSS or any(period.lasts for period in outages)
+        time = impact.downtime + impact.client_downtime + impact.overloaded_for + impact.lag
+        return is_lasting, time, impact.errors + impact.delayed
 
 
 def steps_of(
@@ -161,26 +185,6 @@ def _step_of(event: FaultSpan, starts: Sequence[int]) -> int:
     return last - 1 if is_ended_by_last else last
 
 
-def _windows(boundaries: Sequence[Boundary], times: Sequence[range]) -> list[range]:
-    """The time whose outages each step gets. Faults that are over in a moment leave theirs to one that follows."""
-    windows = list(times)
-    for place, boundary in enumerate(boundaries[:-1]):
-        are_brief = all(0 < fault.until - fault.since < SLOW_THRESHOLD for fault in boundary.faults)
-        if boundary.faults and are_brief and len(windows[place]) < SLOW_THRESHOLD:
-            start = windows[place].start
-            windows[place : place + 2] = range(start, start), range(start, windows[place + 1].stop)
-    return windows
-
-
-def _counting_windows(boundaries: Sequence[Boundary], windows: Sequence[range], slow_threshold: int) -> list[range]:
-    """The time whose requests each step gets. One that becomes slow just after a repair was sent under the fault."""
-    starts = []
-    for boundary, window in zip(boundaries, windows, strict=True):
-        is_repair = boundary.at > 0 and not boundary.faults
-        starts.append(min(window.start + slow_threshold, window.stop) if is_repair else window.start)
-    return list(map(range, starts, [*starts[1:], windows[-1].stop]))
-
-
 def _reactions_from(
     first: int, overview: Overview, service: str, boundaries: Sequence[Boundary], lost_at: Sequence[int]
 ) -> dict[int, Reaction]:
@@ -190,11 +194,8 @@ def _reactions_from(
     own_boundaries = [boundaries[number] for number in touching]
 
     experience = overview.experiences[service]
-    with_faults = [boundary for boundary in own_boundaries if boundary.faults]
-    if with_faults:
-        experience = _apart_from_start(experience, with_faults[0].faults[0].since)
     skipped = sum(number < first for number in touching)
-    summaries = _Summaries(experience, own_boundaries, overview.until, skipped)
+    summaries = _Summaries(experience, overview.incidents[service], own_boundaries, overview.until)
     figures = overview.figures[service]
     causes = GroupCauses(own_boundaries, experience.figures.further_stoppages, _consumers_in(figures))
     moves = causes.regrouped(moves_by_boundary(figures.moves, own_boundaries))
@@ -204,7 +205,6 @@ def _reactions_from(
     for place in range(skipped, len(touching)):
         reaction = summaries.reaction(place, lost_at)
         own_reactions[place] = reaction._replace(moves=moves[place], unassigned=unassigned[place])
-    _attribute_stale_reads(own_reactions, own_boundaries)
     _attribute_lags(own_reactions, causes, moves)
     _attribute_overloads(own_reactions, own_boundaries)
 
@@ -215,18 +215,6 @@ def _reactions_from(
         else:
             reactions[number] = _untouched(experience, boundaries[number].at)
     return reactions
-
-
-def _attribute_stale_reads(reactions: dict[int, Reaction], boundaries: Sequence[Boundary]) -> None:
-    """Move the stale reads of each step without a fault to the fault that was still active."""
-    for place, reaction in list(reactions.items()):
-        stale_reads = reaction.figures.stale_reads
-        if not stale_reads or (cause := step_still_active(place, boundaries)) is None:
-            continue
-        reactions[place] = reaction._replace(figures=replace(reaction.figures, stale_reads=0), is_harmed_already=True)
-        if earlier := reactions.get(cause):
-            total = (earlier.figures.stale_reads or 0) + stale_reads
-            reactions[cause] = earlier._replace(figures=replace(earlier.figures, stale_reads=total))
 
 
 def _attribute_lags(reactions: dict[int, Reaction], causes: GroupCauses, moves: Sequence[Sequence[Move]]) -> None:
@@ -271,121 +259,123 @@ def _consumers_in(figures: ServiceFigures) -> set[str]:
 
 
 def _untouched(experience: Experience, at: int) -> Reaction:
-    no_outages = experience.log._replace(outages=[], unasked=[], of_clients={})
-    figures = experience._replace(requests=[], log=no_outages).summary(at, at)
+    figures = _figures_of(experience, requests=(), outages=(), stale_reads=0)
     return Reaction(figures, [], (), (), (), (), (), is_touched=False, time=range(at, at))
 
 
+def _figures_of(
+    experience: Experience, requests: Sequence[Request], outages: Sequence[Incident], stale_reads: int
+) -> ServiceFigures:
+    """Sum up a step's `outages`, and its `requests` outside all outages."""
+    of_service = [outage for outage in outages if outage.period.is_asked and not outage.period.client]
+    of_clients: dict[str, list[Interval]] = {}
+    for outage in outages:
+        if outage.period.client:
+            of_clients.setdefault(outage.period.client, []).extend(outage.intervals)
+    log = experience.log._replace(
+        outages=[interval for outage in of_service for interval in outage.intervals],
+        unasked=[interval for outage in outages if not outage.period.is_asked for interval in outage.intervals],
+        of_clients=of_clients,
+        forgotten=(),
+    )
+
+    ends = Counter(request.end for request in requests)
+    slow = sum(request.is_served and request.is_troubled(experience.slow_threshold) for request in requests)
+    errors = Counter(request.error for request in requests if request.error and not request.is_served)
+    return replace(
+        summary(log, 0, log.until, ends, slow),
+        periods=tuple(outage.period for outage in outages),
+        longest_wait=max((request.took for request in requests if request.kind is Kind.PLAIN), default=None),
+        error=max(errors, key=errors.__getitem__, default=""),
+        stale_reads=stale_reads if experience.has_read else None,
+        title=experience.figures.title,
+    )
+
+
 class _Summaries:
-    """Divides the experience of one service among the steps that can affect it, apart from the `skipped` first ones."""
+    """Divides the experience and the incidents of one service among the steps that can affect it."""
 
-    def __init__(self, experience: Experience, boundaries: Sequence[Boundary], end: int, skipped: int) -> None:
+    def __init__(self, experience: Experience, record: Incidents, boundaries: Sequence[Boundary], end: int) -> None:
         self._experience = experience
+        self._boundaries = boundaries
         self._times = times_between(boundaries, end)
-        self._windows = _windows(boundaries, self._times)
-        self._skipped = skipped
-
-        figures = experience.figures
         self._behind = experience.times_behind()
-        self._held_back = [group.held_back for group in figures.groups.values() if group.held_back]
-        self._outages = joined(times_of(chain(experience.outages, *experience.client_outages.values())))
-        self._harmed = [*self._outages, *times_of(experience.log.unasked)]
-        self._harmed += (
-            range(unavailability.since, unavailability.until) for unavailability in figures.further_stoppages
-        )
-        self._harmed += (range(unread.since, unread.until) for unread in (*self._behind, *self._held_back))
+        self._held_back = [group.held_back for group in experience.figures.groups.values() if group.held_back]
+        self._incidents = [
+            (self._step_of(incident.trigger, incident.period.since), incident) for incident in record.all
+        ]
+        self._stale_at: dict[int, list[int]] = {}
+        for read in record.stale_reads:
+            self._stale_at.setdefault(self._step_of(read.trigger, read.at), []).append(read.at)
 
-        since = self._windows[skipped].start if skipped < len(boundaries) else end + 1
-        recent = [request for request in experience.requests if request.ended >= since]
-        self._troubled = [request for request in recent if request.is_troubled(experience.slow_threshold)]
-        in_outages = []
-        others = []
-        for request in recent:
-            if request.is_troubled(experience.slow_threshold) and _outage_met(request, self._outages) is not None:
-                in_outages.append(request)
-            else:
-                others.append(request)
-        without_outages = experience._replace(requests=others)
-
-        self._figures: dict[int, ServiceFigures] = {}
-        self._periods: dict[int, Sequence[Period]] = {}
-        counted_in = _counting_windows(boundaries, self._windows, experience.slow_threshold)
-        for place in range(skipped, len(boundaries)):
-            window = self._windows[place]
-            self._figures[place] = without_outages.summary(window.start, window.stop, counted_in[place])
-            self._periods[place] = self._figures[place].periods
-
-        self._failed: dict[int, list[Request]] = {place: [] for place in self._figures}
-        for request in in_outages:
-            has_failed = not request.is_served and request.end is not End.WAITING
-            if has_failed and (step := self._step_that_failed(request)) in self._failed:
-                self._failed[step].append(request)
+    def _step_of(self, trigger: Trigger | None, at: int) -> int:
+        """Return the step that has the trigger, or else the step at the instant `at`."""
+        if trigger is not None:
+            at = trigger.at
+            for place, boundary in enumerate(self._boundaries):
+                if trigger.fault in (boundary.ended if trigger.is_end else boundary.faults):
+                    return place
+        return max(0, bisect_right(self._times, at, key=lambda time: time.start) - 1)
 
     def reaction(self, place: int, lost_at: Sequence[int]) -> Reaction:
         """Return the reaction to one of the steps, without its moves."""
         experience = self._experience
         slow_threshold = experience.slow_threshold
         time = self._times[place]
-        waits = (range(request.began + slow_threshold, request.ended - slow_threshold) for request in self._troubled)
+        own = [incident for step, incident in self._incidents if step == place]
+        others = [incident for step, incident in self._incidents if step != place]
+        outages = [incident for incident in own if incident.is_outage]
+
+        requests = self._prompt_requests(time)
+        requests += (request for incident in own if not incident.is_outage for request in incident.requests)
+        stale_at = self._stale_at.get(place, [])
+        faults = self._boundaries[place].faults
+        inherited = [incident for incident in others if incident.period.since < time.start < incident.period.until]
+        older_waits = (request for incident in others for request in incident.requests)
         return Reaction(
-            figures=self._figures[place],
-            failed_in_outages=self._failed[place],
+            figures=_figures_of(experience, requests, outages, len(stale_at)),
+            failed_in_outages=[request for outage in outages for request in outage.failed],
             # A command follows the turns of its instant.
             lost=[at for at in lost_at if time.start < at <= time.stop],
             elected=[leadership for leadership in experience.elected if time.start < leadership.since <= time.stop],
-            unavailabilities=[
-                unavailability
-                for unavailability in experience.figures.further_stoppages
-                if unavailability.since in time
-            ],
+            unavailabilities=[incident.work for incident in own if incident.work is not None],
             behind=[unread for unread in self._behind if _onset(unread, self._times, slow_threshold) in time],
             held_back=[unread for unread in self._held_back if unread.since in time],
             has_requests=time.start >= experience.forgotten_until,
-            is_harmed_already=any(time.start + slow_threshold in harm for harm in self._harmed),
-            has_older_waits=any(time.start in wait for wait in waits),
+            is_harmed_already=self._is_harmed_by(others, time),
+            has_older_waits=any(request.began < time.start < request.ended - slow_threshold for request in older_waits),
             time=time,
-            back_at=_back_at(self._periods[place], time),
+            back_at=_back_at(inherited, time),
             load=load_in(experience.load, time) if experience.load else StepLoad(),
+            incidents=own,
+            stale_at=stale_at,
+            contributed=[it for it in others if it.is_outage and any(fault in it.faults for fault in faults)],
         )
 
-    def _step_that_failed(self, request: Request) -> int | None:
-        """Return the step in which the outage began that has failed the request, or else in which it became slow.
+    def _prompt_requests(self, time: range) -> list[Request]:
+        """Return the requests that were sent in this time, and that belong to no incident."""
+        requests = self._experience.requests
+        first = bisect_left(requests, time.start, key=lambda request: request.began)
+        last = bisect_left(requests, time.stop, key=lambda request: request.began)
+        slow_threshold = self._experience.slow_threshold
+        return [request for request in requests[first:last] if not request.is_troubled(slow_threshold)]
 
-        None stands for one of the skipped steps.
-        """
-        own_step = self._step_at(min(request.ended, request.began + self._experience.slow_threshold))
-        wanted = range(self._skipped, len(self._windows))
-        if own_step < self._skipped and not self._outages_around(request, wanted):
-            return None
-
-        outage = _outage_met(request, self._outages)
-        assert outage is not None, "Only a request that has met an outage can have failed in one."
-        candidates = self._outages_around(request, range(self._step_at(outage.start), len(self._windows)))
-        if not candidates:
-            return own_step
-        _, place = max(candidates, key=lambda candidate: _fit(candidate[0], request))
-        return place
-
-    def _outages_around(self, request: Request, places: range) -> list[tuple[Period, int]]:
-        """Return the outages that began in these steps and overlap the request, each with its step."""
-        found = []
-        for place in places:
-            if place not in self._periods:
-                window = self._windows[place]
-                self._periods[place] = periods_in(self._experience.log, window.start, window.stop)
-            begun = (period for period in self._periods[place] if not period.is_earlier)
-            found += [(period, place) for period in begun if _overlap(period, request) >= 0]
-        return found
-
-    def _step_at(self, at: int) -> int:
-        return max(0, bisect_right(self._windows, at, key=lambda window: window.start) - 1)
+    def _is_harmed_by(self, others: Sequence[Incident], time: range) -> bool:
+        """Return whether the incidents of other steps, their stale reads or a consumer lag reach into this time."""
+        since = time.start + self._experience.slow_threshold
+        if any(incident.period.since < time.stop and since <= incident.period.until for incident in others):
+            return True
+        stale_at = self._experience.stale_at
+        if bisect_left(stale_at, time.start) < bisect_left(stale_at, time.stop):
+            return True
+        return any(lag.since <= since < lag.until for lag in (*self._behind, *self._held_back))
 
 
-def _back_at(periods: Sequence[Period], time: range) -> int | None:
-    found = [period for period in periods if period.is_earlier and period.is_asked]
-    if not found or any(period.is_open or period.until not in time for period in found):
+def _back_at(inherited: Sequence[Incident], time: range) -> int | None:
+    periods = [incident.period for incident in inherited if incident.is_outage and incident.period.is_asked]
+    if not periods or any(period.is_open or period.until not in time for period in periods):
         return None
-    return max(period.until for period in found)
+    return max(period.until for period in periods)
 
 
 def _onset(behind: Unread, times: Sequence[range], slow_threshold: int) -> int:
@@ -394,46 +384,3 @@ def _onset(behind: Unread, times: Sequence[range], slow_threshold: int) -> int:
     # A group that is still starting is not behind yet.
     first_fault = (time.start for time in times[1:2] if 0 < time.start - behind.since < LONG_UNREAD)
     return min(near, key=lambda start: abs(start - behind.since), default=next(first_fault, behind.since))
-
-
-def _outage_met(request: Request, outages: Sequence[range]) -> range | None:
-    """Return the first of these disjoint times that the request overlaps."""
-    place = bisect_left(outages, request.began, key=lambda time: time.stop)
-    if place < len(outages) and outages[place].start <= request.ended:
-        return outages[place]
-    return None
-
-
-def _overlap(period: Period, request: Request) -> int:
-    return min(period.until, request.ended) - max(period.since, request.began)
-
-
-def _fit(period: Period, request: Request) -> tuple[bool, int]:
-    """A key by which the outage that has failed a request is the greatest."""
-    has_shard = not period.shards or any(shard in period.shards for shard in request.shards)
-    has_kind = period.only in ("", kind_of(request.is_read))
-    return has_shard and has_kind and period.client in ("", request.client), _overlap(period, request)
-
-
-def _apart_from_start(experience: Experience, at: int) -> Experience:
-    """Split the outages that began before the first fault, at the instant `at`, if it spreads or renews them."""
-    periods = (period for period in experience.figures.periods if period.since + SLOW_THRESHOLD <= at < period.until)
-    phases = [phase for period in periods for phase in period.phases]
-    known = [phase.cause for phase in phases if phase.since < at]
-    has_new_cause = bool(known) and not all(any(map(phase.cause.is_like, known)) for phase in phases)
-    ends = {
-        outage.shard: outage.until
-        for outage in experience.outages
-        if outage.since + SLOW_THRESHOLD <= at < outage.until
-    }
-    has_spread = any(at - SLOW_THRESHOLD < outage.since < ends.get(outage.shard, 0) for outage in experience.outages)
-    if not has_new_cause and not has_spread:
-        return experience
-    parts = []
-    for outage in experience.outages:
-        if outage.since < at < outage.until:
-            halves = (replace(outage, until=at, is_open=False), replace(outage, since=at))
-            parts += [half for half in halves if half.length >= SLOW_THRESHOLD]
-        else:
-            parts.append(outage)
-    return experience._replace(log=experience.log._replace(outages=sorted(parts, key=lambda outage: outage.since)))

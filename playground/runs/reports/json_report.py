@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping
 from typing import Any
 
@@ -12,10 +13,15 @@ from algorithms.machine import Record
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
 from playground.figures.measure.summary import OutageLog
+from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.incidents.record import Incident
+from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
+from playground.runs.reports.outage_table import scope_text
 from playground.runs.reports.phases import Phase
 from playground.runs.reports.report import RunReport, report_of
 from playground.runs.reports.timeline import Entry
+from playground.status.cause_words import in_words
 
 
 def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] | None = None) -> bytes:
@@ -65,7 +71,8 @@ def _further(result: RunResult) -> dict[str, Any]:
     if result.shortfalls:
         found["shortfalls"] = plain(result.shortfalls)
     if overview := result.overview:
-        found |= {"figures_until": overview.until, "fault_spans": plain(overview.faults), "idle": overview.idle}
+        spans = [_span(span) for span in overview.faults]
+        found |= {"figures_until": overview.until, "fault_spans": spans, "idle": overview.idle}
         found["intervals"] = {name: _intervals(own.log) for name, own in overview.experiences.items()}
         found["report"] = report_facts(report_of(replace(result, background=())))
     found |= {
@@ -100,6 +107,35 @@ def report_facts(report: RunReport) -> dict[str, Any]:
         "timeline": [_entry(entry) for entry in results.timeline.entries],
         "assumptions": [assumption.text for assumption in report.assumptions],
         "zones": plain(report.result.setup.zones) if report.result.setup else {},
+        "incidents": [_incident(it, results.overview) for own in results.overview.incidents.values() for it in own.all],
+        "events": [{"time": entry.time, "text": entry.first_line} for entry in results.events.entries],
+    }
+
+
+def _span(span: FaultSpan) -> dict[str, Any]:
+    internal = ("parsed", "parts")
+    return {name: plain(getattr(span, name)) for name in span.__struct_fields__ if name not in internal}
+
+
+def _incident(incident: Incident, overview: Overview) -> dict[str, Any]:
+    period = incident.period
+    trigger = incident.trigger
+    return {
+        "service": incident.service,
+        "kind": incident.kind.value,
+        "since": period.since,
+        "until": period.until,
+        "is_ongoing": period.lasts,
+        "scope": scope_text(incident, overview.figures[incident.service].shard_noun),
+        "client": period.client,
+        "intervals": plain(incident.intervals),
+        "causes": [{"since": it.since, "until": it.until, "text": in_words(it.cause)} for it in period.phases],
+        "faults": [overview.faults.index(fault) for fault in incident.faults],
+        "trigger": overview.faults.index(trigger.fault) if trigger else None,
+        "failed": len(incident.failed),
+        "pending": len(incident.pending),
+        "slow": len(incident.slow),
+        "errors": dict(Counter(request.error for request in incident.failed)),
     }
 
 

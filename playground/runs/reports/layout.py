@@ -13,7 +13,8 @@ from playground.io.escaping import visible
 from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.reports.figure_table import GLUE, Row, table_lines
 from playground.runs.reports.holdings_table import HoldingHistory, holdings_tables, idle_notes, token_notes
-from playground.runs.reports.phase_table import phase_blocks, phase_lines
+from playground.runs.reports.outage_table import HEADINGS, OutageTable
+from playground.runs.reports.phase_table import LATENCY_NOTE, phase_blocks, phase_lines
 from playground.runs.reports.report import RunReport
 from playground.runs.reports.results import Results
 from playground.runs.reports.setup_lines import zone_line
@@ -36,7 +37,7 @@ def caveat_lines(report: RunReport, width: int) -> Iterator[Text]:
 
 
 def body_lines(report: RunReport, width: int, *, with_strips: bool = True) -> Iterator[Text]:
-    """Yield the strips, the phase table, the timeline and the tables, each followed by an empty line."""
+    """Yield the strips, the phase table, the outages, the events and the tables, each followed by an empty line."""
     results = report.results
     if results is None:
         return
@@ -44,7 +45,8 @@ def body_lines(report: RunReport, width: int, *, with_strips: bool = True) -> It
     sections = [
         Strips(results.overview, width).lines() if has_strips else (),
         phase_table_lines(results, width, verbose=report.verbose),
-        timeline_lines(results.timeline, width),
+        outage_lines(results.outages, width),
+        timeline_lines(results.events, width),
         distribution_lines(report.holdings, width),
         _figure_lines(report.metrics_table, width) if report.metrics_table else (),
         summary_lines(report.summary_table(is_narrow=not report.verbose), width),
@@ -66,7 +68,37 @@ def phase_table_lines(results: Results, width: int, *, verbose: bool = False) ->
         return []
     blocks = phase_blocks(results.shown_phases, results.overview, verbose=verbose, is_compact=True)
     heading, *lines = phase_lines(blocks, width)
-    return [Text(heading, "bold"), *map(Text, lines)]
+    has_unserved = any(row.requests.unserved for phase in results.shown_phases for row in phase.rows)
+    note = wrapped(LATENCY_NOTE, width) if has_unserved else []
+    return [Text(heading, "bold"), *map(Text, lines), *(Text(line, "dim") for line in note)]
+
+
+def outage_lines(table: OutageTable, width: int) -> Iterator[Text]:
+    """Lay out the outages. Each has a line of cells, with its causes below."""
+    if table.rows:
+        heading, *lines = _outage_cells(table)
+        yield from (Text(line, "bold") for line in wrap(f"{heading}{INDENT}{HEADINGS.faults}", width))
+        for row, line in zip(table.rows, lines, strict=True):
+            beside = f"{line}{INDENT}{row.faults}"
+            if len(beside) <= width:
+                yield Text(beside)
+                cause = row.cause
+            else:
+                yield from map(Text, wrap(line, width))
+                cause = f"Faults: {row.faults}. {row.cause}".rstrip()
+            yield from (Text(INDENT + line, "dim") for line in wrapped(cause, max(NARROWEST, width - len(INDENT)), 0))
+    yield from (Text(line) for note in table.notes for line in wrapped(note, width))
+
+
+def _outage_cells(table: OutageTable) -> list[str]:
+    """Align the headings and each row, up to the column of the faults."""
+    rows = [HEADINGS._replace(service=""), *table.rows]
+    columns = {"since": str.rjust, "until": str.rjust, "duration": str.rjust, "scope": str.ljust, "failed": str.rjust}
+    if not table.has_one_service:
+        rows = [row._replace(service=fitted(row.service, LONGEST_NAME)) for row in rows]
+        columns = {"service": str.ljust} | columns
+    widths = {name: max(len(getattr(row, name)) for row in rows) for name in columns}
+    return [INDENT.join(align(getattr(row, name), widths[name]) for name, align in columns.items()) for row in rows]
 
 
 def summary_lines(table: Sequence[Sequence[str]], width: int) -> list[Text]:
@@ -126,9 +158,10 @@ def timeline_lines(timeline: Timeline, width: int) -> Iterator[Text]:
     """Lay out the steps. The sentences of a run with a single service do not repeat its name."""
     names = [] if timeline.has_one_service else [name for entry in timeline.entries for name, _ in entry.lines]
     name_width = min(LONGEST_NAME, max(map(len, names), default=0))
+    time_width = max((len(entry.time) for entry in timeline.entries), default=0)
     for entry in timeline.entries:
         style = "" if entry.is_aside else "magenta"
-        yield from (Text(line, style) for line in _beside(f"{entry.time}  ", entry.first_line, width))
+        yield from (Text(line, style) for line in _beside(f"{entry.time:>{time_width}}  ", entry.first_line, width))
         for name, sentence in entry.lines:
             label = fitted(name, LONGEST_NAME).ljust(name_width + 2) if names else ""
             yield from map(Text, _beside(INDENT + label, sentence, width))

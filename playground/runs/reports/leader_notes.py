@@ -7,10 +7,9 @@ from collections.abc import Iterator
 from playground.runs.commands.step_warnings import UNTESTED, StepWarning
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Step
-from playground.runs.reports.step_labels import STOPPING_COMMANDS
 
-DISABLING_COMMANDS = (*STOPPING_COMMANDS, "pause ", "isolate ", "partition ")
-"""Prefixes of the commands that force a failover if they hit the leader."""
+DISABLING_VERBS = ("kill", "power-loss", "shut down", "pause", "isolate", "partition")
+"""The commands that force a failover if they hit the leader."""
 
 
 def leader_note(step: Step, overview: Overview) -> str:
@@ -36,9 +35,9 @@ def untested_failover(overview: Overview) -> Iterator[StepWarning]:
     """Yield a caveat if servers were disabled, but a service's leader was not. Another seed may hit it."""
     if not overview.has_load:
         return
-    faults = [fault for fault in overview.faults if fault.is_command and fault.command.startswith(DISABLING_COMMANDS)]
+    faults = [fault for fault in overview.faults if fault.verb in DISABLING_VERBS]
     # A partition names the nodes of all sides, so it does not single out a leader that it names.
-    singled_out = {node for fault in faults if not fault.command.startswith("partition ") for node in fault.targets}
+    singled_out = {node for fault in faults if fault.verb != "partition" for node in fault.targets}
     targets = {node for fault in faults for node in fault.targets}
 
     for service, figures in overview.figures.items():

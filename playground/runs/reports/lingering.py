@@ -1,7 +1,7 @@
 """Attributes an effect that shows up under a later step to the earlier step that has caused it.
 
-Steps divide a run by time, but a partition continues to cause stale reads after a node has been added. `moves_by_step`
-does the same for moves of data.
+This covers consumer lag and overloads, which are not in the record of incidents. `moves_by_step` does the same for
+moves of data.
 """
 
 from __future__ import annotations
@@ -13,7 +13,6 @@ from typing import NamedTuple
 
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.reports.step_times import Boundary
-from playground.session.language import parse
 from playground.session.language.values import SetLoad
 from playground.status.backlog import Unread
 from playground.status.holdings import Held, Move
@@ -146,7 +145,4 @@ def _raises_load(span: FaultSpan) -> bool:
 
 def _load_factor(span: FaultSpan) -> float | None:
     """Return the factor to which the span sets the load; None for any other command."""
-    if span.targets or span.services:
-        return None
-    command = parse(span.command)
-    return command.factor if isinstance(command, SetLoad) else None
+    return span.parsed.factor if isinstance(span.parsed, SetLoad) else None

@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
-from itertools import groupby, pairwise
-from operator import itemgetter
+from itertools import pairwise
 
 from algorithms.units import SECOND
 from playground.figures.words.labels import measure_of
@@ -17,6 +16,7 @@ from playground.io.release import VERSION
 from playground.io.wording import join_with_and
 from playground.runs.playing.account import Kind
 from playground.runs.reports.holdings_table import holdings_tables, idle_notes
+from playground.runs.reports.outage_table import OUTAGE_LEGEND
 from playground.runs.reports.phase_table import (
     MIN_REQUESTS_FOR_P99,
     NUMERIC,
@@ -103,7 +103,7 @@ def _add_results(document: Document, report: RunReport) -> None:
 
 
 def _summary_legend(labels: Collection[str]) -> str:
-    sentences = ["Client recovery is the time after which there was no outage, and no new request failed or was slow."]
+    sentences = ["Latency is normal again once no new request is slow, and the median is no longer clearly higher."]
     if measure_of("ceiling").label in labels:
         sentences.append("The saturation point is the request rate at which one of the final servers would be full.")
         sentences.append("Throughput is the number of successful requests per second, averaged over the whole run.")
@@ -127,7 +127,7 @@ def _add_breakdown(document: Document, results: Results) -> None:
         document.heading("Appendix: requests by client and type", level=3)
         blocks = _blocks(results, verbose=True, services=affected)
         _add_phase_table(document, phase_grid(blocks, with_outages=False))  # Outages are not measured for each row.
-        document.paragraph(f"p99 needs at least {MIN_REQUESTS_FOR_P99} requests.")
+        document.paragraph(f"p99 needs at least {MIN_REQUESTS_FOR_P99} successful requests.")
 
 
 def _blocks(results: Results, *, verbose: bool, services: Collection[str] = ()) -> list[PhaseBlock]:
@@ -155,21 +155,23 @@ def _add_checks(document: Document, report: RunReport) -> None:
 
 
 def _add_causes(document: Document, report: RunReport) -> None:
-    items: list[tuple[str, Sequence[str]]] = []
-    if report.results:
-        timeline = report.results.timeline
-        for entry in timeline.entries:
-            lines = list(entry.lines_with_services())
-            sentences = [sentence for _, sentence in lines] if timeline.has_one_service else _by_service(lines)
-            items.append((f"{entry.time}: {entry.first_line}", sentences))
-        if timeline.omitted_faults:
-            items.append((f"Faults with less impact that are not listed: {timeline.omitted_faults:,}.", ()))
-    remarks = [*report.misread, *_joined(report.other_weaknesses), *_accepted_weaknesses(report)]
-    items += [(remark, ()) for remark in remarks]
+    results = report.results
+    if results and results.outages.rows:
+        document.heading("Outages", level=3)
+        grid = results.outages.grid()
+        document.table(grid, right_aligned=[column for column, heading in enumerate(grid[0]) if heading in NUMERIC])
+        document.paragraph(OUTAGE_LEGEND)
+        document.bullets(results.outages.notes)
 
+    items = []
+    if results:
+        items += [f"{entry.time}: {entry.first_line}" for entry in results.events.entries]
+        if omitted := results.events.omitted_faults:
+            items.append(f"Faults with less impact that are not listed: {omitted:,}.")
+    items += [*report.misread, *_joined(report.other_weaknesses), *_accepted_weaknesses(report)]
     if items:
-        document.heading("Causes", level=3)
-        document.outline(items)
+        document.heading("Events", level=3)
+        document.bullets(items)
 
 
 def _accepted_weaknesses(report: RunReport) -> Iterator[str]:
@@ -185,15 +187,6 @@ def _accepted_weaknesses(report: RunReport) -> Iterator[str]:
         if finding.prevention:
             sentences.append(f"To prevent it, set {join_with_and([finding.prevention, *finding.further_preventions])}.")
         yield " ".join(sentences)
-
-
-def _by_service(lines: Sequence[tuple[str, str]]) -> list[str]:
-    """Join the consecutive sentences on each service, and prefix them with its name."""
-    paragraphs = []
-    for service, own_lines in groupby(lines, key=itemgetter(0)):
-        text = " ".join(sentence for _, sentence in own_lines)
-        paragraphs.append(f"{service}: {text}" if service else text)
-    return paragraphs
 
 
 def _joined(lines: Sequence[str]) -> list[str]:

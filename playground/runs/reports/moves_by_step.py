@@ -9,12 +9,11 @@ from playground.figures.measure.moves import part_of
 from playground.figures.words.moves import AT_ONCE
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.reports.step_times import Boundary
-from playground.session.language import parse
 from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask, OnLinks, OnNodes, Partition, names_in
 from playground.status.holdings import Held, MemberChange, Move, Shares
 
-_SILENCING = ("kill", "power-loss", "pause", "stop", "isolate", "mute", "deafen")
+_SILENCING = ("kill", "power-loss", "shut down", "pause", "stop", "isolate", "mute", "deafen")
 """The faults on a node after which it responds to no other server."""
 _CUTTING = ("cut", "hold")
 """The faults on links after which these deliver nothing."""
@@ -107,7 +106,7 @@ def _outlasts_repairs_of(node: str, fault: FaultSpan) -> bool:
 
 def _silences(fault: FaultSpan, node: str) -> bool:
     """Return whether a fault that names the node is enough to make it unreachable."""
-    match parse(fault.command):
+    match fault.parsed:
         case OnNodes(name):
             return name in _SILENCING
         case Ask(request):
@@ -120,12 +119,12 @@ def _silences(fault: FaultSpan, node: str) -> bool:
 
 
 def _cuts_links(fault: FaultSpan) -> bool:
-    command = parse(fault.command)
+    command = fault.parsed
     return isinstance(command, Partition) or (isinstance(command, OnLinks) and command.fault in _CUTTING)
 
 
 def _is_on_clocks(fault: FaultSpan) -> bool:
-    command = parse(fault.command)
+    command = fault.parsed
     return isinstance(command, OnNodes) and command.fault in _OF_CLOCKS
 
 

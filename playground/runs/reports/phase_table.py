@@ -13,8 +13,8 @@ from playground.figures.words.labels import AT_LEAST
 from playground.figures.words.outages import instant
 from playground.io.escaping import visible
 from playground.runs.playing.overview import Overview
-from playground.runs.reports.phases import Phase, PhaseRow
-from playground.status.words import at_least, fitted, lasting
+from playground.runs.reports.phases import Phase, PhaseOutage, PhaseRow
+from playground.status.words import at_least, fitted, in_tenths, lasting
 
 MIN_REQUESTS_FOR_P99 = 100
 """With fewer requests, the 99th percentile is just the maximum."""
@@ -22,6 +22,7 @@ MAX_CLIENT_ROWS = 4
 """The number of clients that a brief table shows for one service in one phase. It shows those that fared worst."""
 NUMERIC = ("from", "sent", "failed", "pending", "slow", "p50", "p99", "max")
 """The headings of the columns that are aligned to the right."""
+LATENCY_NOTE = "Latencies cover only successful requests."
 GAP = "  "
 MIN_LABEL_WIDTH = 12
 """With less room than this, the label of a phase gets a line of its own."""
@@ -138,9 +139,9 @@ def _line(group: str, stats: RequestStats, unavailable: str) -> PhaseLine:
         failed=failed,
         pending=f"{stats.pending:,}",
         slow=f"{stats.slow:,}",
-        p50=latency_text(stats, "latency_p50"),
-        p99=latency_text(stats, "latency_p99") if stats.sent >= MIN_REQUESTS_FOR_P99 else "-",
-        max=latency_text(stats, "latency_max"),
+        p50=latency_text(stats, "success_p50"),
+        p99=latency_text(stats, "success_p99") if stats.sent - stats.unserved >= MIN_REQUESTS_FOR_P99 else "-",
+        max=latency_text(stats, "slowest_success"),
         unavailable=unavailable,
     )
 
@@ -157,13 +158,18 @@ def _unavailable_text(row: PhaseRow, phase: Phase, overview: Overview, *, is_com
         return "continues" if until >= phase.until else f"until {AT_LEAST if is_shared else ''}{instant(until)}"
 
     is_shared = bool(row.client) and total is not None and total.outage == outage
-    length = f"{AT_LEAST}{at_least(outage.length)}" if outage.is_open or is_shared else lasting(outage.length)
+    length = f"{AT_LEAST}{at_least(outage.length)}" if outage.is_open or is_shared else _length_text(outage)
     extent = [outage.only] if outage.only and not row.kind else []
     if outage.shards and is_compact:
         extent = ["partial"]
     elif outage.shards:
         extent.append(counted(len(outage.shards), overview.figures[row.service].shard_noun))
     return f"{length} ({', '.join(extent)})" if extent else length
+
+
+def _length_text(outage: PhaseOutage) -> str:
+    is_uniform = in_tenths(outage.shortest) == in_tenths(outage.length)
+    return lasting(outage.length) if is_uniform else f"≤ {lasting(outage.length)}"
 
 
 def used_columns(blocks: Sequence[PhaseBlock]) -> list[str]:
@@ -194,12 +200,11 @@ def phase_legend(blocks: Sequence[PhaseBlock], overview: Overview) -> str:
     if "slow" in columns:
         threshold = max(experience.slow_threshold for experience in overview.experiences.values())
         sentences.append(f"A slow request succeeded, but took at least {lasting(threshold)}.")
-    if "p99" in columns and any(line.p99 == "-" for block in blocks for line in block.lines):
-        sentences.append(f"p99 needs at least {MIN_REQUESTS_FOR_P99} requests.")
     if "pending" in columns:
         sentences.append("A pending request had no response when the run ended.")
-    if any(AT_LEAST in cell for block in blocks for line in block.lines for cell in line):
-        sentences.append(f"Latencies include requests that timed out, and {AT_LEAST.strip()} marks a lower bound.")
+    sentences.append(LATENCY_NOTE)
+    if "p99" in columns and any(line.p99 == "-" for block in blocks for line in block.lines):
+        sentences.append(f"p99 needs at least {MIN_REQUESTS_FOR_P99} of them.")
     if any(line.unavailable for block in blocks for line in block.lines):
         sentences.append("The last column has the longest outage that started in the phase.")
     return " ".join(sentences)
@@ -218,7 +223,7 @@ def phase_lines(blocks: Sequence[PhaseBlock], width: int) -> list[str]:
     columns = used_columns(blocks)
     if not any(line.unavailable for block in blocks for line in block.lines):
         columns.remove("unavailable")  # The headline states that there was no outage.
-    for dropped in ((), ("p99",), ("p99", "slow")):
+    for dropped in ((), ("p99",), ("p99", "unavailable"), ("p99", "unavailable", "slow")):
         heading, cells = _aligned_cells(blocks, [name for name in columns if name not in dropped])
         label_width = min(wanted_label_width, width - margin - len(GAP) - len(heading))
         if label_width >= min(wanted_label_width, MIN_LABEL_WIDTH):

@@ -25,6 +25,7 @@ from playground.figures.record import Period, ServiceFigures
 from playground.figures.request_stats import MIN_LATENCY_GAP, RequestStats, differ, is_slower, stats_of
 from playground.figures.words.outages import instant
 from playground.io.wording import join_with_and
+from playground.runs.incidents.record import Incidents
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Step
 from playground.runs.reports.step_labels import phase_label
@@ -37,15 +38,17 @@ MAX_LISTED_PERIODS = 3
 
 
 class PhaseOutage(Record, frozen=True):
-    """The longest outage that started in a phase, with the extent of all that were at least half as long."""
+    """The longest outage that started in a phase."""
 
     length: int
     is_open: bool
     """Whether the `length` is a lower bound, because no request succeeded afterwards."""
     shards: tuple[str, ...] = ()
-    """The shards that were unavailable at some time; empty if all were."""
+    """The shards that were unavailable; empty if all were."""
     only: str = ""
     """`reads` or `writes`, if the other kind of request stayed available."""
+    shortest: int = 0
+    """The downtime of the shard that recovered soonest. `length` is that of the slowest."""
 
 
 class PhaseRow(Record, frozen=True):
@@ -182,7 +185,7 @@ def phases_of(
         slices = {}
         for service, experience in overview.experiences.items():
             own_requests = [request for number in numbers for request in requests[service][number]]
-            outages = _outages_started(service, own_steps)
+            outages = _outages_started(overview.incidents[service], own_steps)
             threshold = experience.slow_threshold
             continuing = [outage for outage in earlier_outages[service] if outage.until >= since + threshold]
             overloads = overview.figures[service].overloads
@@ -224,7 +227,7 @@ def fault_phase(overview: Overview, steps: Sequence[Step]) -> Phase | None:
             elif start_ups:
                 requests += [request for request in step_requests if any(request.began in time for time in start_ups)]
         baseline = by_step[0] if steps[0].is_start else []
-        outages = _outages_started(service, own_steps)
+        outages = _outages_started(overview.incidents[service], own_steps)
         slices[service] = _Slice(requests, outages, (), baseline, experience.slow_threshold)
 
     label = f"{len(periods):,} periods with faults"
@@ -278,13 +281,10 @@ def _step_groups(steps: Sequence[Step], kept: Collection[int] | None) -> list[tu
     return merged
 
 
-def _outages_started(service: str, steps: Sequence[Step]) -> list[Period]:
-    """Return the outages that started in these steps, without those that no request encountered."""
-    outages = []
-    for step in steps:
-        periods = step.reactions[service].figures.periods
-        outages += [period for period in periods if period.is_asked and not period.is_earlier]
-    return outages
+def _outages_started(incidents: Incidents, steps: Sequence[Step]) -> list[Period]:
+    """Return the outages that started during these steps, without those that no request encountered."""
+    outages = [outage for outage in incidents.outages if outage.period.is_asked]
+    return [outage.period for outage in outages if any(outage.onset in step.time for step in steps)]
 
 
 def _phase(time: range, label: str, slices: Mapping[str, _Slice], *, is_baseline: bool, is_folded: bool) -> Phase:
@@ -377,14 +377,6 @@ def _row(service: str, group: _Group, part: _Slice, *, differs: bool) -> PhaseRo
 
 
 def combined_outage(outages: Sequence[Period]) -> PhaseOutage:
-    """Return the length of the longest of these outages, with the extent of all that are about as long."""
+    """Return the length and the extent of the longest of these outages."""
     longest = max(outages, key=lambda outage: outage.longest)
-    # The length is that of the longest outage, so a much shorter one must not widen what it applies to.
-    comparable = [outage for outage in outages if 2 * outage.longest >= longest.longest]
-
-    shards = sorted({shard for outage in comparable for shard in outage.shards})
-    if not all(outage.shards for outage in comparable) or len(shards) >= longest.shard_count:
-        shards = []
-    kinds = {outage.only for outage in comparable}
-    only = kinds.pop() if len(kinds) == 1 else ""
-    return PhaseOutage(longest.longest, longest.is_open, tuple(shards), only)
+    return PhaseOutage(longest.longest, longest.is_open, longest.shards, longest.only, longest.shortest)

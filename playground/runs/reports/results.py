@@ -1,4 +1,4 @@
-"""The measured part of a report as one value: its phases, its timeline, its client recovery and its summary.
+"""The measured part of a report as one value: its phases, outages, events, client recovery and summary.
 
 It needs no verdict, so the dashboard also builds it for a run that is in progress. `report` adds the checks.
 """
@@ -8,17 +8,19 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from playground.runs.incidents.latency import LatencyRise, latency_rises
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.reports.client_recovery import ClientRecovery, client_recovery
 from playground.runs.reports.incident import Step
+from playground.runs.reports.outage_table import OutageTable, outage_table
 from playground.runs.reports.phases import Phase, fault_phase, phases_of, requests_by_step
 from playground.runs.reports.summary import SummaryRow, summary_rows
 from playground.runs.reports.timeline import (
     Timeline,
+    course_of,
     lost_write_times,
     report_steps,
-    timeline_of,
     unused_nodes,
     worst_steps,
 )
@@ -30,7 +32,7 @@ MIN_FOLDED_STEPS = 9
 
 
 class Results(NamedTuple):
-    """What a run has measured. A run with too few requests to summarize has only a `timeline`."""
+    """What a run has measured. A run with too few requests to summarize has no phases and no summary."""
 
     overview: Overview
     steps: Sequence[Step]
@@ -41,6 +43,10 @@ class Results(NamedTuple):
     """The phases for a table. In a brief report of a long run, the steps with the least impact are folded."""
     recoveries: Mapping[str, ClientRecovery] = {}
     summary: Sequence[SummaryRow] = ()
+    outages: OutageTable = OutageTable()
+    events: Timeline = Timeline(())
+    """The steps and events in order of time. The `timeline` has these and the `outages` by step."""
+    latency_rises: Mapping[str, Sequence[LatencyRise]] = {}
 
     def during_faults(self) -> Phase | None:
         """Compute one phase from all steps with an active fault; None unless there are several such steps."""
@@ -56,15 +62,19 @@ def results_of(overview: Overview, result: RunResult | None = None, *, verbose: 
     assumed = [assumption.topic for assumption in result.assumptions] if result else []
 
     steps = report_steps(overview, moments, lost_at)
-    timeline = timeline_of(overview, verbose, moments, lost_at, unused, assumed, steps=steps)
+    course = course_of(overview, steps, moments, unused, assumed, verbose=verbose)
+    outages = outage_table(overview, verbose=verbose)
+    results = Results(overview, steps, course.by_step(), outages=outages, events=course.event_list())
     if overview.is_sparse or not overview.experiences:
-        return Results(overview, steps, timeline)
+        return results
 
     requests = {}
+    rises = {}
     recoveries = {}
     for service, experience in overview.experiences.items():
         requests[service] = requests_by_step(service, experience, steps)
-        recoveries[service] = client_recovery(service, experience, steps, requests[service])
+        rises[service] = latency_rises(experience, overview.incidents[service])
+        recoveries[service] = client_recovery(service, experience, steps, requests[service], rises[service])
 
     phases = phases_of(overview, steps, requests)
     shown_phases = phases
@@ -75,4 +85,6 @@ def results_of(overview: Overview, result: RunResult | None = None, *, verbose: 
         shown_phases = phases_of(overview, steps, requests, kept)
 
     summary = summary_rows(overview, recoveries, result.checks if result else (), lost_at)
-    return Results(overview, steps, timeline, phases, shown_phases, recoveries, summary)
+    return results._replace(
+        phases=phases, shown_phases=shown_phases, recoveries=recoveries, summary=summary, latency_rises=rises
+    )

@@ -7,14 +7,13 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
+from playground.runs.commands.fault_parts import stopped_nodes
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.reports.incident import Step
 from playground.status.words import lasting
 
-STOPPING_COMMANDS = ("kill ", "power-loss ", "shut down ")
-"""Prefixes of the commands that take a node down."""
-CUTTING_COMMANDS = ("isolate ", "partition ", "cut ")
-"""Prefixes of the commands that partition the network."""
+CUTTING_VERBS = ("isolate", "partition", "cut")
+"""The commands that partition the network."""
 MAX_ACTIONS_IN_HEADING = 8
 MAX_ACTIONS_IN_LABEL = 2
 MOST_NAMED = 3
@@ -56,20 +55,8 @@ def phase_label(steps: Sequence[Step]) -> str:
     first = steps[0]
     ends_only_fault = len(texts) == 1 and not (first.faults or first.repairs or first.earlier) and first.ended
     if ends_only_fault and not _restarts(first.ended[0], first):
-        return "heal" if first.ended[0].command.startswith(CUTTING_COMMANDS) else "fault ends"
+        return "heal" if first.ended[0].verb in CUTTING_VERBS else "fault ends"
     return "; ".join(texts)
-
-
-def still_active(step: Step) -> str:
-    """Recall the earlier faults that have not ended, for the end of a heading; empty if there are none."""
-    # A repair can end a fault in part, as `restart n1` does `kill n1 n2`. The whole command would then be misleading.
-    repaired = {node for repair in step.repairs for node in repair.targets}
-    faults = [fault for fault in step.earlier if repaired.isdisjoint(fault.targets)]
-    if not faults:
-        return ""
-    if len(faults) > MOST_NAMED:
-        return f"{len(faults):,} earlier faults are still active"
-    return f"still active: {'; '.join(visible(fault.in_words) for fault in faults)}"
 
 
 def _actions(step: Step, run_end: int) -> list[_Action]:
@@ -95,11 +82,9 @@ def _ending(fault: FaultSpan, step: Step) -> str:
 
 def _restarts(fault: FaultSpan, step: Step) -> bool:
     """Return whether the end of a timed fault restarts its nodes. It does not if another fault keeps them down."""
-    if not fault.command.startswith(STOPPING_COMMANDS) or not fault.targets:
-        return False
-    stops = [other for other in (*step.earlier, *step.faults) if other.command.startswith(STOPPING_COMMANDS)]
-    still_down = {node for other in stops if other.until > fault.until for node in other.targets}
-    return still_down.isdisjoint(fault.targets)
+    stopped = stopped_nodes(fault.parts, fault.until - 1)
+    other_parts = [part for other in (*step.earlier, *step.faults) for part in other.parts]
+    return bool(stopped) and stopped.isdisjoint(stopped_nodes(other_parts, fault.until))
 
 
 def _as_typed(fault: FaultSpan, step: Step) -> str:
@@ -108,14 +93,3 @@ def _as_typed(fault: FaultSpan, step: Step) -> str:
     if fault.services and (len(fault.services) > 1 or len(step.reactions) == 1):
         text = text.removeprefix(f"{fault.services[0]}: ")
     return visible(text)
-
-
-def is_idle(step: Step) -> bool:
-    """Return whether a step only stops, or ceases to stop, nodes that an earlier fault keeps down anyway."""
-    down = {node for fault in step.earlier if fault.command.startswith(STOPPING_COMMANDS) for node in fault.targets}
-    faults = (*step.faults, *step.ended)
-    if step.repairs or not faults:
-        return False
-    return all(
-        fault.command.startswith(STOPPING_COMMANDS) and fault.targets and down >= {*fault.targets} for fault in faults
-    )

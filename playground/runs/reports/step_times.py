@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator, Sequence, Set
 from typing import NamedTuple
 
 from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.incidents.fault_index import repeated_faults
 from playground.runs.playing.overview import Overview
 from playground.status.slow_threshold import SLOW_THRESHOLD
 
@@ -21,11 +22,15 @@ class Boundary(NamedTuple):
     faults: list[FaultSpan]
     ended: list[FaultSpan]
     repairs: list[FaultSpan]
+    has_effect: bool = True
+    """False if it only repairs what is not broken, or breaks what already is."""
 
     def touches(self, service: str, strangers: Set[str]) -> bool:
         """Return whether the step can affect a service, to which the nodes `strangers` are nothing."""
         if self.at == 0:
             return True
+        if not self.has_effect:
+            return False
         actions = (action for action in (*self.faults, *self.ended, *self.repairs) if action.touches(service))
         return any(not action.targets or not strangers >= {*action.targets} for action in actions)
 
@@ -48,7 +53,21 @@ def boundaries_of(overview: Overview, apart: Collection[FaultSpan] = ()) -> list
             boundary.repairs.append(action)
         else:
             boundary.ended.append(action)
-    return boundaries
+
+    repeats = repeated_faults(overview.faults)
+    part_ends = {part.until for span in overview.faults for part in span.parts if not part.is_repeated}
+    return [boundary._replace(has_effect=_has_effect(boundary, repeats, part_ends)) for boundary in boundaries]
+
+
+def _has_effect(boundary: Boundary, repeats: Collection[FaultSpan], part_ends: Collection[int]) -> bool:
+    if any(fault not in repeats for fault in boundary.faults):
+        return True
+    for fault in boundary.ended:
+        is_replaced = bool(fault.parts) and all(part.is_repeated for part in fault.parts)
+        if fault not in repeats and not is_replaced:
+            return True
+    # A node that has crashed is down until it has booted, which can be later than its restart.
+    return any(repair.since in part_ends or repair.verb == "restart" for repair in boundary.repairs)
 
 
 def times_between(boundaries: Sequence[Boundary], end: int) -> list[range]:

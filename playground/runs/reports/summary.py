@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from operator import attrgetter
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -17,6 +18,7 @@ from playground.checks.verdict import CheckResult
 from playground.figures.end_state import UP, EndState
 from playground.figures.experience import Experience
 from playground.figures.measure.moves import expired_sessions
+from playground.figures.measure.requests import End
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import adds_nothing, has_load_row, measure_of, numbers_of, value_of
 from playground.figures.words.outages import instant
@@ -45,9 +47,14 @@ ORDER = (
     "duplicates",
     "skipped records",
     "replication",
+    "last failure",
+    "latency normal again",
     "client recovery",
 )
-"""The labels of the standard rows. The rows of plug-ins follow them."""
+"""The labels of the standard rows, which are also their keys in JSON. The rows of plug-ins follow them."""
+DISPLAYED_LABELS = {"availability": "requests succeeded", "client recovery": ""}
+"""The labels that tables show differently, or not at all. An availability of 100% would deny a long outage in which
+every request was retried until it succeeded."""
 DUPLICATE_CHECK = "duplicate"
 """The check that finds records which were written more than once."""
 MAX_NAMED = 3
@@ -104,14 +111,17 @@ def summary_grid(rows: Sequence[SummaryRow], overview: Overview, *, is_narrow: b
     grid = [("", *map(overview.label_of, overview.figures))]
     for row in rows:
         cells = [_cell(row.values.get(service), with_remarks=with_remarks) for service in overview.figures]
-        grid.append((visible(row.label), *cells))
+        if label := DISPLAYED_LABELS.get(row.label, row.label):
+            grid.append((visible(label), *cells))
     return grid
 
 
 def _cell(value: SummaryValue | None, *, with_remarks: bool) -> str:
     if value is None:
         return "-"
-    phrases = (*value.details, *value.remarks) if with_remarks else value.details
+    phrases = (*value.details, *value.remarks)
+    if not with_remarks:
+        phrases = value.details if len(value.details) <= MAX_NAMED else ()
     return visible(f"{value.text} ({', '.join(phrases)})" if phrases else value.text)
 
 
@@ -145,6 +155,8 @@ def _standard_values(service: _Service) -> Iterator[SummaryValue]:
         yield replace(_data_replication(figures), remarks=_hint_remarks(end))
     elif end.leader_noun:
         yield _log_replication(service)
+    yield _last_failure(service)
+    yield _latency_normal_again(service.recovery)
     yield _client_recovery(service.recovery)
 
 
@@ -188,6 +200,30 @@ def _latency(figures: ServiceFigures) -> SummaryValue:
         return SummaryValue("latency p50/p99", NOT_MEASURED)
     text = f"{value_of(figures, 'latency_p50')}/{value_of(figures, 'latency_p99')}"
     return SummaryValue("latency p50/p99", text, figures.latency_p50)
+
+
+def _last_failure(service: _Service) -> SummaryValue:
+    failed = [request for request in service.experience.requests if not request.is_served]
+    last = max((request for request in failed if request.end is not End.WAITING), key=attrgetter("ended"), default=None)
+    if last is None:
+        return SummaryValue("last failure", "none")
+    remarks = () if instant(last.began) == instant(last.ended) else (f"sent at {instant(last.began)}",)
+    return SummaryValue("last failure", f"at {instant(last.ended)}", last.ended, remarks=remarks)
+
+
+def _latency_normal_again(recovery: ClientRecovery) -> SummaryValue:
+    label = "latency normal again"
+    at = recovery.latency_normal_at
+    if recovery.state is RecoveryState.NO_TRAFFIC:
+        return SummaryValue(label, "no traffic")
+    if recovery.is_latency_high:
+        return SummaryValue(label, "not yet")
+    if at is None:
+        return SummaryValue(label, "unaffected")
+    if recovery.state is RecoveryState.NOT_RECOVERED:  # Quick errors are not normal.
+        return SummaryValue(label, "not yet")
+    details = ("unconfirmed",) if recovery.state is RecoveryState.UNCONFIRMED and at == recovery.at else ()
+    return SummaryValue(label, f"at {instant(at)}", at, details)
 
 
 def _client_recovery(recovery: ClientRecovery) -> SummaryValue:

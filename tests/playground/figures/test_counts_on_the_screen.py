@@ -60,7 +60,7 @@ def test_a_service_that_nobody_asks_has_no_figure_for_outages_in_the_overview() 
         board.do('redis_server: call "PING"', then=1_000_000)
         board.do("kill n1", then=board.run.now)
         overview = " ".join(board.text("charts", (120, 30)).split())
-        assert "client recovery no traffic" in overview
+        assert "latency normal again no traffic" in overview
         assert not re.search("no outage|unavailable", overview)
         meter = board.run.monitor.services["redis_server"].meter
         assert (meter.ends.total(), meter.uncounted) == (0, 1)

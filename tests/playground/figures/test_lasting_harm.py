@@ -8,6 +8,7 @@ from helpers.releases import playground
 from helpers.tiers import cases
 
 from playground.figures.words.sentences import sentences_of
+from playground.runs.reports.headline import headline
 from playground.runs.steps.length import length_of
 from playground.status.unavailability import MissingResource, Work
 
@@ -36,19 +37,19 @@ def told(figures):
 
 def test_the_first_lines_say_what_stayed_down_and_the_run_still_passes():
     _, result = script("kill n1 n2\nwait 2s", *RAFT)
-    assert report(result).splitlines()[1] == "  At the end, Raft is still down."
+    assert re.match(r"Raft was unavailable .* still down at the end\.", headline(result))
     assert "No guarantee was broken." in " ".join(report(result).split())
     assert result.exit_code == 0
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("fault", "line"),
-    [("kill n1 n2", "Raft and the broker are still down"), ("kill c1 c2", 'the group "billing" is behind')],
+    ("fault", "states"),
+    [("kill n1 n2", ["still down", "still down"]), ("kill c1 c2", ['the group "billing" is behind'])],
 )
-def test_a_report_of_several_services_tells_those_that_are_down_from_those_that_are_behind(fault, line):
+def test_a_report_of_several_services_tells_those_that_are_down_from_those_that_are_behind(fault, states):
     _, result = script(f"{fault}\nwait 3s", 'services=["raft","broker"]', *SMALL)
-    assert report(result).splitlines()[1].startswith(f"  At the end, {line}")
+    assert re.findall('still down|the group "billing" is behind', headline(result)) == states
 
 
 @pytest.mark.slow

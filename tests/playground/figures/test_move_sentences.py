@@ -41,7 +41,7 @@ def test_each_leader_change_has_its_own_time(later):
     ]
     stated = []
     for sentence in move_sentences(figures, moves, range(0)):
-        for node, partitions in re.findall(r"(n\d) leads ((?:orders/\d(?:, | and )?)+)", sentence):
+        for node, partitions in re.findall(r"(n\d) now leads ((?:orders/\d(?:, | and )?)+)", sentence):
             at = re.search(r"[\d.]+ s", sentence)[0]
             stated += [(at, node, partition) for partition in re.findall(r"orders/\d", partitions)]
     assert changes

@@ -123,7 +123,7 @@ def test_a_backlog_is_told_from_the_fault_that_began_it():
     behind = figures.groups["billing"].behind
     assert behind.is_open
     assert SECOND <= behind.since < 1.3 * SECOND
-    assert " s: c1 cannot reach" in " ".join(sentences_of("broker", figures))
+    assert " s, c1 cannot reach" in " ".join(sentences_of("broker", figures))
 
 
 def test_a_service_that_has_served_all_requests_after_an_outage_says_how_many_were_late():

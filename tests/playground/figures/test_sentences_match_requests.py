@@ -128,7 +128,7 @@ def test_a_cause_ends_when_its_node_is_back_whatever_steps_lie_between():
     worse = Cause(Reason.NO_MAJORITY, (*N1_DOWN, Missing("n2", "down")))
     looks = {0: servers("a", NO_MAJORITY), 1_000: servers("a", worse), 2_000: servers("a")}
     (period,) = periods(log_of(interval("a", 0, 4_000), looks=looks), until=1_000)
-    assert "for 4 s. Cause until 2.0 s: n1 is down" in of_period(period, "range", during(0, 1_000))
+    assert "for 4 s. Until 2.0 s, n1 is down" in of_period(period, "range", during(0, 1_000))
 
 
 def test_too_few_replicas_stay_a_cause_when_a_later_fault_gives_a_graver_one():
@@ -146,7 +146,7 @@ def test_records_are_held_back_by_a_cut_only_while_it_is_there():
     (phase,) = wait.phases
     assert "partitioned" in phase.cause
     assert wait.since < 1_500 * MS <= phase.since < phase.until <= 3_500 * MS
-    assert ". Cause from " in held_back_words(wait)
+    assert ". From " in held_back_words(wait)
     assert {each.cause_until for each in figures.came_back if "partitioned" in each.cause} == {3_500 * MS}
 
 

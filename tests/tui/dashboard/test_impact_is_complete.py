@@ -9,7 +9,7 @@ from helpers.screen.hunting import MS, spec_of
 from helpers.screen.piloting import answer, click_on, let_pass, newcomer, opened, press, without_frames
 
 from algorithms.units import SECOND
-from playground.runs.reports.cost_cells import Fact, Weight, severity
+from playground.runs.reports.cost_cells import Fact, Weight
 from tui.config import Config
 from tui.dashboard import cell_report
 from tui.dashboard.cost_rows import rows_so_far
@@ -48,19 +48,6 @@ def test_the_collapsed_line_keeps_the_worst_impact_and_names_or_counts_every_act
     assert len(line) <= room
     assert "n2 (" in line
     assert line.count("paused") + count_in(line, "more") == len(names)
-
-
-def test_an_outage_ranks_by_its_length_whether_or_not_it_has_ended():
-    ended = Fact(Weight.OUTAGE, ("",), size=3 * SECOND)
-    ongoing = Fact(Weight.STILL_DOWN, ("",), size=SECOND)
-    errors = Fact(Weight.ERRORS, ("",), size=9 * SECOND)
-    assert severity([ended]) > severity([ongoing]) > severity([errors])
-
-
-def test_only_a_sustained_overload_outranks_a_brief_outage():
-    outage = Fact(Weight.OUTAGE, ("",), size=300 * MS)
-    brief, sustained = (Fact(Weight.ERRORS, ("",), size, is_overload=True) for size in (SECOND, 10 * SECOND))
-    assert severity([sustained]) > severity([outage]) > severity([brief])
 
 
 # ---------------------------------------------------------------- the rows

@@ -23,6 +23,7 @@ from playground.runs.reports.layout import (
     caveat_lines,
     distribution_lines,
     headed_table,
+    outage_lines,
     phase_table_lines,
     remark_lines,
     summary_lines,
@@ -83,7 +84,9 @@ class Conclusion:
             yield Text()
             if phases := phase_table_lines(report.results, width):
                 yield from (*phases, Text())
-            yield from timeline_lines(report.results.timeline, width)
+            if outages := list(outage_lines(report.results.outages, width)):
+                yield from (*outages, Text())
+            yield from timeline_lines(report.results.events, width)
             yield from distribution_lines(report.holdings, width)
             yield from remark_lines(report, width)
             yield from caveat_lines(report, width)

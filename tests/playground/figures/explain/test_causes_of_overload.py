@@ -46,7 +46,7 @@ def test_retries_are_not_blamed_where_no_request_was_sent_twice():
 def test_a_shard_that_nobody_asked_for_is_not_called_down():
     (period,) = one_key().figures["ring"].periods
     assert len(period.shards) == 1
-    assert "1 of 144 ranges is unavailable" in flowing(one_key())
+    assert "1 of the ring's 144 ranges" in flowing(one_key())
     assert "the others have no traffic" in flowing(one_key())
 
 

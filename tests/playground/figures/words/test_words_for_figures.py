@@ -144,9 +144,9 @@ def phase(text, since=1, until=3):
     [
         ((), "; no server-side cause was found."),
         ((phase("A\n"),), ": A\\x0a."),
-        ((phase("A", 1, 2), phase("B", 2, 3)), ". Cause until 2.0 s: A. Cause after that: B."),
-        ((phase("A", 2, 3),), ". Cause from 2.0 s: A."),
-        ((phase("A", 1, 1.5),), ". Cause until 1.5 s: A. After 1.5 s, no server-side cause was found."),
+        ((phase("A", 1, 2), phase("B", 2, 3)), ". Until 2.0 s, A. After that, B."),
+        ((phase("A", 2, 3),), ". From 2.0 s, A."),
+        ((phase("A", 1, 1.5),), ". Until 1.5 s, A. After 1.5 s, no server-side cause was found."),
     ],
 )
 def test_each_cause_is_told_for_its_own_time(phases, why):
@@ -211,5 +211,5 @@ def test_a_backlog_is_told_for_all_the_time_in_which_the_group_was_behind():
     assert lagging(longest) == ['the group "g" lags from 2.0 s to 5.0 s, by up to 3 s.']
     behind = Unread("g", "a", SECOND, 9 * SECOND, True, cause="B", phases=A_THEN_B)
     assert lagging(longest, behind, at_least=("unread_for",)) == [
-        'the group "g" lags from 1.0 s onward, by ≥ 3 s. Cause until 2.0 s: A. Cause after that: B.'
+        'the group "g" lags from 1.0 s onward, by ≥ 3 s. Until 2.0 s, A. After that, B.'
     ]

@@ -19,10 +19,11 @@ from playground.figures.words.outages import of_period
 from playground.figures.words.sentences import format_unavailability
 from playground.runs.playing.leaving_out import played_without
 from playground.runs.playing.run import Run
-from playground.runs.reports import timeline
+from playground.runs.reports import outage_table
 from playground.runs.reports.headline import headline
 from playground.runs.reports.incident import steps_of
 from playground.runs.reports.json_report import as_json
+from playground.runs.reports.report import report_of
 from playground.runs.reports.timeline import timeline_of, timeline_of_run
 from playground.status.cause_words import in_words
 from playground.status.causes import Cause, Missing, Reason
@@ -74,7 +75,7 @@ def test_without_the_faults_that_a_cause_names_half_of_its_outage_goes(seed):
 
 
 def test_an_outage_without_a_sentence_is_caught(monkeypatch):
-    monkeypatch.setattr(timeline, "of_period", lambda *_: "all is well.")
+    monkeypatch.setattr(outage_table, "of_period", lambda *_: "all is well.")
     assert {name for name, _ in untold_outages(script(TWO_FAULTS)[1])} == {"raft", "broker"}
 
 
@@ -158,10 +159,11 @@ def test_a_cause_names_the_servers_to_which_the_clients_have_yet_to_reconnect():
 
 def test_slow_requests_are_explained_by_the_fault_on_their_path_and_not_by_a_later_one():
     _, result = script("lose app1 -- * 30%\nwait 1s\nmute follower\nwait 1s", RAFT)
-    for entry in entries(result):
-        (_, cause), *_ = entry.lines
-        assert re.search("from app1 are slow: .*30% packet loss on app1's links", cause)
-        assert not re.search("app2|partitioned", cause)
+    loss, mute = entries(result)
+    (_, cause), *_ = loss.lines
+    assert re.search("from app1 are slow: .*30% packet loss on app1's links", cause)
+    assert not re.search("app2|partitioned", cause)
+    assert not mute.lines
 
 
 # ---------------------------------------------------------------- wording
@@ -172,11 +174,12 @@ def test_each_fault_is_told_in_order_with_what_each_system_did():
     kill, partition = entries(result)
     assert (kill.time, partition.time) == ("1.0 s", "3.0 s")
     assert partition.heading.startswith("partition n1 n2 | n3 n4 n5 (")
-    assert f"still active: {kill.heading.partition(' (')[0]}" in partition.heading
-    assert [name for name, _ in kill.lines if name] == ["raft", "broker"]
+    assert any(f"{kill.heading.partition(' (')[0]} + partition" in sentence for _, sentence in partition.lines)
+    assert [name for name, _ in kill.lines if name] == ["ring", "raft", "broker"]
     assert dict(kill.lines)["raft"].startswith("Down for ")
     assert "quorum is lost (2 of 5 voters available" in dict(partition.lines)["raft"]
-    assert f"{result.figures['ring'].stale_reads} reads are stale" in dict(partition.lines)["ring"]
+    of_ring = [sentence for service, sentence in partition.lines_with_services() if service == "ring"]
+    assert f"{result.figures['ring'].stale_reads} reads are stale" in " ".join(of_ring)
 
 
 def test_a_short_outage_of_reads_is_not_told_as_part_of_a_long_one_of_writes():
@@ -190,18 +193,14 @@ def test_a_cause_that_came_later_than_the_stoppage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nat 3s kill n4\nwait 1s", RAFT)
     (writes,) = result.figures["raft"].stayed_down
     assert (writes.since, writes.cause_since) == (SECOND, 3 * SECOND)
-    assert "from 1.0 s to the end of the run. Cause from 3.0 s: " in format_unavailability(
-        writes, result.figures["raft"]
-    )
+    assert "from 1.0 s to the end of the run. From 3.0 s, " in format_unavailability(writes, result.figures["raft"])
 
 
 def test_a_cause_that_came_later_than_the_outage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nwait 2s", RAFT)
     (period,) = result.figures["raft"].periods
     begun_before = replace(period, since=SECOND // 2)
-    assert "from 0.5 s to the end of the run. Cause from 1.0 s: " in of_period(
-        begun_before, "", range(SECOND, 3 * SECOND)
-    )
+    assert "from 0.5 s to the end of the run. From 1.0 s, " in of_period(begun_before, "", range(SECOND, 3 * SECOND))
 
 
 def test_a_client_that_misses_the_last_server_is_said_to_be_cut_off_from_that_one():
@@ -269,13 +268,13 @@ def test_harm_that_two_weaknesses_explain_is_counted_once():
     assert headline(replace(result, by_design=result.by_design * 2)) == headline(result)
 
 
-def test_an_overload_comes_before_what_is_down():
+def test_the_paragraph_on_an_overloaded_service_starts_with_the_overload():
     _, result = script(TWO_FAULTS)
     figures = result.figures | {
         "ring": replace(result.figures["ring"], overloads=(Overload(0, SECOND, ("n1",)),), failed=7)
     }
     overloaded = replace(result, figures=figures, overview=replace(result.overview, figures=figures))
-    assert headline(overloaded).startswith("The ring was overloaded")
+    assert any(paragraph.startswith("The ring was overloaded") for paragraph in report_of(overloaded).headline)
 
 
 def test_lost_data_comes_first():
@@ -296,11 +295,11 @@ def test_a_node_that_fails_to_start_three_times_is_one_node():
     assert "n2 crashed on its own, 3 times in total" in report(result, verbose=True)
 
 
-def test_the_page_has_the_same_timeline():
+def test_the_page_has_the_same_outages():
     run, result = script(TWO_FAULTS)
     html = chapter(run, result).html
-    places = [html.index(dict(entry.lines)["raft"]) for entry in entries(result)]
-    assert html.index("are still down") < places[0] < places[1] < html.index("client recovery")
+    places = [html.index(row.cause) for row in report_of(result).results.outages.rows if row.service == "raft"]
+    assert html.index("still down") < places[0] < places[1] < html.index("latency normal again")
 
 
 def test_a_partition_is_not_in_force_under_the_one_that_has_replaced_it():

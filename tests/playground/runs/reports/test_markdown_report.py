@@ -74,16 +74,12 @@ def test_a_report_has_the_question_the_results_and_the_command():
     found = list(texts(markdown))
 
     assert found[0] == question
-    assert [text for text in found if text in ("Setup", "Results", "Causes", "Assumptions", "Reproduce")] == [
-        "Setup",
-        "Results",
-        "Causes",
-        "Assumptions",
-        "Reproduce",
-    ]
+    headings = ["Setup", "Results", "Outages", "Events", "Assumptions", "Reproduce"]
+    assert [text for text in found if text in headings] == headings
+    assert {cell for row in report.results.outages.grid() for cell in row} <= set(found)
     assert set(report.headline) <= set(found)
     assert {phase.label for phase in report.results.phases} <= set(found)
-    assert {row.label for row in report.results.summary} <= set(found)
+    assert {label for label, _ in report.summary_table()[1:]} <= set(found)
     assert result.repeat in [token.content.strip() for token in PARSER.parse(markdown) if token.type == "fence"]
 
 

@@ -30,11 +30,13 @@ def compared(text, service, *settings):
 def test_a_join_has_a_sentence_for_each_system_and_one_number_for_its_copies():
     run, result = script("add node")
     (entry,) = timeline_of_run(result, verbose=False).entries
-    said = dict(entry.lines)
+    said = {}
+    for service, sentence in entry.lines_with_services():
+        said[service] = f"{said.get(service, '')}{sentence} "
     held = result.figures["ring"].spread.counts["n6"]
-    assert said["ring"].startswith(f"{held} of {3 * 240} replicas move to n6")
+    assert f"{held} of {3 * 240} replicas move to n6" in said["ring"]
     assert f"an even share would be {3 * 240 // 6}" in said["ring"]
-    assert said["broker"].startswith("3 of 18 replicas move to n6")
+    assert "3 of 18 replicas move to n6" in said["broker"]
     assert "not a voter" in said["raft"]
     assert f"0→{held}" in report(result)
     assert "copied keys" not in report(result)
@@ -56,7 +58,8 @@ def test_replicas_that_stay_missing_stand_under_the_kill_that_they_are_missing_f
 
 def test_a_lock_moves_when_its_holders_session_expires():
     _, result = script('set services=["keeper"]\nlock /l on app1\nat 1.5s lock /l on app2\npause app1\nwait 2s')
-    told = r"app1 expires at (\S+) s, which removes the lock /l\. The lock /l passes from app1 to app2 at \1 s"
+    told = r"At (\S+) s: The session of app1 expires, which removes the lock /l\. "
+    told += r"At \1 s: The lock /l passes from app1 to app2"
     assert re.search(told, " ".join(steps_in(result)))
 
 

@@ -51,7 +51,7 @@ def test_lost_records_are_counted_in_plain_words(story) -> None:
 @pytest.mark.slow
 def test_a_comparison_shows_its_table_and_its_expected_failure(story) -> None:
     result = story("one-cut-five-reactions")
-    assert next(line for line in lines(result) if "p99" in line).count("ms/") == 5
+    assert sum(line.count("ms/") for line in lines(result) if "p99" in line) == 5
     text = "\n".join(dropwhile(lambda line: "fresh-reads" not in line, lines(result)))
     parts = re.split(r"\n(?=    (?:violation at|cause:|notation:) )", text)
     check, violation, cause, notation, *_ = (re.sub(r"\n +", " ", part) for part in parts)

@@ -23,7 +23,7 @@ def test_each_quality_has_a_sign_of_its_own():
     ("steps", "has_failures"),
     [("delay all -- all 60ms; wait 1s", False), ("set capacity=100; load 6; wait 2s; kill all; wait 6s", True)],
 )
-def test_a_strip_shows_failures_exactly_where_requests_failed(steps, has_failures):
+def test_a_strip_shows_failures_exactly_where_failed_requests_were_sent(steps, has_failures):
     experience = overview_of(steps).experiences["raft"]
     failures = [request for request in experience.requests if request.end in (End.FAILED, End.UNKNOWN)]
     assert bool(failures) == has_failures
@@ -32,7 +32,7 @@ def test_a_strip_shows_failures_exactly_where_requests_failed(steps, has_failure
     cell = 100 * MS
     count = history.until // cell + 1
     slices = without_outages.slices(count, 0, count * cell)
-    expected = {place for request in failures for place in range(request.began // cell, request.ended // cell + 1)}
+    expected = {request.began // cell for request in failures}
     assert {place for place, quality in enumerate(slices) if quality is Quality.FAILED} == expected
     assert has_failures or Quality.SLOW in slices
 

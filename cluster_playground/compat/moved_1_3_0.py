@@ -1,0 +1,9 @@
+"""The import paths of release 1.3.0 that have moved. `moved` explains the entries."""
+
+OF_1_3_0 = {
+    "playground.runs.reports.cost_cells:COMMIT_DISCOUNT": "playground.runs.incidents.ranking",
+    "playground.runs.reports.cost_cells:OVERLOAD_DISCOUNT": "playground.runs.incidents.ranking",
+    "playground.runs.reports.cost_cells:SUSTAINED_OVERLOAD": "playground.runs.incidents.ranking",
+    "playground.runs.reports.impact:impact_sentences": "cluster_playground.compat.earlier_reports",
+    "playground.runs.reports.timeline:MOST_PERIODS": "playground.runs.reports.step_events:MOST_NODE_EVENTS",
+}

@@ -1,0 +1,184 @@
+"""Builds the record of one service's incidents. Times are microseconds of true time.
+
+A request that failed, is pending or was slow belongs to the first outage that it met, whether it was sent during that
+outage or was in flight when it started. Any other such request belongs to a degradation.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Hashable, Iterator, Sequence
+
+from msgspec.structs import replace
+
+from playground.figures.experience import Experience
+from playground.figures.explain.causes import phases_of
+from playground.figures.explain.periods import IntervalGroup, groups_in, split_by_reason
+from playground.figures.measure.intervals import Interval
+from playground.figures.measure.requests import Request
+from playground.figures.record import CausePhase, Period
+from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.incidents.attribution import Attribution, attribute, combined, first_fault_at
+from playground.runs.incidents.degradations import adjoining_outage, degradations_of
+from playground.runs.incidents.fault_index import FaultIndex
+from playground.runs.incidents.record import Incident, IncidentKind, Incidents, StaleRead, Trigger
+from playground.status.causes import Cause, Reason
+from playground.status.slow_threshold import LONG_WAIT_FACTOR
+from playground.status.state import WHOLE
+from playground.status.unavailability import Unavailability
+
+_SIDE_EFFECTS = (Reason.BEHIND_STUCK_WRITE, Reason.LEADER_UNKNOWN, Reason.RECONNECTING, Reason.TCP_BACKOFF)
+"""The reasons that name no node, and that hold only during or just after another outage."""
+
+
+def incidents_of(service: str, experience: Experience, spans: Sequence[FaultSpan]) -> Incidents:
+    """Build the record of a service from what its clients experienced, and from all fault spans of the run."""
+    builder = _Builder(service, experience, FaultIndex(spans, service, experience.log.context.timeouts))
+    return builder.build()
+
+
+class _Builder:
+    """The inputs from which the record of one service is built."""
+
+    def __init__(self, service: str, experience: Experience, index: FaultIndex) -> None:
+        self._service = service
+        self._experience = experience
+        self._index = index
+        self._threshold = experience.slow_threshold
+
+    def build(self) -> Incidents:
+        experience = self._experience
+        intervals = [part for interval in experience.log.outages for part in self._apart_from_startup(interval)]
+        log = experience.log._replace(outages=sorted(intervals, key=lambda interval: interval.since))
+        outages = [self._outage(group) for group in groups_in(log, self._decisive_fault)]
+        outages.sort(key=lambda outage: outage.period.since)
+        explained = [outage for outage in outages if outage.faults]
+        outages = [outage if outage.faults else _as_side_effect(outage, explained) for outage in outages]
+
+        troubled = [request for request in experience.requests if request.is_troubled(self._threshold)]
+        by_outage, others = _divide(troubled, outages)
+        outages = [outage._replace(requests=tuple(own)) for outage, own in zip(outages, by_outage, strict=True)]
+
+        incidents = [*outages, *degradations_of(self._service, others, experience, outages, self._index)]
+        incidents += map(self._blocked_work, experience.figures.further_stoppages)
+        incidents = [incident._replace(is_startup=self._is_startup(incident)) for incident in incidents]
+        # Requests to different shards are sent at slightly different times, which must not decide the order.
+        incidents.sort(key=lambda incident: (incident.period.since // self._threshold, incident.period.until))
+        stale_reads = [StaleRead(at, self._index.behind_stale_read(at)) for at in experience.stale_at]
+        return Incidents(incidents, stale_reads)
+
+    def _apart_from_startup(self, interval: Interval) -> list[Interval]:
+        """Split an outage of the cluster's start where a fault prolongs it, so that the fault gets only its part."""
+        if not self._is_at_start(interval.since):
+            return [interval]
+        log = self._experience.log
+        at = first_fault_at(phases_of(interval, log.context, log.clients), self._index)
+        if at is None or at - interval.since < self._threshold:
+            return [interval]
+        halves = (replace(interval, until=at, is_open=False), replace(interval, since=at))
+        return [half for half in halves if half.length >= self._threshold]
+
+    def _decisive_fault(self, interval: Interval, phases: Sequence[CausePhase]) -> Hashable:
+        return attribute(phases, interval.since, interval.until, self._index).decisive
+
+    def _outage(self, group: IntervalGroup) -> Incident:
+        attributions = []
+        for interval, phases in group.phases.items():
+            attributions.append(attribute(phases, interval.since, interval.until, self._index))
+        faults, trigger = self._faults_and_trigger(combined(attributions), group.period)
+        return Incident(
+            service=self._service,
+            kind=IncidentKind.OUTAGE,
+            period=group.period,
+            faults=faults,
+            trigger=trigger,
+            intervals=tuple(group.phases),
+            by_cause=tuple(split_by_reason(group)),
+        )
+
+    def _blocked_work(self, work: Unavailability) -> Incident:
+        cause = work.why or Cause(Reason.STATED, subject=work.cause)
+        phase = CausePhase(cause, max(work.since, work.cause_since), work.cause_until or work.until)
+        lasts = work.until >= self._experience.log.until
+        period = Period(
+            since=work.since,
+            until=work.until,
+            shortest=work.length,
+            longest=work.length,
+            shards=work.shards,
+            shard_count=work.shard_count,
+            is_open=lasts,
+            lasts=lasts,
+            phases=(phase,),
+            is_asked=False,
+        )
+        attribution = attribute([phase], work.since, work.until, self._index)
+        faults, trigger = self._faults_and_trigger(attribution, period)
+        kind = IncidentKind.BLOCKED_WORK
+        return Incident(self._service, kind, period, faults, trigger, by_cause=(period,), work=work)
+
+    def _faults_and_trigger(
+        self, attribution: Attribution, period: Period
+    ) -> tuple[tuple[FaultSpan, ...], Trigger | None]:
+        decisive = attribution.decisive
+        if decisive is None:
+            trigger = self._index.preceding(period.since + self._threshold)
+            if trigger is None and not self._is_at_start(period.since):
+                # The outage's first request may have been slow already when the action came.
+                trigger = self._index.preceding(min(period.until, period.since + LONG_WAIT_FACTOR * self._threshold))
+            return (), trigger
+        return attribution.faults, self._index.trigger_of(decisive, period.since, self._threshold)
+
+    def _is_startup(self, incident: Incident) -> bool:
+        is_candidate = incident.trigger is None and (incident.is_outage or incident.is_minor)
+        return is_candidate and self._is_at_start(incident.period.since)
+
+    def _is_at_start(self, at: int) -> bool:
+        requests = self._experience.requests
+        first_request = requests[0].began if requests else 0
+        return at <= max(first_request + self._threshold, self._experience.log.ready_at)
+
+
+def _as_side_effect(outage: Incident, others: Sequence[Incident]) -> Incident:
+    """Give an outage the faults of another one, if its cause is how clients react to that."""
+    period = outage.period
+    other = adjoining_outage(range(period.since, period.since + 1), others)
+    if other is None or not any(phase.cause.reason in _SIDE_EFFECTS for phase in period.phases):
+        return outage
+    return outage._replace(faults=other.faults, trigger=other.trigger)
+
+
+def _divide(requests: Sequence[Request], outages: Sequence[Incident]) -> tuple[list[list[Request]], list[Request]]:
+    """Return the requests that belong to each outage, and those that met none."""
+    by_scope: dict[tuple[str, bool], dict[str, list[tuple[Interval, int]]]] = {}
+    for number, outage in enumerate(outages):
+        for interval in outage.intervals if outage.period.is_asked else ():
+            by_shard = by_scope.setdefault((outage.period.client, interval.is_read), {})
+            by_shard.setdefault(interval.shard, []).append((interval, number))
+    for by_shard in by_scope.values():
+        for own in by_shard.values():
+            own.sort(key=lambda item: item[0].until)
+
+    by_outage: list[list[Request]] = [[] for _ in outages]
+    others = []
+    for request in requests:
+        met: list[tuple[int, int]] = []
+        for client in ("", request.client):
+            met += _outages_met(request, by_scope.get((client, request.is_read), {}))
+        if met:
+            _, number = min(met, key=lambda item: item[0])
+            by_outage[number].append(request)
+        else:
+            others.append(request)
+    return by_outage, others
+
+
+def _outages_met(request: Request, by_shard: dict[str, list[tuple[Interval, int]]]) -> Iterator[tuple[int, int]]:
+    """Yield, for each shard that the request needs, when it first met an outage there, and that outage's number."""
+    for shard in (*request.shards, WHOLE) if request.shards else by_shard:
+        intervals = by_shard.get(shard, ())
+        place = bisect_left(intervals, request.began, key=lambda item: item[0].until)
+        if place < len(intervals):
+            interval, number = intervals[place]
+            if interval.since <= request.ended:
+                yield max(interval.since, request.began), number

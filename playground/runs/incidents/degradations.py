@@ -1,0 +1,141 @@
+"""Groups the requests that failed or were slow outside all outages into incidents. Times are microseconds."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from algorithms.units import MS, SECOND
+from playground.figures.experience import Experience
+from playground.figures.explain.request_causes import waiting_phase
+from playground.figures.measure.requests import End, Request
+from playground.figures.measure.service_context import MANY, SEVERAL
+from playground.figures.record import CausePhase, Period
+from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.incidents.attribution import attribute
+from playground.runs.incidents.fault_index import FaultIndex
+from playground.runs.incidents.record import Incident, IncidentKind
+from playground.status.causes import OVERLOADED, Cause, Missing, Reason, common_cause
+from playground.status.slow_threshold import CLIENT_IDLE_TIME
+from playground.status.state import WHOLE
+
+BATCH = 250 * MS
+"""A client's requests within this time share one search for their cause, because an overload has thousands."""
+LONGEST_PAUSE = 3 * SECOND
+"""A longer time between two affected requests ends a degradation."""
+
+
+class _Batch(NamedTuple):
+    """Requests of one client that were sent at about the same time, with what they waited for."""
+
+    requests: Sequence[Request]
+    phase: CausePhase | None
+    faults: tuple[FaultSpan, ...]
+
+
+def degradations_of(
+    service: str, requests: Sequence[Request], experience: Experience, outages: Sequence[Incident], index: FaultIndex
+) -> Iterator[Incident]:
+    """Yield an incident for each series of these `requests` that depends on the same faults."""
+    by_faults: dict[tuple[FaultSpan, ...], list[_Batch]] = {}
+    for batch in _batches(requests, experience, outages, index):
+        by_faults.setdefault(batch.faults, []).append(batch)
+
+    for faults, batches in by_faults.items():
+        for series in _series(batches):
+            own = sorted((request for batch in series for request in batch.requests), key=lambda it: it.began)
+            period = _period_of(own, series, experience)
+            outage = adjoining_outage(range(period.since, own[0].ended + 1), outages)
+            if not faults:
+                trigger = index.preceding(own[0].ended)
+            elif outage is not None and faults[-1] in outage.faults:
+                trigger = outage.trigger
+            else:
+                trigger = index.trigger_of(faults[-1], period.since, experience.slow_threshold)
+            incident = Incident(service, IncidentKind.DEGRADATION, period, faults, trigger, tuple(own), (), (period,))
+            yield incident._replace(is_minor=_is_minor(incident, outages))
+
+
+def _batches(
+    requests: Sequence[Request], experience: Experience, outages: Sequence[Incident], index: FaultIndex
+) -> Iterator[_Batch]:
+    grouped: dict[tuple[str, bool, int], list[Request]] = {}
+    for request in requests:
+        grouped.setdefault((request.client, request.is_served, request.began // BATCH), []).append(request)
+
+    for (client, _, _), own in grouped.items():
+        time = range(own[0].began, max(request.ended for request in own) + 1)
+        shards = {shard for request in own for shard in request.shards}
+        shard = shards.pop() if len(shards) == 1 else WHOLE
+        phase = waiting_phase(experience.log.context, [client], shard, [time]) or _overload_in(time, experience)
+
+        faults: tuple[FaultSpan, ...] = ()
+        if phase is not None:
+            faults = attribute([phase], phase.since, phase.until, index).faults
+        if not faults and (outage := adjoining_outage(time, outages)):
+            faults = outage.faults
+        yield _Batch(own, phase, faults)
+
+
+def _overload_in(time: range, experience: Experience) -> CausePhase | None:
+    for overload in experience.load.overloads if experience.load else ():
+        if inside := overload.within(time):
+            missing = tuple(Missing(name, OVERLOADED) for name in overload.servers)
+            return CausePhase(Cause(Reason.OVERLOAD, missing), inside.start, inside.stop)
+    return None
+
+
+def adjoining_outage(time: range, outages: Sequence[Incident]) -> Incident | None:
+    """Return the last outage that overlaps this time, or ended just before it. Clients need a moment to recover."""
+    for outage in reversed(outages):
+        if outage.period.since < time.stop and time.start <= outage.period.until + CLIENT_IDLE_TIME:
+            return outage
+    return None
+
+
+def _series(batches: Sequence[_Batch]) -> Iterator[list[_Batch]]:
+    series: list[_Batch] = []
+    last_sent = 0
+    for batch in batches:
+        if series and batch.requests[0].began - last_sent > LONGEST_PAUSE:
+            yield series
+            series = []
+        series.append(batch)
+        last_sent = max(last_sent, batch.requests[-1].began)
+    yield series
+
+
+def _period_of(requests: Sequence[Request], series: Sequence[_Batch], experience: Experience) -> Period:
+    since = requests[0].began
+    until = requests[-1].began
+    clients = {request.client for request in requests}
+    is_of_one_client = len(clients) == 1 and len(experience.log.clients) > 1
+    has_pending = any(request.end is End.WAITING and request.ended >= experience.log.until for request in requests)
+    cause = _main_cause(series)
+    return Period(
+        since=since,
+        until=until,
+        shortest=until - since,
+        longest=until - since,
+        client=clients.pop() if is_of_one_client else "",
+        lasts=has_pending,
+        phases=(CausePhase(cause, since, until),) if cause else (),
+    )
+
+
+def _main_cause(series: Sequence[_Batch]) -> Cause | None:
+    """Return the cause of most requests. If some were not served, only those count."""
+    unserved = [batch for batch in series if not batch.requests[0].is_served]
+    causes = [batch.phase.cause for batch in unserved or series if batch.phase for _ in batch.requests]
+    return common_cause(causes) if causes else None
+
+
+def _is_minor(degradation: Incident, outages: Sequence[Incident]) -> bool:
+    period = degradation.period
+    count = len(degradation.requests)
+    if len(degradation.slow) < count:
+        return False
+    if count < (SEVERAL if period.phases and degradation.faults else MANY):
+        return True
+    ends = [outage.period.until for outage in outages if outage.period.since <= period.since + CLIENT_IDLE_TIME]
+    return period.until <= max(ends, default=-CLIENT_IDLE_TIME) + CLIENT_IDLE_TIME

@@ -1,0 +1,172 @@
+"""The record of incidents agrees with the history, with every view, and with reruns that omit its faults."""
+
+import pytest
+from helpers.drawn_scripts import overlapping_script, with_needless_step
+from helpers.measured import MS, SECOND, script
+from helpers.tiers import cases
+from helpers.true_incidents import (
+    agreement_with_reruns,
+    disagreeing_views,
+    miscounted_requests,
+    results_that_steps_must_not_change,
+    served_during_outages,
+)
+
+from playground.figures.measure.shard_outages import ShardOutages
+from playground.runs.incidents import building
+from playground.runs.incidents.fault_index import FaultIndex
+from playground.runs.playing.run import Run
+from playground.runs.reports import incident, step_times
+from playground.runs.scenarios.scenario import load
+
+pytestmark = pytest.mark.slow
+
+RAFT = 'services=["raft"]'
+BROKER = 'services=["broker"]'
+SEEDS = cases(slow=[1, 2, 3, 4, 26], long=range(200, 240))
+QUORUM_LOST = "at 1s kill n1 n2 n3 for 3s\nat 1500ms skew n5 +1ms\nwait 1s"
+uncached = script.__wrapped__
+
+
+def outages_of(result, service):
+    return result.overview.incidents[service].outages
+
+
+def commands(outage):
+    return [fault.command for fault in outage.faults]
+
+
+# ---------------------------------------------------------------- drawn scripts
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_each_troubled_request_counts_once_and_all_views_agree(seed):
+    _, result = script(overlapping_script(seed), seed=seed)
+    assert list(miscounted_requests(result)) == []
+    assert list(served_during_outages(result)) == []
+    assert list(disagreeing_views(result)) == []
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_step_that_changes_nothing_changes_no_result(seed):
+    text = overlapping_script(seed)
+    _, result = script(text, seed=seed)
+    _, variant = script(with_needless_step(text, seed), seed=seed)
+    assert results_that_steps_must_not_change(variant) == results_that_steps_must_not_change(result)
+
+
+@pytest.mark.parametrize("seeds", cases(slow=[range(1, 5)], long=[range(200, 240)]))
+def test_nine_of_ten_outages_go_without_their_faults(seeds):
+    runs = [script(overlapping_script(seed), seed=seed) for seed in seeds]
+    verdicts = [goes for run, result in runs for _, goes, _ in agreement_with_reruns(run, result)]
+    assert verdicts
+    assert sum(verdicts) >= 0.9 * len(verdicts)
+
+
+# ---------------------------------------------------------------- those properties catch planted bugs
+
+
+def test_a_request_that_two_incidents_claim_is_caught(monkeypatch):
+    divide = building._divide
+    monkeypatch.setattr(building, "_divide", lambda requests, outages: (divide(requests, outages)[0], requests))
+    assert list(miscounted_requests(uncached(QUORUM_LOST, RAFT)[1]))
+
+
+def test_an_outage_that_outlasts_a_success_is_caught(monkeypatch):
+    monkeypatch.setattr(ShardOutages, "serve", lambda *_: None)
+    assert list(served_during_outages(uncached("kill n1\nwait 2s", BROKER)[1]))
+
+
+def test_an_incident_that_no_step_gets_is_caught(monkeypatch):
+    monkeypatch.setattr(incident._Summaries, "_step_of", lambda *_: -1)
+    assert ("raft", "impact table") in disagreeing_views(uncached(QUORUM_LOST, RAFT)[1])
+
+
+def test_a_needless_step_that_takes_over_an_election_is_caught(monkeypatch):
+    text = "at 1s isolate n1 n2 for 1500ms\n{}wait 1s"
+    monkeypatch.setattr(step_times, "_has_effect", lambda *_: True)
+    plain, variant = (uncached(text.format(step), BROKER, "acks=1")[1] for step in ("", "at 1300ms load 1\n"))
+    assert results_that_steps_must_not_change(plain) != results_that_steps_must_not_change(variant)
+
+
+def test_blaming_the_latest_step_is_caught(monkeypatch):
+    monkeypatch.setattr(FaultIndex, "behind", lambda index, cause, at: (index.preceding(at).fault,))
+    assert [needs_each for _, _, needs_each in agreement_with_reruns(*uncached(QUORUM_LOST, RAFT))] == [False]
+
+
+# ---------------------------------------------------------------- faults
+
+
+def test_an_outage_that_needs_two_kills_has_both_and_belongs_to_the_second():
+    """With three replicas and a minimum ISR of two, one dead broker only delays writes until it is fenced."""
+    _, result = script("wait 1s\nkill n3\nwait 400ms\nkill n1\nwait 4s", BROKER)
+    (outage,) = (outage for outage in outages_of(result, "broker") if outage.failed)
+    assert commands(outage) == ["kill n3", "kill n1"]
+    assert outage.trigger.fault.command == "kill n1"
+    assert len(outage.failed) == result.figures["broker"].failed
+
+
+@pytest.mark.parametrize("later", ["kill n4", "pause n4", "isolate n1", "slow n5 -- * 50ms", "load 2"])
+def test_a_lost_quorum_does_not_need_a_later_fault(later):
+    _, result = script(f"at 1s kill n1 n2 n3\nat 1300ms {later}\nwait 1s", RAFT)
+    assert [commands(outage) for outage in outages_of(result, "raft")] == [["kill n1 n2 n3"]]
+
+
+def test_a_node_that_has_restarted_no_longer_ties_its_kill_to_an_outage():
+    steps = "at 500ms kill n1 n2\nat 1s restart n1\nat 2s pause n1 n3 n4\nwait 1s"
+    _, result = script(steps, RAFT)
+    assert commands(outages_of(result, "raft")[-1]) == ["pause n1 n3 n4"]
+    kill, _ = result.overview.faults
+    assert {part.places: part.until for part in kill.parts} == {(("n1",),): SECOND, (("n2",),): result.overview.until}
+
+
+def test_a_node_is_starting_from_its_restart_until_it_has_booted():
+    _, result = script("at 1s kill n1 for 500ms\nwait 1s", RAFT, "start_time=300ms")
+    (kill,) = result.overview.faults
+    times = [(part.is_starting, part.since, part.until) for part in kill.parts]
+    assert times == [(False, SECOND, 1_500 * MS), (True, 1_500 * MS, 1_800 * MS)]
+
+
+def test_a_crash_belongs_to_the_disk_fault_behind_it():
+    _, result = script("at 1s disk n1 n2 n3 fail\nat 1001ms skew n5 +1ms\nwait 2s", RAFT)
+    assert commands(outages_of(result, "raft")[-1]) == ["disk n1 n2 n3 fail"]
+
+
+@pytest.mark.parametrize("repeat", ["cut n1 -- n3", "partition n1 n2 app1 | *"])
+def test_cutting_what_is_already_cut_gets_no_impact(repeat):
+    _, result = script(f"at 1s partition n1 n2 app1 | *\nat 1500ms {repeat}\nwait 2s", 'services=["ring","raft"]')
+    _, first, second = incident.steps_of(result.overview)
+    assert first.reactions["ring"].figures.stale_reads == len(result.overview.experiences["ring"].stale_at) > 0
+    assert not second.impact.weight
+
+
+def test_writes_that_queue_behind_a_blocked_partition_have_its_fault():
+    steps = "use production\nat 2s power-loss n3\nat 3s add consumer\nwait 10s"
+    _, result = script(steps, 'services=["kafka"]', "nodes=4", "workload.rate=8")
+    assert {tuple(commands(outage)) for outage in outages_of(result, "broker")} == {("power-loss n3",)}
+
+
+def test_the_first_election_is_not_part_of_the_outage_after_a_kill():
+    run = Run(load("raft-leader-crash")).play()
+    start, after_kill = outages_of(run.with_overview(run.result()), "raft")
+    assert start.is_startup
+    assert after_kill.period.since >= after_kill.trigger.at
+
+
+# ---------------------------------------------------------------- requests
+
+
+def test_a_request_belongs_to_the_first_outage_that_it_met():
+    _, result = script("at 1s kill n1 n2 n3\nat 2s restart n1\nat 2150ms kill n4\nat 4150ms restart n2\nwait 1s", RAFT)
+    first, second = outages_of(result, "raft")
+    assert any(request.ended > second.period.since for request in first.failed)
+    assert all(request.began <= first.period.until for request in first.failed)
+    assert all(request.began > first.period.until for request in second.failed)
+    assert second.failed
+
+
+def test_packet_loss_is_one_degradation_and_no_outage():
+    _, result = script("wait 1s\nlose * -- * 40% for 3s\nwait 1s", RAFT)
+    (degradation,) = (it for it in result.overview.incidents["raft"].all if it.failed)
+    assert not degradation.is_outage
+    assert [fault.verb for fault in degradation.faults] == ["lose"]
