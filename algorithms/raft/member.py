@@ -13,7 +13,6 @@ from algorithms import kv
 from algorithms.connections import Disconnected
 from algorithms.machine import Effect, Event, Received, Record, Saved, Send, SetTimer, Terminate, handlers
 from algorithms.raft import publishing
-from algorithms.raft import rules as raft_rules
 from algorithms.raft.etcd import (
     EtcdServer,
     ForwardingMachine,
@@ -189,7 +188,7 @@ def take_deferred(state: Member) -> None:
 
 def published(state: Member, source: str, message: Published) -> None:
     """Start to serve, since this member has caught up."""
-    state.explain(raft_rules.PUBLISHED)
+    state.explain(rules.PUBLISHED)
     _begin_to_serve(state)
 
 

@@ -217,6 +217,3 @@ FORCED = Rule(
 BEING_FORCED = FORCED.worded("an operator is forcing a new configuration")
 WIPED = Rule("raft.wiped", "", "the candidate's log ends at index {last} and lacks the latest membership change")
 """A server whose disk was wiped does not help to elect a leader under a configuration that has been replaced."""
-PUBLISHED = Rule(
-    "raft.publish", "etcd's publishV3", "@ [has|have] applied [its|their] own publish entry, and now accept[s] clients."
-)

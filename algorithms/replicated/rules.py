@@ -62,6 +62,12 @@ LEASE_READ = Rule(
 
 # ---------------------------------------------------------------- requests that reach a follower
 
+PUBLISHED = Rule(
+    "replicated.publish",
+    "etcd's publishV3",
+    "@ [has|have] applied [its|their] own publish entry, and now accept[s] clients.",
+)
+"""A member of etcd has caught up after its start."""
 FORWARD_REQUEST = Rule(
     "replicated.6.2.forward", "dissertation 6.2", "@ forward[s] a request for {key} to the leader {leader}."
 )
