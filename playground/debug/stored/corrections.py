@@ -162,6 +162,8 @@ CORRECTIONS = (
         "production's throttles, speculative reads and etcd's readiness; production_edition=6 gives the run of 1.3.0",
         production_edition=editions.PRODUCTION_7,
     ),
+    # A run that lost a SQLite row passed, because the check searched the file's raw bytes.
+    Correction("1.4.0", ("program",), "the check of output files that are databases or in another binary format"),
 )
 
 

@@ -88,7 +88,7 @@ class ServiceImpact:
         failures = self._failure_clause()
         latency = self._latency_clause()
         if not failures and not self._figures.overloads:
-            failures = f"No requests failed, but {latency}" if latency else "No requests failed"
+            failures = f"No requests failed; {latency}" if latency else "No requests failed"
             latency = ""
         clauses = [*map(with_capital_article, outages), failures, latency and capitalized(latency)]
         return " ".join(f"{clause}." for clause in clauses if clause)
@@ -228,8 +228,10 @@ class ServiceImpact:
         clauses = [_rise_clause(rise) for rise in self._rises[:1]]
         slow = [request for incident in self._incidents for request in incident.slow if request.kind is Kind.PLAIN]
         if slow:
-            noun = "successful request" if self._figures.failed or self._figures.waiting else "request"
-            clauses.append(f"the slowest {noun} took {lasting(max(request.took for request in slow))}")
+            noun = "slowest request" if clauses or self._figures.overloads else "slowest"
+            if self._figures.failed or self._figures.waiting:
+                noun = "slowest successful request"
+            clauses.append(f"the {noun} took {lasting(max(request.took for request in slow))}")
         return ", and ".join(clauses)
 
 

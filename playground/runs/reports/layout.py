@@ -185,7 +185,7 @@ def _in_few_lines(lines: Sequence[str], width: int) -> list[str]:
 
 
 def wrapped(sentence: str, width: int, hang: int = len(INDENT)) -> list[str]:
-    """With a hanging indent of `hang` columns. A time stays on one line with its unit."""
-    glued = re.sub(r"(?<=\d) (?=m?s\b)", GLUE, sentence)
+    """With a hanging indent of `hang` columns. A time stays on one line with its unit and its bound."""
+    glued = re.sub(r"(?<=\d) (?=m?s\b)|(?<=[≥≤]) ", GLUE, sentence)
     lines = wrap(glued, width, subsequent_indent=" " * hang, break_on_hyphens=False)
     return [line.replace(GLUE, " ") for line in lines]

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
+from playground.figures.measure.service_context import MANY
 from playground.figures.record import CausePhase, Period
 from playground.figures.words.labels import AT_LEAST
 from playground.figures.words.outages import NO_CAUSE, NOTICEABLE, instant, main_phases, of_period
@@ -77,11 +78,17 @@ def is_listed(incident: Incident, overview: Overview) -> bool:
     return incident.kind is not IncidentKind.DEGRADATION and is_explained
 
 
+def _is_brief_delay(incident: Incident) -> bool:
+    """Return whether it only delayed a few requests, which the headline and the request table show well enough."""
+    return incident.kind is IncidentKind.DEGRADATION and len(incident.slow) == len(incident.requests) < MANY
+
+
 def outage_table(overview: Overview, *, verbose: bool) -> OutageTable:
     """Build the table of a run. It is empty if the run had no incidents worth a row."""
     by_service = {}
     for service, record in overview.incidents.items():
-        by_service[service] = [incident for incident in record.all if is_listed(incident, overview)]
+        incidents = [incident for incident in record.all if is_listed(incident, overview)]
+        by_service[service] = [incident for incident in incidents if verbose or not _is_brief_delay(incident)]
     quota = max(map(len, by_service.values()), default=0)
     while not verbose and quota > 1 and sum(min(quota, len(own)) for own in by_service.values()) > MOST_ROWS:
         quota -= 1

@@ -84,7 +84,14 @@ def results_of(overview: Overview, result: RunResult | None = None, *, verbose: 
         kept = [number for number, step in enumerate(steps) if step.time.start in worst_starts]
         shown_phases = phases_of(overview, steps, requests, kept)
 
+    if shown_phases == phases and overview.has_load and not verbose and _repeats_the_phases(results.events):
+        results = results._replace(events=Timeline(()))
     summary = summary_rows(overview, recoveries, result.checks if result else (), lost_at)
     return results._replace(
         phases=phases, shown_phases=shown_phases, recoveries=recoveries, summary=summary, latency_rises=rises
     )
+
+
+def _repeats_the_phases(events: Timeline) -> bool:
+    """Return whether the list has only steps, each of which has a row in the request table anyway."""
+    return not events.left_out and not any(entry.is_aside or entry.outcome for entry in events.entries)
