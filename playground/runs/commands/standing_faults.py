@@ -125,7 +125,7 @@ class StandingFault:
     part_ends: dict[Part, int] = field(default_factory=dict)
     """The parts that later commands have ended, each with the time (us)."""
     repeated_parts: dict[Part, None] = field(default_factory=dict)
-    """Those among them that the later command has injected again."""
+    """The ended parts that the later command has injected again."""
 
     def narrowed(self, command: Command, parts: Iterable[Part]) -> list[Command]:
         """Its own `command`, or the one that undoes it, for only these parts if others have been ended."""
