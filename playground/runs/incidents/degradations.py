@@ -15,7 +15,7 @@ from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.incidents.attribution import attribute
 from playground.runs.incidents.fault_index import FaultIndex
 from playground.runs.incidents.record import Incident, IncidentKind
-from playground.status.causes import OVERLOADED, Cause, Missing, Reason, common_cause
+from playground.status.causes import OVERLOADED, QUEUEING, Cause, Missing, Reason, common_cause
 from playground.status.slow_threshold import CLIENT_IDLE_TIME
 from playground.status.state import WHOLE
 
@@ -67,7 +67,9 @@ def _batches(
         time = range(own[0].began, max(request.ended for request in own) + 1)
         shards = {shard for request in own for shard in request.shards}
         shard = shards.pop() if len(shards) == 1 else WHOLE
-        phase = waiting_phase(experience.log.context, [client], shard, [time]) or _overload_in(time, experience)
+        phase = waiting_phase(experience.log.context, [client], shard, [time])
+        if phase is None or {absentee.state for absentee in phase.cause.missing} == {QUEUEING}:
+            phase = _overload_in(time, experience) or phase  # Only the load meter tells a queue from an overload.
 
         faults: tuple[FaultSpan, ...] = ()
         if phase is not None:

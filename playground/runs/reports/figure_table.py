@@ -51,6 +51,8 @@ MOST_CLIENTS = 2
 
 GLUE = "\N{NO-BREAK SPACE}"
 """Stands in for a space at which a cell must not be wrapped."""
+NARROW_LABEL = 15
+"""The width at which labels are wrapped, if that keeps all services in one table."""
 LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 25), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
 """The layouts to try, from roomy to tight: what separates two cells, and the width at which a cell is wrapped."""
 
@@ -209,6 +211,11 @@ def table_lines(rows: Sequence[Row], width: int) -> list[str]:
         if max(map(len, lines)) <= width or not can_be_split:
             return lines
 
+    narrow_rows = [(_wrap_label(label), *cells) for label, *cells in rows]
+    lines = _lay_out(narrow_rows, *LAYOUTS[-1])
+    if max(map(len, lines)) <= width:
+        return lines
+
     split_at = column_count // 2 + 1
     upper_table = [row[:split_at] for row in rows]
     lower_table = [(row[0], *row[split_at:]) for row in rows]
@@ -232,6 +239,10 @@ def _lay_out(rows: Sequence[Row], separator: str, cell_width: int) -> list[str]:
 
 def _as_cell(cell: str | Cell) -> Cell:
     return (cell,) if isinstance(cell, str) else cell
+
+
+def _wrap_label(label: str | Cell) -> Cell:
+    return tuple(line for part in _as_cell(label) for line in wrap(part, NARROW_LABEL, break_long_words=False) or [""])
 
 
 def _wrap_row(row: Row, cell_width: int) -> Iterator[tuple[str, ...]]:

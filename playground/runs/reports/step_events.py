@@ -163,7 +163,7 @@ def _load(reaction: Reaction) -> Iterator[Dated]:
     load = reaction.load
     if load.overloads:
         since = max(reaction.time.start, load.overloads[0].overload.since)
-        yield from (Dated(since, sentence) for sentence in step_sentences(load))
+        yield Dated(since, " ".join(step_sentences(load)))
     if load.transferring:
         since = max(reaction.time.start, load.transferring.since)
         yield from (Dated(since, sentence) for sentence in transfer_sentences(load))

@@ -13,7 +13,6 @@ microseconds.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from itertools import groupby
 from typing import NamedTuple
 
 from algorithms.machine import counted
@@ -129,20 +128,14 @@ class Course(NamedTuple):
         return self._timeline(placed, covered)
 
     def _event_entries(self) -> Iterator[_PlacedEntry]:
-        """Yield an entry for the events of each service at each displayed time."""
-        events = []
         for worded in self.steps:
             # An event follows the commands of its own step, and precedes later commands of the same instant.
             index = max(worded.moment_indices, default=-1)
-            events += [(_LAST if event.at is None else event.at, index, event) for event in worded.events]
-        events.sort(key=lambda item: item[0])
-
-        for (time, index, service), group in groupby(events, _line_key):
-            (at, _, first), *others = group
-            text = " ".join([first.sentence, *(event.sentence for _, _, event in others)])
-            if service and len(self.overview.experiences) > 1:
-                text = f"{self.overview.label_of(service)}: {text}"
-            yield _PlacedEntry(at, index, Entry(time, text, (), is_aside=True))
+            for at, service, text in worded.events:
+                if service and len(self.overview.experiences) > 1:
+                    text = f"{self.overview.label_of(service)}: {text}"
+                time = AT_THE_END if at is None else instant(at)
+                yield _PlacedEntry(_LAST if at is None else at, index, Entry(time, text, (), is_aside=True))
 
     def by_step(self) -> Timeline:
         """Return an entry for each step, with its incidents and events below it, and the asides between them."""
@@ -167,12 +160,6 @@ class Course(NamedTuple):
         everything.sort(key=lambda item: (item.at, item.moment_index))
         entries = [item.entry for item in everything]
         return Timeline(entries, left_out, self.omitted_faults, len(self.overview.experiences) == 1)
-
-
-def _line_key(placed: tuple[int, int, Event]) -> tuple[str, int, str]:
-    """Return what the events on one line have in common: their displayed time, their step and their service."""
-    _, index, event = placed
-    return AT_THE_END if event.at is None else instant(event.at), index, event.service
 
 
 # ---------------------------------------------------------------- choosing and ordering the entries

@@ -2,6 +2,7 @@
 
 import lzma
 import pickle
+from enum import Enum
 from io import BytesIO, StringIO
 from pathlib import Path
 
@@ -49,7 +50,7 @@ def simulator_parts_in(pickled):
             if not isinstance(item, type):
                 is_data = module.startswith("msgspec")
             elif module.startswith("nodes."):
-                is_data = hasattr(item, "__struct_fields__")
+                is_data = hasattr(item, "__struct_fields__") or issubclass(item, Enum)
             else:
                 is_data = not issubclass(item, Session | Run) and Machine not in item.__mro__
             if not is_data:

@@ -1,9 +1,15 @@
 """Cassandra's reads query one replica more than their consistency level needs, whichever policy decides when."""
 
+from collections import defaultdict
+
 import pytest
 from helpers.measured import MS, SECOND, scenario_of, script
 
+from algorithms.machine import Send
+from algorithms.ring.messages import Fetch
+from nodes.observation import Turn
 from playground.io.errors import BadInput
+from playground.runs.playing.run import Run
 
 HEADER = 'use production\nset services=["cassandra"]\nset workload.put=0'
 
@@ -90,3 +96,18 @@ def test_min_and_max_bound_the_wait_for_a_dead_replica(policy, wait):
     result = result_of("wait 1s\nkill n3\nwait 3s", "nodes=3", "traffic=20", f"speculative_retry={policy}")
     slowest = max(request.took for request in requests_between(result, 1.5, 3.5))
     assert wait < slowest < wait + 20 * MS
+
+
+@pytest.mark.slow
+def test_a_coordinator_keeps_its_order_of_replicas_while_their_latencies_are_similar():
+    """A quorum of three is the coordinator and one other replica. The snitch reorders only beyond its threshold."""
+    settings = ("nodes=3", "capacity=2000", "traffic=40", "workload.keys=1", "speculative_retry=NONE")
+    queried = defaultdict(set)
+
+    def observe(seen):
+        for effect in seen.effects if type(seen) is Turn else ():
+            if type(effect) is Send and type(effect.message) is Fetch and effect.target != seen.node:
+                queried[seen.node].add(effect.target)
+
+    Run.of(scenario_of(f"{HEADER}\nwait 3s", *settings), observers=[observe]).play()
+    assert [len(replicas) for replicas in queried.values()] == [1, 1, 1]
