@@ -105,9 +105,10 @@ def test_a_coordinator_keeps_its_order_of_replicas_while_their_latencies_are_sim
     queried = defaultdict(set)
 
     def observe(seen):
-        for effect in seen.effects if type(seen) is Turn else ():
+        # At first, a replica without a score is tried too.
+        for effect in seen.effects if type(seen) is Turn and seen.at > 3 * SECOND else ():
             if type(effect) is Send and type(effect.message) is Fetch and effect.target != seen.node:
                 queried[seen.node].add(effect.target)
 
-    Run.of(scenario_of(f"{HEADER}\nwait 3s", *settings), observers=[observe]).play()
+    Run.of(scenario_of(f"{HEADER}\nwait 6s", *settings), observers=[observe]).play_to(5 * SECOND)
     assert [len(replicas) for replicas in queried.values()] == [1, 1, 1]
