@@ -130,8 +130,13 @@ class Tombstones:
 
     def has_forgotten(self, key: str, versions: Versions) -> bool:
         """Whether the node forgot the key recently, when everything in `versions` was already deleted."""
-        clock, _ = self._forgotten.get(key, (None, 0))
+        clock = self.purged_clock(key)
         return clock is not None and all(covers(clock, version.dot) for version in versions.siblings)
+
+    def purged_clock(self, key: str) -> VectorClock | None:
+        """Return the last clock of a key that the node forgot recently, or None."""
+        clock, _ = self._forgotten.get(key, (None, 0))
+        return clock
 
     def forgotten(self) -> dict[str, VectorClock]:
         """The keys that the node forgot recently, each with its last clock."""

@@ -23,7 +23,6 @@ from itertools import islice
 from algorithms.ring import rules
 from algorithms.ring.messages import MayForget, StillKept
 from algorithms.ring.state import State
-from algorithms.ring.versions import VectorClock
 
 ROUNDS = 8
 """How often a node asks the others in one grace time, between `SHORTEST` and `LONGEST` (us) apart."""
@@ -104,12 +103,6 @@ def _drop(state: State, keys: list[str]) -> None:
         state.drop(key)
     if keys:
         state.explain(rules.TOMBSTONE, count=len(keys))
-
-
-def purged_clock(state: State, key: str) -> VectorClock | None:
-    """Return the clock of the key's tombstone, if this node has dropped it and still has it on record."""
-    clock, _ = state.tombstones._forgotten.get(key, (None, 0))
-    return clock
 
 
 # ---------------------------------------------------------------- the nodes that are asked

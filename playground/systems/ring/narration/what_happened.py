@@ -37,7 +37,6 @@ from algorithms.ring.messages import (
 )
 from algorithms.ring.storage import PREFIX
 from algorithms.ring.table import Ring
-from algorithms.ring.tombstones import purged_clock
 from algorithms.ring.versions import VectorClock, covers
 from nodes.agenda import Arrival
 from nodes.observation import Turn
@@ -479,7 +478,7 @@ class RingNarrator(Narrator):
         erased_cells = [effect.cell for effect in turn.effects if type(effect) is Erase]
         for cell in erased_cells:
             key = cell.removeprefix(PREFIX)
-            clock = purged_clock(state.states[turn.node], key)
+            clock = state.states[turn.node].tombstones.purged_clock(key)
             if clock is not None:
                 self._dropped_tombstones.pop((turn.node, key), None)  # It becomes the newest record.
                 self._dropped_tombstones[turn.node, key] = clock
