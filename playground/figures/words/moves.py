@@ -8,12 +8,20 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.figures.measure.moves import added_up, by_holding, expired_sessions, net_hand_overs, stopped_items
+from playground.figures.measure.moves import (
+    added_up,
+    by_holding,
+    by_rebalance,
+    expired_sessions,
+    net_hand_overs,
+    stopped_items,
+)
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import value_of
 from playground.figures.words.outages import instant
 from playground.io import wording
 from playground.io.escaping import visible
+from playground.status.group_history import GroupHistory, Rebalance
 from playground.status.holdings import Belongings, Held, Move, Shares, UnderReplication
 from playground.status.words import lasting, listed, they
 
@@ -67,11 +75,25 @@ class MoveOptions(NamedTuple):
     """Whether to call the broker "Kafka"."""
 
 
-def dated_moves(figures: ServiceFigures, of_step: Sequence[Move], time: range, options: MoveOptions) -> Iterator[Dated]:
-    """Describe a step's moves, and the under-replication that started in its `time`."""
+def dated_moves(
+    figures: ServiceFigures,
+    of_step: Sequence[Move],
+    time: range,
+    options: MoveOptions,
+    groups: Sequence[GroupHistory] = (),
+) -> Iterator[Dated]:
+    """Describe a step's moves, and the under-replication that started in its `time`.
+
+    The moves within a consumer group are described as one, unless `groups` has its rebalances.
+    """
+    rebalances = {history.group: history.rebalances for history in groups}
     product = "Kafka" if options.names_product else _GENERIC_NAME
     for moves in by_holding(of_step):
-        for at, sentence in _of_holding(moves, time, options, product):
+        if moves[0].kind is Held.PARTITIONS:
+            sentences = _rebalances(moves, rebalances.get(moves[0].after.group, ()))
+        else:
+            sentences = _of_holding(moves, time, options, product)
+        for at, sentence in sentences:
             yield Dated(at, visible(sentence))
         name = moves[-1].after.name
         if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
@@ -306,6 +328,18 @@ def _new_leaders(leaders: Mapping[str, str]) -> str:
     return f"{', and '.join(clauses) if len(clauses) < FEW else wording.join_with_and(clauses)}."
 
 
+def _rebalances(moves: Sequence[Move], rebalances: Sequence[Rebalance]) -> Iterator[Dated]:
+    """Describe each rebalance that has changed a group. Beyond the first few, they are only counted."""
+    sentences = [dated for own in by_rebalance(moves, rebalances) for dated in _partitions(own)]
+    if len(sentences) <= FEW + 1:
+        yield from sentences
+        return
+    yield from sentences[:FEW]
+    first, *_, last = further = sentences[FEW:]
+    count = f"{len(further):,} more times, last at {instant(last.at or 0)}"
+    yield Dated(first.at, f'The group "{moves[0].after.group}" rebalances {count}.')
+
+
 def _partitions(moves: Sequence[Move]) -> Iterator[Dated]:
     move = added_up(moves)
     group = f'the group "{move.after.group}"'
@@ -454,7 +488,6 @@ _OF_DATA: dict[Held, Callable[[Sequence[Move], range], Iterator[str]]] = {
 }
 _BY_KIND: dict[Held, Callable[[Sequence[Move]], Iterator[Dated]]] = {
     Held.LEADERS: _leaders,
-    Held.PARTITIONS: _partitions,
     Held.VOTES: _votes,
     Held.SESSIONS: _sessions,
     Held.LOCKS: _locks,

@@ -7,13 +7,17 @@ from collections.abc import Iterator
 from playground.runs.commands.step_warnings import UNTESTED, StepWarning
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Step
+from playground.status.words import listed
 
 DISABLING_VERBS = ("kill", "power-loss", "shut down", "pause", "isolate", "partition")
 """The commands that force a failover if they hit the leader."""
 
 
 def leader_note(step: Step, overview: Overview) -> str:
-    """Name the leaders at the start of a step, for its heading. Of several leaders, name only those that it hits."""
+    """Name the leaders at the start of a step, for its heading. Of several leaders, name only those that it hits.
+
+    The coordinator of a consumer group counts as a leader.
+    """
     targets = {node for fault in step.faults if fault.until > fault.since for node in fault.targets}
     has_one_service = len(overview.experiences) == 1
 
@@ -22,12 +26,14 @@ def leader_note(step: Step, overview: Overview) -> str:
         end = overview.end_states.get(service)
         if end is None or not reaction.is_touched or targets.isdisjoint(end.members):
             continue
+        prefix = "" if has_one_service else f"{overview.label_of(service)} "
         leader = end.leader_at(step.time.start)
         # A controller is not on the path of a request, so it is worth naming only if the step hits it.
-        if leader and has_one_service and (leader in targets or not end.has_shard_leaders):
-            notes.append(f"{end.leader_noun}: {leader}")
-        elif leader in targets:
-            notes.append(f"{overview.label_of(service)} {end.leader_noun}: {leader}")
+        if leader in targets or (leader and has_one_service and not end.has_shard_leaders):
+            notes.append(f"{prefix}{end.leader_noun}: {leader}")
+        coordinators = targets.intersection(group.coordinator_before(step.time.start) for group in end.groups)
+        if coordinators:
+            notes.append(f"{prefix}group coordinator: {listed(sorted(coordinators))}")
     return ", ".join(notes)
 
 

@@ -18,6 +18,7 @@ from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Reaction, Step
 from playground.runs.reports.member_remarks import MemberRemark
+from playground.status.group_history import Takeover
 from playground.status.words import lasting, they
 
 MOST_NODE_EVENTS = 4
@@ -38,6 +39,7 @@ class EventWriter:
 
     def __init__(self, overview: Overview, steps: Sequence[Step], assumed: Collection[str], *, verbose: bool) -> None:
         self._overview = overview
+        self._steps = steps
         self._dated_losses: Counter[str] = Counter()
         """By service: how many of its lost writes belong to some step."""
         for service in overview.experiences:
@@ -55,7 +57,7 @@ class EventWriter:
         of_nodes = (*_node_events(step.events, self._overview.until), *_boots(step))
         events = [Event(at, "", sentence) for at, sentence in of_nodes]
         for service, reaction in step.reactions.items():
-            own = list(self._of_reaction(service, reaction)) if reaction.is_touched else []
+            own = list(self._of_reaction(service, reaction, step)) if reaction.is_touched else []
             own_remarks = [remark.sentence for remark in remarks if remark.service == service]
             if own_remarks and not own and not reaction.incidents and not self._moves_from(service, step):
                 own_remarks[0] = f"No effect: {own_remarks[0]}"
@@ -63,7 +65,7 @@ class EventWriter:
             events += [Event(at, service, sentence) for at, sentence in own]
         return events
 
-    def _of_reaction(self, service: str, reaction: Reaction) -> Iterator[Dated]:
+    def _of_reaction(self, service: str, reaction: Reaction, step: Step) -> Iterator[Dated]:
         figures = self._overview.figures[service]
         if not reaction.has_requests:
             yield Dated(reaction.time.start, "Request counts are no longer available for this period.")
@@ -75,15 +77,28 @@ class EventWriter:
         if self._overview.until in reaction.time:
             yield from _late_stale_reads(figures, self._overview.experiences[service])
         yield from _elections(reaction)
+        end = self._overview.end_states.get(service)
+        groups = end.groups if end else ()
+        for group in groups:
+            own = [takeover for takeover in group.takeovers if self._start_of_step_behind(takeover) in step.time]
+            yield from _takeovers(group.group, own)
 
         for backlog in reaction.behind:
             yield Dated(backlog.since, capitalized(behind_words(backlog)))
         for backlog in reaction.held_back:
             yield Dated(backlog.since, capitalized(held_back_words(backlog)))
-        yield from dated_moves(figures, reaction.moves, reaction.time, self._options)
+        yield from dated_moves(figures, reaction.moves, reaction.time, self._options, groups)
         if has_reassignment(reaction.moves):
             self._options = self._options._replace(is_reassignment_known=True)
         yield from _load(reaction)
+
+    def _start_of_step_behind(self, takeover: Takeover) -> int:
+        """Return the start of the step whose active fault hit the old coordinator, or else the takeover's own time."""
+        for step in self._steps:
+            for fault in step.faults:
+                if takeover.old in fault.targets and fault.since <= takeover.at <= fault.until:
+                    return step.time.start
+        return takeover.at
 
     def _moves_from(self, service: str, step: Step) -> bool:
         """Return whether data moves in the service from this step on, if only under a later one."""
@@ -157,6 +172,15 @@ def _elections(reaction: Reaction) -> Iterator[Dated]:
     else:
         last = f"the last ({elected[-1].node}) at {instant(elected[-1].since)}"
         yield Dated(elected[0].since, f"{len(elected):,} leaders are elected, {last}.")
+
+
+def _takeovers(name: str, takeovers: Sequence[Takeover]) -> Iterator[Dated]:
+    group = f'the group "{visible(name)}"'
+    if len(takeovers) <= FEW:
+        yield from (Dated(takeover.at, f"{takeover.new} now coordinates {group}.") for takeover in takeovers)
+    else:
+        last = f"last (to {takeovers[-1].new}) at {instant(takeovers[-1].at)}"
+        yield Dated(takeovers[0].at, f"The coordinator of {group} changes {len(takeovers):,} times, {last}.")
 
 
 def _load(reaction: Reaction) -> Iterator[Dated]:

@@ -15,6 +15,7 @@ from playground.io.errors import BadInput
 from playground.session.events.service_log import ServiceNotes
 from playground.session.language.values import PlaceSelector
 from playground.status.backlog import Backlog, Deliveries
+from playground.status.group_history import GroupHistory
 from playground.status.holdings import Holders
 from playground.status.state import Member, Past, ServiceState
 from playground.status.story import Narrator
@@ -233,6 +234,10 @@ class Inspection:
     def deliveries(self, session: Any, service: str) -> Deliveries | None:
         """Create what finds the records that a group never gets, or gets twice; None if there are no consumers."""
         return None
+
+    def group_histories(self, ledger: Any) -> Iterable[GroupHistory]:
+        """Return the coordinators and rebalances of each consumer group, from the service's `ledger`."""
+        return ()
 
     def section(self, world: World, service: str, ledger: Any) -> Section | None:
         """What a report says of this service, beyond what it says of every service."""

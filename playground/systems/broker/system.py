@@ -58,6 +58,7 @@ from playground.session.plugin.system import (
     Requests,
     System,
 )
+from playground.status.group_history import GroupHistory
 from playground.status.unavailability import Work
 from playground.systems.broker import checks
 from playground.systems.broker.checks.checker import BrokerChecker
@@ -219,6 +220,10 @@ class BrokerInspection(Inspection):
     backlog = staticmethod(GroupBacklog)  # Tracks the records that wait for consumers.
     deliveries = staticmethod(GroupDeliveries)  # Finds the records that a group misses or gets twice.
     section = staticmethod(section_of)  # Builds the service's section of a report.
+
+    def group_histories(self, ledger: BrokerLedger) -> Iterable[GroupHistory]:
+        """Return the coordinators and rebalances of each consumer group."""
+        return ledger.group_histories()
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         """Return one line for each broker and separate controller that is up."""

@@ -2,7 +2,7 @@
 
 A session attaches a `BrokerLedger` to the simulation. The ledger observes the clients' *turns* (a turn is one machine's
 handling of one event), and records which records were acknowledged and how long rebalances interrupted consumption.
-Reports and the conditions of scripts query it.
+The brokers' turns show each group's coordinator and rebalances. Reports and the conditions of scripts query the ledger.
 
 A record is acknowledged when its client receives `Produced`, or when its transaction commits. The leaders' logs
 determine whether it still exists, so that is unknown while a partition has no running leader. Times are simulated
@@ -23,13 +23,16 @@ from algorithms.broker.commands import (
     ProduceRecords,
     Transact,
 )
+from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.machine import Answer, Asked, Invoke, Record
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
 from playground.io.packed_list import PackedList
+from playground.status.group_history import GroupHistory
 from playground.systems.broker.checks.lost_records import acknowledged_by
 from playground.systems.broker.lookup import cleanup_policies, client_of, leading_replicas, newest_image
+from playground.systems.broker.narration.group_log import GroupLog
 from playground.systems.broker.narration.received import ReceivedRecords
 
 Place = tuple[str, TopicPartition]
@@ -132,17 +135,23 @@ class BrokerLedger:
         self._idle_time: dict[str, int] = {}
         """By group: the total time that members were without partitions (us)."""
         self._unread = UnreadTimes()
+        self._group_logs: dict[str, GroupLog] = {}
+        """By name: the groups that a simulated client has joined."""
         self._fault_at: int | None = None
         """The time of a fault that is not processed yet. An injected fault is announced before it takes effect."""
 
     def observe(self, observation: Observation) -> None:
-        """Record a client's turn. After a fault, update the clients' state at the next observation."""
+        """Record a turn. After a fault, update the clients' state at the next observation."""
         if self._fault_at is not None:
             self._forget_crashed(self._fault_at)
             self._fault_at = None
         if type(observation) is Turn:
-            if observation.service == self._service and observation.node in self._clients:
+            if observation.service != self._service:
+                return
+            if observation.node in self._clients:
                 self._record_turn(observation)
+            elif self._group_logs:
+                self._record_broker_turn(observation)
         elif isinstance(observation, Injected | Crashed):
             self._fault_at = observation.at
 
@@ -174,6 +183,16 @@ class BrokerLedger:
                 self._record_result(turn, effect.request_id, effect.result)
         self.received.observe(turn)
         self._track_idle_time(turn)
+
+    def _record_broker_turn(self, turn: Turn) -> None:
+        machine = self._world.nodes[turn.node].machines.get(self._service)
+        if isinstance(machine, BrokerMachine):
+            for log in self._group_logs.values():
+                log.observe(machine.state, turn.at)
+
+    def group_histories(self) -> list[GroupHistory]:
+        """Return the coordinators and rebalances so far of each group that a simulated client has joined."""
+        return [log.history() for log in self._group_logs.values()]
 
     def _record_request(self, client: str, request_id: int, command: Record) -> None:
         """Count the records that a command produces, and keep the command until its result arrives."""
@@ -225,6 +244,8 @@ class BrokerLedger:
         self._unread.look(client, consumer, turn.at)
 
         group = consumer.group
+        if group and group not in self._group_logs:
+            self._group_logs[group] = GroupLog(group)
         has_partitions = consumer.partition_count > 0
         if self._group_of.get(client, group) != group:  # The client has left its group.
             self._forget_member(client, turn.at)
