@@ -12,7 +12,10 @@ from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ChangeConfiguration
 from algorithms.replicated.round_robin import GrpcClient
 
-NO_LEADER = "no member knows a leader; first bring back a majority of the voters"
+NO_LEADER = (
+    "no member knows a leader; first bring back a majority of the voters, or keep only the survivors with "
+    "members NODES --force, which may lose writes"
+)
 
 
 class OperatorsClient(GrpcClient):

@@ -8,7 +8,10 @@ from typing import Any
 
 from playground.io.errors import BadInput
 from playground.session.real_names import read_setting
-from playground.session.spec import Spec
+from playground.session.spec import ServiceSpec, Spec
+
+LEAST_REALISTIC_RATE = 100_000
+"""In bytes per second. A lower throttle has been chosen for the simulation's small values, and does slow a move."""
 
 _BATCHING = (
     "The capacity model ignores batching: a batch costs as much as its records sent one by one. In a real cluster, "
@@ -16,8 +19,8 @@ _BATCHING = (
 )
 _SIZES = "The capacity model ignores message sizes: a large value costs a server as much as a small one"
 _BYTE_RATE = (
-    "Values here have only a few bytes, so a throttle in bytes per second has little effect. To limit the replicas "
-    'per second, use "set transfer_throttle=50"'
+    "Values here have only a few bytes, so a throttle in bytes per second lets far more replicas through than in a "
+    'real cluster. To limit the replicas per second, use "set transfer_throttle=50"'
 )
 _OMISSIONS = {
     "client.linger": _BATCHING,
@@ -34,7 +37,13 @@ def load_omissions(spec: Spec, asked: Mapping[str, Any]) -> Iterator[str]:
     if not spec.load.capacity:
         return
     paths = [path for key, value in asked.items() for path in _paths_of(spec, key, value)]
+    if not any(map(_has_realistic_throttle, spec.services)):
+        paths = [path for path in paths if path != "transfer_rate"]
     yield from dict.fromkeys(_OMISSIONS[path] for path in paths if path in _OMISSIONS)
+
+
+def _has_realistic_throttle(service: ServiceSpec) -> bool:
+    return getattr(service.settings, "transfer_rate", 0) >= LEAST_REALISTIC_RATE
 
 
 def _paths_of(spec: Spec, key: str, value: Any) -> list[str]:

@@ -65,6 +65,9 @@ class ProductionRun:
             is_harmed=bool(figures and (figures.slow or figures.failed or figures.waiting or figures.lost_writes)),
             has_lost_writes=bool(figures and figures.lost_writes),
             is_overloaded=bool(figures and figures.overloads and self.spec.load.capacity),
+            has_duplicates=bool(figures and figures.read_twice),
+            has_failures=bool(figures and (figures.failed or figures.unknown)),
+            downtimes=_downtimes(figures) if figures else (),
         )
 
     def _stated(self, service: ServiceSpec, part: Production) -> dict[str, Any]:
@@ -135,6 +138,11 @@ def _kind_of(command: Command) -> str:
         case OnNodes() | OnLinks() | OnMessage():
             return command.fault
     return ""
+
+
+def _downtimes(figures: ServiceFigures) -> list[range]:
+    times = [range(period.since, period.until) for period in figures.periods]
+    return times + [range(work.since, work.until) for work in (*figures.stayed_down, *figures.came_back)]
 
 
 def _lacks(figures: ServiceFigures) -> Iterator[MissingResource]:

@@ -74,6 +74,8 @@ class StepWarning(Record, frozen=True, tag="Shortfall"):
     """The service that has left an added node outside, or has kept a removed one."""
     nodes: tuple[str, ...] = ()
     """The nodes that were added or removed."""
+    is_minor: bool = False
+    """Whether it is an assumption that applies to the run, but would not change its answer."""
 
     @property
     def is_assumption(self) -> bool:

@@ -99,6 +99,16 @@ class RunReport(NamedTuple):
     blame_command: str
     next_command: str
 
+    @property
+    def decisive_assumptions(self) -> list[StepWarning]:
+        """The `assumptions` that could change the run's answer, which belong beside the headline."""
+        return [assumption for assumption in self.assumptions if not assumption.is_minor]
+
+    @property
+    def minor_assumptions(self) -> list[StepWarning]:
+        """The other `assumptions`, which belong at the end."""
+        return [assumption for assumption in self.assumptions if assumption.is_minor]
+
     def summary_table(self, *, is_narrow: bool = False) -> list[tuple[str, ...]]:
         """Return the summary as a table, like `summary_grid`. A run with too few requests has none."""
         results = self.results

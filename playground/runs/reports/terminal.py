@@ -7,7 +7,7 @@
     headline   the impact of the run, and what qualifies it; in a run that passes, it is part of the opening
     body       the strips, the phase table, the timeline and the summary, and the output of `show` steps
     statistics counts of faults and requests
-    closing    the verdict, what to try next, the digest, and the command that repeats the run
+    closing    the minor assumptions, the verdict, what to try next, the digest, and the command that repeats the run
 
 Scripts rely on the first line, on the digest and on the `repeat:` line. This file decides the order, the colours and
 the line breaks. `report` decides the content, and `layout` lays out the body.
@@ -154,7 +154,7 @@ class _ReportPrinter:
         for sentence in report.headline:
             self._print_wrapped(sentence, "yellow" if report.is_degraded else "")
 
-        for line in assumption_lines(report.assumptions, self._width):
+        for line in assumption_lines(report.decisive_assumptions, self._width):
             self._print_unbroken(line)
         for text in caveat_lines(report, self._width):
             self._print_line(text)
@@ -286,9 +286,11 @@ class _ReportPrinter:
             self._print_wrapped(f"{mark} {check.name}: {check.printable}")
 
     def print_closing(self, advice: str) -> None:
-        """Print the digest, and the commands that explain or repeat the run."""
+        """Print the minor assumptions, the digest, and the commands that explain or repeat the run."""
         report = self._report
         result = self._result
+        for line in assumption_lines(report.minor_assumptions, self._width):
+            self._print_unbroken(line, "dim")
         if report.results is not None:
             # Repeat the outcome, because the timeline may have scrolled the first lines away.
             is_qualified = report.is_degraded and result.outcome == "pass"

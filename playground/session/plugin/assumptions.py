@@ -11,6 +11,7 @@ from playground.status.unavailability import MissingResource
 
 CUTS = ("cut", "isolate", "partition", "mute", "deafen")
 STARTS = ("restart", "start")
+STOPS = ("kill", "power-loss", "shut down", "stop", "pause")
 
 
 class Hit(NamedTuple):
@@ -57,6 +58,12 @@ class ServiceFacts(NamedTuple):
     is_overloaded: bool = False
     """Whether the load has exceeded the capacity of a server."""
     has_lost_writes: bool = False
+    has_duplicates: bool = False
+    """Whether consumers have read a record twice."""
+    has_failures: bool = False
+    """Whether requests have ended with an error or an unknown outcome."""
+    downtimes: Sequence[range] = ()
+    """The times in which it could not do some of its work (us)."""
 
     def of_kind(self, *kinds: str) -> list[Hit]:
         return [hit for hit in self.hits if hit.kind in kinds]
@@ -97,6 +104,11 @@ class Assumption(NamedTuple):
     """The line of a script that serves it, if no setting does."""
     values: Callable[[ServiceFacts], Mapping[str, object]] | None = None
     """Fills the braces in `text`, `settings` and `command`."""
+    decides: Callable[[ServiceFacts], object] | None = None
+    """Whether it could change the answer of a run to which it `matters`; by default, always.
+
+    A report prints it below the headline if so, and otherwise at its end.
+    """
 
 
 NO_BATCHING = Assumption(
@@ -111,4 +123,10 @@ NO_BATCHING = Assumption(
 def data_size(copies_data: Callable[[ServiceFacts], object]) -> Assumption:
     """The assumption of every system that its servers are nearly empty."""
     text = "Assumes that servers hold only this run's data. Larger data sets take longer to copy"
-    return Assumption("data-size", text, copies_data)
+    return Assumption("data-size", text, copies_data, decides=_depends_on_copy_time)
+
+
+def _depends_on_copy_time(run: ServiceFacts) -> bool:
+    """Return whether a longer copy would prolong some impact, compete with the load, or meet a fault."""
+    has_fault = any(hit.servers for hit in run.hits)
+    return run.is_harmed or has_fault or bool(run.stated.get("capacity"))

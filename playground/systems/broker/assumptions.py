@@ -8,7 +8,7 @@ from __future__ import annotations
 from algorithms.broker.commands import AlterTopic, CreateTopic
 from playground.figures.words.moves import REASSIGNMENT
 from playground.session.language.faults import LOSSY
-from playground.session.plugin.assumptions import NO_BATCHING, STARTS, Assumption, ServiceFacts, data_size
+from playground.session.plugin.assumptions import CUTS, NO_BATCHING, STARTS, STOPS, Assumption, ServiceFacts, data_size
 from playground.session.plugin.faults import write_list
 from playground.status.unavailability import MissingResource
 
@@ -35,6 +35,12 @@ def _counts(run: ServiceFacts) -> dict[str, int]:
 def _hits_broker(run: ServiceFacts) -> bool:
     brokers = run.settings.brokers(run.servers)
     return any(server in brokers for hit in run.hits for server in hit.servers)
+
+
+def _loses_broker(run: ServiceFacts) -> bool:
+    """Return whether a broker was out of service, so that its partitions depended on their other replicas."""
+    disabled = run.hit_by(*STOPS, *STARTS, *CUTS, "disk full", "disk fail", "disk wipe")
+    return bool(run.lacks) or not disabled.isdisjoint(run.settings.brokers(run.servers))
 
 
 def _rests_on_replicas(run: ServiceFacts) -> bool:
@@ -78,6 +84,13 @@ def _risks_unreplicated_records(run: ServiceFacts) -> bool:
     return has_failure and run.client.acks != "all" and _counts(run)["replicas"] > 1 and not run.has_lost_writes
 
 
+def _risks_duplicates(run: ServiceFacts) -> bool:
+    """Return whether producers without idempotence could lose a response and retry, and the run has no duplicates."""
+    can_retry = run.client.retries != 0 and run.client.acks != "0"
+    loses_responses = _loses_broker(run) or bool(run.of_kind(*CUTS, *LOSSY))
+    return not run.client.enable_idempotence and can_retry and loses_responses and not run.has_duplicates
+
+
 LATENCIES = ("network.latency", "network.between_zones")
 SHARED_CONTROLLERS = "Assumes that brokers ({voters}) also act as KRaft controllers"
 
@@ -99,6 +112,7 @@ ASSUMPTIONS = (
         purpose="compare",
         settings=("default.replication.factor=1", "min.insync.replicas=1"),
         values=_counts,
+        decides=_loses_broker,
     ),
     Assumption(
         "topic-defaults",
@@ -116,6 +130,7 @@ ASSUMPTIONS = (
         purpose="use the default",
         settings=("default.replication.factor=1",),
         values=_counts,
+        decides=_loses_broker,
     ),
     Assumption(
         "offsets-replicas",
@@ -126,6 +141,7 @@ ASSUMPTIONS = (
         purpose="set it explicitly",
         settings=("offsets.topic.replication.factor={brokers}",),
         values=_counts,
+        decides=_loses_broker,
     ),
     Assumption(
         "controllers",
@@ -164,6 +180,12 @@ ASSUMPTIONS = (
         "rate there are often none, so a run without lost writes does not show that the setting is safe",
         _risks_unreplicated_records,
     ),
+    Assumption(
+        "duplicates",
+        "Without idempotence, a retry after a lost response writes a record twice. A run without duplicates "
+        "does not show that the setting is safe",
+        _risks_duplicates,
+    ),
     NO_BATCHING,
     data_size(lambda run: run.of_kind("disk wipe", "reassign")),
     Assumption(
@@ -181,6 +203,7 @@ DIFFERENCES = (
         "kafka-loss",
         "Under heavy packet loss, real Kafka can stall for twice as long as shown here",
         lambda run: run.of_kind(*LOSSY),
+        decides=lambda run: run.is_harmed,
     ),
     Assumption(
         "kafka-rolling-restart",

@@ -24,6 +24,7 @@ ASSUMPTIONS = (
         "minSessionTimeout and maxSessionTimeout (2 and 20 ticks by default)",
         lambda run: _granted(run) != run.client.session_timeout,
         values=lambda run: {"granted": lasting(_granted(run)), "asked": lasting(run.client.session_timeout)},
+        decides=lambda run: run.hits,
     ),
     Assumption(
         "session-timeout",
@@ -37,6 +38,7 @@ ASSUMPTIONS = (
         "java-client",
         "Assumes ZooKeeper's Java client, which picks a server at random and, unlike Curator, does not retry requests",
         lambda run: run.is_harmed,
+        decides=lambda run: run.has_failures,
     ),
     Assumption(
         "full-disk",

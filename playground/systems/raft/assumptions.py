@@ -57,12 +57,14 @@ ASSUMPTIONS = (
         "Assumes that the operator retries a membership change if etcd rejects it because a voter has been "
         "connected for less than 5 s",
         _changes_soon_after_a_start,
+        decides=lambda run: run.is_harmed,
     ),
     Assumption(
         "endpoints",
         "Assumes that clients discover new members immediately. A real etcd client needs updated endpoints "
         "or AutoSyncInterval",
         _gains_member,
+        decides=lambda run: run.most_hit or run.of_kind("remove node", "members"),
     ),
     NO_BATCHING,
     data_size(_gains_member),

@@ -33,6 +33,7 @@ def _level(requests: str, setting: str, *paths: str) -> Assumption:
         unless_stated=paths,
         purpose="use the default",
         settings=(f"{setting}=LOCAL_ONE",),
+        decides=lambda run: MissingResource.REPLICAS in run.lacks or run.hit_by(*CUTS),
     )
 
 
@@ -59,6 +60,14 @@ ASSUMPTIONS = (
         "Assumes that replicas fsync every write. Cassandra syncs its commit log every 10 s, so it is less "
         "sensitive to slow disks but can lose writes on power loss",
         lambda run: run.hit_by("power-loss", "disk slow"),
+        # An acknowledged write survives unless all the replicas that have it lose power.
+        decides=lambda run: run.hit_by("disk slow") or len(run.hit_by("power-loss")) >= run.settings.w,
+    ),
+    Assumption(
+        "cleanup",
+        'Assumes that you run "nodetool cleanup" after a join. Until then, the old replicas keep the moved data',
+        lambda run: run.of_kind("add node"),
+        decides=lambda run: run.hit_by("disk full"),
     ),
     data_size(lambda run: run.of_kind("add node", "remove node", "weight")),
 )

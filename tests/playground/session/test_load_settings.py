@@ -9,6 +9,7 @@ from helpers.measured import SECOND, scenario_of
 from playground import BadInput, open_cluster, run_simulated
 from playground.runs.scenarios.planned_load import long_run_notice, planned_requests
 from playground.session.capacity import under_load
+from playground.session.load_omissions import load_omissions
 from playground.session.recording import Recording, load, save
 from playground.session.spec import LoadSpec, with_gateways
 
@@ -137,3 +138,9 @@ def test_a_recording_without_a_capacity_stores_no_load_edition():
     """Release 1.3.0 can otherwise not read a run that uses nothing new."""
     content = save(Recording(read('set services=["raft"]').spec, 1, (), SECOND))
     assert "load_edition" not in json.loads(content)["spec"]["load"]
+
+
+@pytest.mark.parametrize(("rate", "is_remarked"), [(20, False), (25_000_000, True)])
+def test_only_a_throttle_that_is_meant_for_real_data_sizes_gets_a_remark(rate, is_remarked):
+    spec = scenario_of(f'set services=["ring"]\nset capacity=100\nset ring.transfer_rate={rate}\nwait 1s').spec
+    assert any(load_omissions(spec, {"ring.transfer_rate": rate})) == is_remarked

@@ -3,6 +3,7 @@
 import shlex
 
 import pytest
+from helpers import measured
 from helpers.releases import playground
 from msgspec.structs import replace
 
@@ -169,3 +170,35 @@ def test_a_plug_in_may_give_its_differences_by_kind_of_fault(monkeypatch):
     part = replace(PRODUCTION, differences={"kill": "ours dies faster", "pause": "ours sleeps deeper"})
     monkeypatch.setattr(assumptions, "parts_of", lambda spec: [(spec.services[0], part)])
     assert [each.text for each in run(ETCD + "kill n1").assumptions] == ["ours dies faster"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("script", "topic", "is_minor"),
+    [
+        (ETCD + "wait 3s; kill follower for 1s", "start-time", True),
+        (ETCD + "wait 3s; kill n1 n2 for 2s", "start-time", False),
+        (ETCD + "wait 3s; restart follower", "start-time", False),
+        (KAFKA + "kill n1", "topic-defaults", False),
+        (KAFKA + "skew n1 +1s", "topic-defaults", True),
+        (KAFKA + "set enable.idempotence=false; wait 1s; kill n1", "duplicates", False),
+        (CASSANDRA + "power-loss n1", "commit-log", True),
+        (CASSANDRA + "power-loss n1 n2", "commit-log", False),
+        (CASSANDRA + "add node", "cleanup", True),
+        (CASSANDRA + "add node", "never-compared", True),
+    ],
+)
+def test_only_an_assumption_that_could_change_the_answer_precedes_the_evidence(script, topic, is_minor):
+    _, result = measured.script(text_of(script))
+    assumption = said(result)[topic]
+    assert assumption.is_minor == is_minor
+
+    text = " ".join(measured.report(result).split())
+    assert text.count(assumption.text) == 1
+    assert (text.index(assumption.text) > text.index("requests succeeded ")) == is_minor
+
+
+@pytest.mark.slow
+def test_a_change_that_is_rejected_for_lack_of_a_quorum_offers_the_forced_recovery():
+    _, result = measured.script(text_of(ETCD + "wait 3s; kill n2 n3; wait 2s; remove node n2 refused; wait 8s"))
+    assert "--force" in measured.report(result)
