@@ -63,6 +63,7 @@ CLAUSES = {
     Reason.REPLICAS_NOT_MARKED_DOWN: "coordinators are still sending reads to {awaited}, and a read queries at most "
     "{needed} of its replicas (speculative_retry)",
     Reason.BLOCKED_MESSAGES: "{subject} messages are blocked{on_links}",
+    Reason.THROTTLED_REPLICA: "writes are waiting for {new_replicas}, which the reassignment's throttle delays",
 }
 
 STATE_LABELS = {
@@ -87,6 +88,7 @@ def in_words(cause: Cause | None) -> str:
         leaders="leaders" if len(cause.missing) > 1 else "leader",
         awaited=", and ".join(_states(cause.missing, ", which")),
         names_are=they([absentee.node for absentee in cause.missing], "is", "are"),
+        new_replicas=_new_replicas(cause.missing),
         on_links=_on_links(cause.missing),
         subject=cause.subject,
         error=f" ({cause.subject})" if cause.subject else "",
@@ -96,6 +98,8 @@ def in_words(cause: Cause | None) -> str:
         replicas=counted(cause.total, "replica"),
         nodes=counted(cause.needed, "node"),
     )
+    if cause.split_votes:
+        clause += f", after {counted(cause.split_votes, 'split vote')}"
     if cause.lacks_controller:
         clause += ", and the controller quorum is also lost"
     return f"{clause} ({cause.timeout})" if cause.timeout else clause
@@ -104,6 +108,11 @@ def in_words(cause: Cause | None) -> str:
 def state_label(state: str) -> str:
     """Format a node's state for a report."""
     return STATE_LABELS.get(state, state)
+
+
+def _new_replicas(replicas: Sequence[Missing]) -> str:
+    noun = "a new replica" if len(replicas) == 1 else "new replicas"
+    return f"{noun} on {listed([replica.node for replica in replicas])}"
 
 
 def _on_links(ends: Sequence[Missing]) -> str:

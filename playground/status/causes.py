@@ -79,6 +79,8 @@ class Reason(StrEnum):
     """A link drops or holds all messages of one type."""
     REPLICAS_NOT_MARKED_DOWN = "replicas-not-marked-down"
     """A read queries only some of its replicas, and too many of those are missing."""
+    THROTTLED_REPLICA = "throttled-replica"
+    """A leader's high watermark waits for a replica that a reassignment has added, and that may not fetch yet."""
 
 
 OF_MISSING_ALONE = (Reason.CLIENT_CUT_OFF, Reason.TOO_FEW_IN_SYNC, Reason.NO_REPLICA, Reason.NO_REPLICA_IN_SYNC)
@@ -98,6 +100,8 @@ QUEUEING = "queueing requests"
 """The node's work queue delays requests. Only the load meter decides whether that amounts to an overload."""
 DEGRADED = "degraded"
 """The node is a bottleneck, or its links to the `Missing.peers` are."""
+REMOVED = "no longer a voter"
+NEW_REPLICA = "a new replica"
 
 
 class Missing(Record, frozen=True, order=True):
@@ -123,6 +127,8 @@ class Cause(Record, frozen=True):
     """The timeout that runs, by its real name and with its value."""
     lacks_controller: bool = False
     """Whether the controllers lack their majority too, although one would not help."""
+    split_votes: int = 0
+    """For an election: the number of its terms in which the votes were split."""
 
     def is_like(self, other: Cause) -> bool:
         """Whether both have one reason, and miss the same nodes in the same way."""
@@ -153,16 +159,34 @@ def missing_among(servers: Servers, names: Iterable[str], peers: Sequence[str] =
 
 
 def common_cause(causes: Iterable[Cause]) -> Cause:
-    """The cause of most of these shards, with all the nodes that they miss. There must be at least one."""
+    """The cause of most of these shards or clients, with all the nodes that they miss. There must be at least one."""
     counts = Counter(causes)
     rules: Counter[Cause] = Counter()
     for cause, count in counts.items():
-        rules[replace(cause, missing=())] += count
+        rules[_rule_of(cause)] += count
     rule = max(rules, key=rules.__getitem__)
-    peers: dict[tuple[str, str], set[str]] = {}
-    for cause in counts:
-        if replace(cause, missing=()) == rule:
-            for absentee in cause.missing:
-                peers.setdefault((absentee.node, absentee.state), set()).update(absentee.peers)
-    missing = (Missing(node, state, tuple(sorted(own))) for (node, state), own in peers.items())
-    return replace(rule, missing=tuple(sorted(missing)))
+    alike = [cause for cause in counts if _rule_of(cause) == rule]
+
+    by_node: dict[str, Counter[Missing]] = {}
+    for cause in alike:
+        for absentee in cause.missing:
+            by_node.setdefault(absentee.node, Counter())[absentee] += counts[cause]
+    missing = sorted(map(_common_absence, by_node.values()))
+    return replace(rule, missing=tuple(missing), split_votes=max(cause.split_votes for cause in alike))
+
+
+def _rule_of(cause: Cause) -> Cause:
+    return replace(cause, missing=(), split_votes=0)
+
+
+def _common_absence(counts: Counter[Missing]) -> Missing:
+    """Merge several accounts of one node. It gets only its most frequent state, because two would contradict."""
+    states: Counter[str] = Counter()
+    for absentee, count in counts.items():
+        states[absentee.state] += count
+    state = max(states, key=states.__getitem__)
+    alike = [absentee for absentee in counts if absentee.state == state]
+
+    is_cut_off_from_all = state == CUT_OFF and not all(absentee.peers for absentee in alike)
+    peers = set() if is_cut_off_from_all else {peer for absentee in alike for peer in absentee.peers}
+    return Missing(alike[0].node, state, tuple(sorted(peers)))

@@ -21,7 +21,7 @@ from msgspec.structs import replace
 
 from playground.io import wording
 from playground.status.cause_words import in_words
-from playground.status.causes import NO_SPACE, Cause, Missing, Reason, missing_among
+from playground.status.causes import NO_SPACE, REMOVED, Cause, Missing, Reason, missing_among
 from playground.status.servers import Servers
 from playground.status.state import WHOLE, Leader, ServiceState
 from playground.status.unavailability import MissingResource, Unavailability, Work
@@ -319,6 +319,8 @@ class ElectionState(ServiceState):
         if old_leader in self.voters and old_leader not in self.eligible:
             missing = missing_among(self.electorate, [old_leader], self.eligible)
             return {WHOLE: Cause(Reason.LEADER_LOST, missing, timeout=timeout)}
+        if old_leader and old_leader not in self.voters:
+            return {WHOLE: Cause(Reason.LEADER_LOST, (Missing(old_leader, REMOVED),), timeout=timeout)}
         return {WHOLE: Cause(Reason.ELECTION, timeout=timeout)}
 
     @property
@@ -501,6 +503,9 @@ class ElectionState(ServiceState):
             if quorum_margin(self.everyone[name].to_win, possible_votes) >= 0:
                 return False
         return True
+
+    def has_split_vote(self, candidate: str, term: int) -> bool:
+        return candidate in self.eligible and self.is_split(term, candidate)
 
     def campaign(self, name: str) -> str:
         """Return a sentence about the progress of this candidate's campaign."""

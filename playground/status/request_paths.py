@@ -10,9 +10,12 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from playground.status.bottlenecks import BLOCKED, Bottleneck
 from playground.status.causes import DEGRADED, OVERLOADED, QUEUEING, Cause, Missing, Reason, missing_among
-from playground.status.state import WHOLE, Hop, ServiceState
+from playground.status.servers import CUT_OFF
+from playground.status.state import WHOLE, Hop, Route, ServiceState
 
 
 class Obstacle(NamedTuple):
@@ -57,11 +60,39 @@ class RequestPaths:
             self._known[key] = self._with_head_of_line_blocking(own)
         return self._known[key]
 
+    def on_routes(self, client: str, routes: Sequence[Route]) -> dict[str, Obstacle]:
+        """Return the worst obstacle for each shard of a client's `ServiceState.pending_routes` that has one."""
+        worst: dict[str, Obstacle] = {}
+        for route in routes:
+            obstacle = self._on_route(client, route)
+            if obstacle and (route.shard not in worst or worst[route.shard].delay < obstacle.delay):
+                worst[route.shard] = obstacle
+        return worst
+
+    def _on_route(self, client: str, route: Route) -> Obstacle | None:
+        servers = self._servers
+        coordinator = route.coordinator
+        if blockage := self._blockage(client, [(client, coordinator)], ()):
+            return blockage
+
+        running = [name for name in route.replicas if servers.runs(name)]
+        reached = servers.reached(coordinator, running)
+        if len(reached) < route.needed <= len(running):
+            unreached = [name for name in running if name not in reached]
+            if coordinator in servers.missing(servers.names):
+                return Obstacle(
+                    Cause(Reason.OWN_SERVER_LOST, missing_among(servers, [coordinator], unreached)), BLOCKED
+                )
+
+        on_path = [*self._by_nodes.get((client,), ()), *self._on_hop(client, coordinator)]
+        on_path += self._on_replicas(route.replicas, len(route.replicas) - route.needed, coordinator)
+        return self._worst(on_path, "") if on_path else None
+
     def _with_head_of_line_blocking(self, obstacles: dict[str, Obstacle]) -> dict[str, Obstacle]:
         """Extend each obstacle to the other shards of its leader, whose requests share one TCP connection with it."""
         if self._servers.world.transport is None:
             return obstacles
-        by_leader = {self._leaders[shard]: obstacle for shard, obstacle in obstacles.items()}
+        by_leader = {self._leaders[shard]: _as_seen_from_behind(obstacle) for shard, obstacle in obstacles.items()}
         shared = {shard: by_leader[leader] for shard, leader in self._leaders.items() if leader in by_leader}
         return shared | obstacles
 
@@ -71,16 +102,26 @@ class RequestPaths:
         if self._has_shards:
             hops = [(client, leader)]
         forwarded = [(target, leader) for _, target in hops if leader not in ("", target)]
-        if unreachable := self._unreachable(hops, forwarded):
-            return Obstacle(Cause(Reason.OWN_SERVER_LOST, unreachable), BLOCKED)
+        if blockage := self._blockage(client, hops, forwarded):
+            return blockage
 
         on_path = list(self._by_nodes.get((client,), ()))
         for source, target in (*hops, *forwarded):
             on_path += self._on_hop(source, target)
         coordinators = [leader] if leader else [target for _, target in hops]
         for coordinator in coordinators:
-            on_path += self._on_replicas(shard, coordinator)
+            on_path += self._on_replicas(self._replicas[shard], self._spare_replicas, coordinator)
         return self._worst(on_path, leader) if on_path else None
+
+    def _blockage(self, client: str, hops: Sequence[Hop], forwarded: Sequence[Hop]) -> Obstacle | None:
+        """Return the obstacle of requests that cannot reach their servers at all; None if they can."""
+        unreachable = self._unreachable(hops, forwarded)
+        if not unreachable:
+            return None
+        servers = self._servers
+        if any(map(servers.runs, servers.names)) and not servers.reached(client, servers.names):
+            return Obstacle(Cause(Reason.CLIENT_CUT_OFF, (Missing(client, CUT_OFF),)), BLOCKED)
+        return Obstacle(Cause(Reason.OWN_SERVER_LOST, unreachable), BLOCKED)
 
     def _unreachable(self, hops: Sequence[Hop], forwarded: Sequence[Hop]) -> tuple[Missing, ...]:
         """Return the servers that have pending requests, and cannot receive them or cannot reach the leader."""
@@ -99,11 +140,11 @@ class RequestPaths:
         found = self._by_nodes.get
         return [*found((source, target), ()), *found((target, source), ()), *found((target,), ())]
 
-    def _on_replicas(self, shard: str, coordinator: str) -> list[Bottleneck]:
-        """Return the bottlenecks between a coordinator and its replicas, unless enough replicas have none."""
+    def _on_replicas(self, replicas: Sequence[str], spare: int, coordinator: str) -> list[Bottleneck]:
+        """Return the bottlenecks between a coordinator and the replicas, unless at most `spare` are unusable."""
         bottlenecks = []
         unusable = 0
-        for name in self._replicas[shard]:
+        for name in replicas:
             if name == coordinator:
                 continue
             if not self._servers.talk(coordinator, name):
@@ -111,7 +152,7 @@ class RequestPaths:
             elif found := self._on_hop(coordinator, name):
                 unusable += 1
                 bottlenecks += found
-        return bottlenecks if unusable > self._spare_replicas else []
+        return bottlenecks if unusable > spare else []
 
     def _worst(self, on_path: Sequence[Bottleneck], leader: str) -> Obstacle:
         """Describe the bottleneck with the longest delay, together with the others of its kind on the path."""
@@ -139,3 +180,11 @@ class RequestPaths:
                 end, peer = peer, end
             peers.setdefault(end, set()).add(peer)
         return tuple(Missing(name, DEGRADED, tuple(sorted(peers[name]))) for name in sorted(peers))
+
+
+def _as_seen_from_behind(obstacle: Obstacle) -> Obstacle:
+    """Describe a shard's obstacle for the shards that queue behind it. They need not use the links that it names."""
+    cause = obstacle.cause
+    if not any(absentee.peers for absentee in cause.missing):
+        return obstacle
+    return obstacle._replace(cause=replace(cause, reason=Reason.BEHIND_STUCK_WRITE, subject=""))

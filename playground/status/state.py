@@ -93,6 +93,16 @@ class Leader(NamedTuple):
     works: bool
 
 
+class Route(NamedTuple):
+    """The servers that one pending request needs, in a service in which any server can coordinate it."""
+
+    shard: str
+    coordinator: str
+    replicas: tuple[str, ...]
+    needed: int
+    """How many of the `replicas` must respond."""
+
+
 class Heading(NamedTuple):
     """The heading of a service's dashboard tile: the kind of system, and the real system that it models."""
 
@@ -124,6 +134,8 @@ class ServiceState:
     """Whether a member can lead. Only then does the timeline follow the service's turns."""
     has_shards: ClassVar[bool] = False
     """Whether clients talk to the `shard_leaders`, and not to the service's leader."""
+    has_routes: ClassVar[bool] = False
+    """Whether `pending_routes` gives the servers that each shard's requests need."""
     lists_leaders: ClassVar[bool] = False
     """Whether a report lists the service's leaders. Other systems list them in their own section."""
     blocking: ClassVar[tuple[str, ...]] = ()
@@ -176,6 +188,11 @@ class ServiceState:
         if not member.leads:
             return False
         return (member.term,)  # In a tuple, so that a leader's term of 0 or None differs from the results above.
+
+    @classmethod
+    def ballot(cls, machine: Any) -> tuple[int, str] | None:
+        """Return a server's term and its vote in that term; None if it has not voted, or if votes cannot split."""
+        return None
 
     @classmethod
     def is_served(cls, outcome: str, reason: str) -> bool:
@@ -243,6 +260,10 @@ class ServiceState:
     def why_leaderless(self) -> str:
         """What prevents an election, as a clause; empty if nothing does."""
         return ""
+
+    def has_split_vote(self, candidate: str, term: int) -> bool:
+        """Return whether a candidate reaches a quorum, but its votes in `term` are divided so that no one can win."""
+        return False
 
     @property
     def shard_leaders(self) -> Mapping[Any, str]:
@@ -418,6 +439,11 @@ class ServiceState:
         machine = timeline.servers.world.nodes[client].machines[timeline.servers.service]
         unwrapped = getattr(machine, "client", machine)  # A workload wraps its client.
         return [(client, server) for server in getattr(unwrapped, "awaited_servers", ())]
+
+    @classmethod
+    def pending_routes(cls, timeline: Past, client: str) -> list[Route]:
+        """Return the routes of a running client's oldest pending requests, if the service `has_routes`."""
+        return []
 
     @cached_property
     def retry_time(self) -> int | None:

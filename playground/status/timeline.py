@@ -19,6 +19,7 @@ from playground.status.state import ServiceState
 from playground.status.values import Health
 
 MAX_LEADERSHIPS = MAX_EPISODES = 200
+MAX_SPLIT_VOTES = 10_000
 MAX_CHANGES = 1_000
 """The most changes of health. Beyond that, the older half becomes coarser."""
 SAMPLES = 40
@@ -57,6 +58,10 @@ class Timeline:
         """A leadership lasts until its server steps down, goes down or is replaced, even while it cannot commit."""
         self.elected: list[Leadership] = []
         """The first leadership of each term."""
+        self.split_votes: deque[int] = deque(maxlen=MAX_SPLIT_VOTES)
+        """When each term's votes turned out to be split."""
+        self._split_term = 0
+        self._ballots: dict[str, tuple[int, str]] = {}
         self.seat = Seat(servers.world.now)
         self.shards: dict[Any, Seat] = {}
         self.memory: Any = None
@@ -128,6 +133,20 @@ class Timeline:
             self.take()
         elif self._disturbed_at is not None:
             self.take()
+        if not self.seat.leader:
+            self._count_vote(seen)
+
+    def _count_vote(self, turn: Turn) -> None:
+        """Record a split vote if this turn has cast the vote after which no candidate can win its term."""
+        ballot = self.kind.ballot(self._nodes[turn.node].machines[self._service])
+        if ballot is None or ballot == self._ballots.get(turn.node):
+            return
+        self._ballots[turn.node] = ballot
+        term, candidate = ballot
+        has_rival = any(other_term == term and choice != candidate for other_term, choice in self._ballots.values())
+        if has_rival and term > self._split_term and self.state().has_split_vote(candidate, term):
+            self._split_term = term
+            self.split_votes.append(turn.at)
 
     def _disturb(self, seen: Observation) -> None:
         """Note a fault or a crash.

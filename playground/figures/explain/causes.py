@@ -32,13 +32,14 @@ def phases_of(interval: Interval, context: ServiceContext, clients: Collection[s
     phases: list[CausePhase] = []
     first: Diagnosis | None = None
     """The one in which the servers first could not serve it."""
-    was_cut = False
+    cut_off: set[str] = set()
     for time, diagnosis in context.diagnoses.between(interval.since, interval.until):
         if first is None and diagnosis.of_servers(*interval.part):
             first = diagnosis
         cause = _cause_in(diagnosis, interval, clients)
-        was_cut |= cause is not None and any(absence.state == CUT_OFF for absence in cause.missing)
-        if cause is None and was_cut and diagnosis.is_backing_off:
+        if cause is not None:
+            cut_off.update(absence.node for absence in cause.missing if absence.state == CUT_OFF)
+        elif diagnosis.is_backing_off and _has_reconnected(cut_off, diagnosis):
             cause = Cause(Reason.TCP_BACKOFF)
         if cause is not None:
             _extend(phases, CausePhase(cause, time.start, time.stop))
@@ -52,7 +53,21 @@ def phases_of(interval: Interval, context: ServiceContext, clients: Collection[s
 
 def all_phases_of(interval: Interval, context: ServiceContext, clients: Collection[str]) -> list[CausePhase]:
     """Return the `phases_of` an outage, together with the slow disks, nodes and links that explain the rest of it."""
-    return with_obstacles(phases_of(interval, context, clients), interval, context, clients)
+    phases = [_with_split_votes(phase, context) for phase in phases_of(interval, context, clients)]
+    return with_obstacles(phases, interval, context, clients)
+
+
+def _with_split_votes(phase: CausePhase, context: ServiceContext) -> CausePhase:
+    if phase.cause.reason not in (Reason.ELECTION, Reason.LEADER_LOST):
+        return phase
+    count = sum(phase.since <= at < phase.until for at in context.split_votes)
+    return replace(phase, cause=replace(phase.cause, split_votes=count))
+
+
+def _has_reconnected(cut_off: set[str], diagnosis: Diagnosis) -> bool:
+    """Return whether the links of any of these servers and clients work again."""
+    still_missing = {absence.node for absence in diagnosis.missing}
+    return bool(cut_off - still_missing - {*diagnosis.isolated})
 
 
 def _full_queues(interval: Interval, context: ServiceContext) -> list[CausePhase]:

@@ -11,7 +11,7 @@ from playground.figures.measure.intervals import Interval, joined, times_of
 from playground.figures.measure.service_context import ServiceContext
 from playground.figures.measure.summary import OutageLog
 from playground.figures.record import CausePhase
-from playground.status.causes import Cause, common_cause
+from playground.status.causes import Cause, Reason, common_cause
 from playground.status.slow_threshold import CLIENT_IDLE_TIME, HOPS, LONG, VERY_LONG
 from playground.status.state import WHOLE
 
@@ -59,7 +59,8 @@ def with_obstacles(
         gap = gaps.pop()
         if len(gap) < shortest_gap:
             continue
-        samples = list(_obstacle_phases(context, clients, outage.shard, gap, wait))
+        is_exact = context.has_routes and bool(found)
+        samples = list(_obstacle_phases(context, clients, outage.shard, gap, wait, is_exact=is_exact))
         samples = samples or list(_diagnosed_phases(context, clients, outage.shard, gap))
         if samples:
             phase = _longest_phase(samples)
@@ -70,14 +71,29 @@ def with_obstacles(
 
 
 def _obstacle_phases(
-    context: ServiceContext, clients: Collection[str], shard: str, time: range, wait: int
+    context: ServiceContext, clients: Collection[str], shard: str, time: range, wait: int, *, is_exact: bool = False
 ) -> Iterator[CausePhase]:
-    """Yield the obstacles of these clients that are severe enough to make a request `wait` for this long."""
+    """Yield the obstacles of these clients that are severe enough to make a request `wait` for this long.
+
+    An obstacle of the whole service may be on links that the shard does not use. It counts only if the shard has none
+    of its own, and never with `is_exact`.
+    """
+    of_shard: list[CausePhase] = []
+    of_service: list[CausePhase] = []
     for part, obstacles in context.obstacles.between(time.start, time.stop):
         for client in clients:
-            for obstacle in _for_shard(obstacles.get(client, {}), shard):
-                if HOPS * obstacle.delay >= wait:
-                    yield CausePhase(obstacle.cause, part.start, part.stop)
+            for key, obstacle in obstacles.get(client, {}).items():
+                if HOPS * obstacle.delay < wait:
+                    continue
+                if shard in (key, WHOLE):
+                    of_shard.append(CausePhase(obstacle.cause, part.start, part.stop))
+                elif key == WHOLE and not is_exact:
+                    of_service.append(CausePhase(obstacle.cause, part.start, part.stop))
+
+    phases = of_shard or of_service
+    # One client's isolation does not explain why the others were not served.
+    shared = [phase for phase in phases if phase.cause.reason is not Reason.CLIENT_CUT_OFF]
+    yield from shared if shared and len(clients) > 1 else phases
 
 
 def _diagnosed_phases(

@@ -90,6 +90,8 @@ class ObstacleSampler:
         for client in filter(timeline.servers.runs, timeline.servers.clients):
             hops = timeline.kind.pending_hops(timeline, client)
             obstacles[client] = self._paths.obstacles(client, hops)
+            if routes := timeline.kind.pending_routes(timeline, client):
+                obstacles[client] = obstacles[client] | self._paths.on_routes(client, routes)
         return obstacles
 
     def _find_faulty_links(self) -> None:

@@ -47,6 +47,8 @@ class ServerWatch:
             load=load.congestion if load else None,
             obstacles=ObstacleLog(),
             traffic=TopicTraffic(),
+            split_votes=timeline.split_votes,
+            has_routes=state.has_routes,
         )
         self.down = DownShards(timeline.slow_threshold)
         self.unavailabilities = UnavailabilityTracker(timeline)

@@ -39,6 +39,10 @@ class ServiceContext(NamedTuple):
     """What the clients' requests were waiting for. The default stays empty."""
     traffic: TopicTraffic = TopicTraffic()
     """Which topics have traffic. The default has no topics."""
+    split_votes: Sequence[int] = ()
+    """When the votes of an election were split."""
+    has_routes: bool = False
+    """Whether the `obstacles` have those of each shard, beside those of the whole service."""
 
     def is_down(self, part: Part) -> bool:
         """Whether the servers cannot serve the part now."""

@@ -16,7 +16,7 @@ from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.commands.standing_faults import Place
 from playground.runs.incidents.record import Trigger
 from playground.session.language.values import OnPoint, SetLoad
-from playground.status.causes import NO_SPACE, OVERLOADED, QUEUEING, Cause, Missing, Reason
+from playground.status.causes import NEW_REPLICA, NO_SPACE, OVERLOADED, QUEUEING, REMOVED, Cause, Missing, Reason
 from playground.status.servers import CUT_OFF, PARTLY_CUT_OFF
 
 _Kind = tuple[Target, Harm]
@@ -58,6 +58,8 @@ _BY_LIKELIHOOD = (_STOPPED + _PAUSED, _CUT, _FULL_DISK, _SLOW + _SLOW_DISK + _LO
 """The same for a state that follows from some other, such as "fenced" or "out of sync"."""
 _COUNTING = (Reason.NO_MAJORITY, Reason.NO_QUORUM, Reason.NO_CONTROLLER, Reason.TOO_FEW_IN_SYNC)
 """The reasons that hold while fewer than `Cause.needed` of `Cause.total` nodes are available."""
+_CHANGES_BY_STATE = {REMOVED: ("remove node", "members"), NEW_REPLICA: ("add node", "remove node", "reassign")}
+"""The verbs of the membership changes that put a node into each of these states."""
 
 
 class _Entry(NamedTuple):
@@ -167,6 +169,8 @@ class FaultIndex:
 
     def _holding(self, absentee: Missing, reason: Reason, at: int) -> list[FaultSpan]:
         """Return the faults that have put a node into its state."""
+        if absentee.state in _CHANGES_BY_STATE:
+            return self._member_change(absentee, at)
         known = _BY_STATE.get(absentee.state) or _BY_REASON.get(reason)
         started = [entry for entry in self._by_node.get(absentee.node, ()) if entry.part.since <= at]
         started = [narrowed for entry in started if (narrowed := self._towards_peers(entry, absentee)).places]
@@ -189,6 +193,15 @@ class FaultIndex:
             return []
         last_end = max(min(entry.part.until, at) for entry in candidates)
         return _covering([entry for entry in candidates if entry.part.until >= last_end])
+
+    def _member_change(self, absentee: Missing, at: int) -> list[FaultSpan]:
+        """Return the last membership change that can have put a node into its state; none if there is no such."""
+        verbs = _CHANGES_BY_STATE[absentee.state]
+        changes = [span for span in self._commands if span.since <= at and span.verb in verbs]
+        if absentee.state == REMOVED:
+            # `members` lists the voters that stay.
+            changes = [span for span in changes if (absentee.node in span.targets) != (span.verb == "members")]
+        return changes[-1:]
 
     def _towards_peers(self, entry: _Entry, absentee: Missing) -> _Entry:
         """Keep only the links that matter: those to the peers that the cause names, or else those to servers."""

@@ -84,8 +84,18 @@ class KeeperState(ElectionState):
         return self.world.transport is not None and self.service in self.world.transport.services
 
     @property
-    def _is_backing_off(self) -> bool:
-        return self.world.transport is not None and self.world.transport.is_backing_off(self.service)
+    def _awaits_retransmission(self) -> bool:
+        """Whether every quorum that could elect a leader needs a connection that is in TCP's backoff."""
+        if self.world.transport is None:
+            return False
+        stalled = {
+            frozenset((link.source, link.target)) for link in self.world.transport.links_in_backoff(self.service)
+        }
+        for name in self.eligible:
+            connected = [peer for peer in self.reached(name) if frozenset((name, peer)) not in stalled]
+            if self.has_quorum(connected):
+                return False
+        return bool(stalled)
 
     @property
     def _sync_timeout(self) -> str:
@@ -106,7 +116,7 @@ class KeeperState(ElectionState):
         match causes.get(WHOLE):
             case Cause(Reason.LEADER_LOST, [old]) as cause if self._is_zookeeper and not self.servers.refuses(old.node):
                 return {WHOLE: replace(cause, timeout=self._sync_timeout)}
-            case Cause(Reason.LEADER_LOST | Reason.ELECTION) if self._is_backing_off:
+            case Cause(Reason.LEADER_LOST | Reason.ELECTION) if self._awaits_retransmission:
                 return {WHOLE: Cause(Reason.TCP_BACKOFF)}
         return causes
 

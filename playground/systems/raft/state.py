@@ -60,6 +60,11 @@ class RaftState(ElectionState):
         return state.leading is not None and (state.current_term, state.log.configuration)
 
     @classmethod
+    def ballot(cls, machine: RaftMachine) -> tuple[int, str] | None:
+        state = machine.state
+        return (state.current_term, state.voted_for) if state.voted_for else None
+
+    @classmethod
     def inputs(cls, machine: Any) -> object:
         if not isinstance(machine, RaftMachine):
             return None

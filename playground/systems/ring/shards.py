@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
+from itertools import islice
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.placement.ring import HashRing
+from algorithms.ring.client import RingClient
 from algorithms.ring.commands import Delete, Read, Write
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
@@ -16,11 +18,14 @@ from algorithms.ring.table import Ring, placement
 from nodes.world import World
 from playground.status.causes import CLOSED, NO_SPACE, TAKEN_FOR_DEAD, Cause, Missing, Reason, missing_among
 from playground.status.servers import Servers
-from playground.status.state import WHOLE
+from playground.status.state import WHOLE, Route
 from playground.systems.ring.lookup import table
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
+
+MOST_ROUTES = 16
+"""The most pending requests of a client whose routes are read at one time. An overload has thousands."""
 
 
 @lru_cache(maxsize=4)
@@ -38,6 +43,29 @@ def range_of(world: World, service: ServiceSpec, command: Record) -> tuple[str, 
     assert isinstance(settings, RingSettings), f"A ring is set by RingSettings, not by {settings}."
     placed = placement(ring.members, settings)
     return (range_names(placed)[placed.range_of(placed.position(command.key))],)
+
+
+def pending_routes(world: World, service: ServiceSpec, client: str) -> list[Route]:
+    """Return the range, coordinator and replicas of a client's oldest pending reads and writes."""
+    machine = world.nodes[client].machines[service.name]
+    unwrapped = getattr(machine, "client", machine)  # A workload wraps its client.
+    pending = list(islice(unwrapped.pending_requests, MOST_ROUTES)) if isinstance(unwrapped, RingClient) else []
+    ring = table(world, service.name) if pending else None
+    if ring is None or not ring.members:
+        return []
+    settings = service.settings
+    assert isinstance(settings, RingSettings), f"A ring is set by RingSettings, not by {settings}."
+    placed = placement(ring.members, settings)
+
+    routes = []
+    for request in pending:
+        command = request.command
+        if request.server and isinstance(command, Read | Write | Delete):
+            number = placed.range_of(placed.position(command.key))
+            replicas = tuple(placed.preference_list_at(number, settings.n))
+            needed = (command.quorum.r or settings.r) if request.is_read else (command.quorum.w or settings.w)
+            routes.append(Route(range_names(placed)[number], request.server, replicas, needed))
+    return routes
 
 
 def down_ranges(

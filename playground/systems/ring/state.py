@@ -34,7 +34,7 @@ from algorithms.ring.view import RingClientView
 from playground.status.causes import Cause, Reason, missing_among
 from playground.status.member_changes import ChangeStatus, Obstacle
 from playground.status.servers import SPLIT
-from playground.status.state import WHOLE, Heading, Member, Past, ServiceState
+from playground.status.state import WHOLE, Heading, Member, Past, Route, ServiceState
 from playground.status.unavailability import MissingResource, Unavailability, Work
 from playground.status.values import DETECTING, SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
@@ -44,7 +44,14 @@ from playground.systems.ring.movement import Change, copies_of, movement
 from playground.systems.ring.narration.blocked_move import BlockedMove, blocked_move, unfinished_gainers
 from playground.systems.ring.narration.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.recovery import why_not_calm
-from playground.systems.ring.shards import down_for_coordinators, down_ranges, range_names, range_of, unreached_ranges
+from playground.systems.ring.shards import (
+    down_for_coordinators,
+    down_ranges,
+    pending_routes,
+    range_names,
+    range_of,
+    unreached_ranges,
+)
 from playground.systems.ring.speculation import why_reads_miss_quorum
 
 MOST_COPIES = 10_000
@@ -81,6 +88,7 @@ class RingState(ServiceState):
 
     title = "the ring"
     shard_noun = "range"
+    has_routes = True
     # A large file takes long even in a healthy ring, so `_file_transfer_status` checks its chunks instead.
     blocking = ("file-put", "file-get")
     moving_verbs = ("add node", "remove node", "weight")
@@ -197,6 +205,11 @@ class RingState(ServiceState):
     def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
         """Return the key ranges that a client's request needs."""
         return range_of(timeline.servers.world, timeline.spec, command)
+
+    @classmethod
+    def pending_routes(cls, timeline: Past, client: str) -> list[Route]:
+        """Return the coordinator and the replicas of each of a client's oldest pending requests."""
+        return pending_routes(timeline.servers.world, timeline.spec, client)
 
     @property
     def shards(self) -> Collection[str]:

@@ -6,10 +6,12 @@ from collections.abc import Collection, Iterator, Mapping
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.machine import BrokerMachine
-from algorithms.broker.replica import NEVER, LeaderState
+from algorithms.broker.replica import NEVER, Following, LeaderState
+from algorithms.broker.replication.throttling import rates_of
 from algorithms.broker.state import State
+from algorithms.broker.topics import TopicPartition
 from playground.status.bottlenecks import Bottleneck
-from playground.status.causes import Cause, Reason
+from playground.status.causes import NEW_REPLICA, Cause, Missing, Reason
 from playground.status.slow_threshold import HOPS, VERY_LONG
 from playground.status.state import WHOLE, Past
 from playground.systems.broker.language.verbs import write_partition
@@ -37,7 +39,48 @@ def held_up_partitions(timeline: Past, leaders: Mapping[str, str], down: Collect
                 found[shard] = Cause(Reason.LEADER_UNKNOWN)
             elif target in blocked:
                 found[shard] = Cause(Reason.BEHIND_STUCK_WRITE)
+            elif throttled := _throttled_replicas(timeline, target, partition):
+                found[shard] = Cause(Reason.THROTTLED_REPLICA, throttled)
     return found
+
+
+def _throttled_replicas(timeline: Past, leader: str, partition: TopicPartition) -> tuple[Missing, ...]:
+    """Return the new replicas of a reassignment at which the high watermark has stopped, because they are throttled."""
+    servers = timeline.servers
+    machine = servers.world.machine(leader, servers.service)
+    if not isinstance(machine, BrokerMachine):
+        return ()
+    broker = machine.state
+    replica = broker.replicas.get(partition)
+    record = broker.image.partitions.get(partition)
+    if replica is None or record is None or replica.leading is None or not replica.leading.delayed:
+        return ()
+
+    throttled = []
+    for follower, progress in replica.leading.followers.items():
+        is_in_sync = follower in replica.leading.in_sync_replicas
+        is_awaited = is_in_sync or progress.has_caught_up
+        if not is_awaited or progress.log_end_offset > replica.high_watermark or not servers.talk(leader, follower):
+            continue
+        has_quota = follower in record.adding and any(rates_of(record, broker.settings))
+        is_lagging = broker.now - progress.last_caught_up >= timeline.slow_threshold
+        is_held_by_quota = has_quota and is_lagging and not is_in_sync
+        own = servers.world.machine(follower, servers.service)
+        if is_held_by_quota or (isinstance(own, BrokerMachine) and _pauses_after_fetch(own.state, partition, progress)):
+            throttled.append(Missing(follower, NEW_REPLICA))
+    return tuple(throttled)
+
+
+def _pauses_after_fetch(follower: State, partition: TopicPartition, progress: Following) -> bool:
+    """Return whether a throttle without quotas keeps a follower from reporting the records that it has fetched.
+
+    The partition then also misses the long poll that starts during the pause, even if the reassignment ends meanwhile.
+    """
+    replica = follower.replicas.get(partition)
+    if replica is None or replica.log.end_offset <= progress.log_end_offset or replica.leader not in follower.fetchers:
+        return False
+    paused_until = follower.fetchers[replica.leader].waiting_until.get(partition)
+    return paused_until is not None and follower.now < paused_until + follower.settings.replica_fetch_wait_max
 
 
 def awaited_fetches(timeline: Past) -> Iterator[Bottleneck]:
