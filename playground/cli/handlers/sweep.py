@@ -20,9 +20,6 @@ from playground.cli.handlers.sweep_files import Files, as_case
 from playground.debug.reports.cases import annotate
 from playground.extras.own_code.options import Limits
 from playground.extras.own_code.preparation import Experiment, prepare_scenario
-from playground.extras.own_code.report import search_text
-from playground.extras.own_code.saving import how_to_look, saved
-from playground.extras.own_code.search import Examination
 from playground.io.errors import BUG, BadInput, how_to_install
 from playground.io.escaping import brief
 from playground.io.processes import Workers, cores, processes
@@ -41,6 +38,7 @@ from playground.search.sweeps.outcomes import Outcomes
 from playground.search.sweeps.progress import SweepProgress
 from playground.search.sweeps.store import Store, Summary, open_store, usual_path
 from playground.search.sweeps.sweep import Sweep
+from playground.search.sweeps.unmeasured import without_unused_meters
 from playground.session.own_code import SECRET, NodeOptions, node_options
 
 USUAL_SEEDS = 100
@@ -132,7 +130,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
             follower = Follower(scenarios, store, SweepProgress(total, limit), files.speak, options.known)
             for outcomes, before in zip(follower.outcomes.values(), evidence, strict=False):
                 outcomes.evidence = before
-            sweep = Sweep(scenarios, seeds, workers, mixes=options.profile is None)
+            sweep = Sweep(list(map(without_unused_meters, scenarios)), seeds, workers, mixes=options.profile is None)
             try:
                 state = follower.follow(sweep, workers, options.until_failure)
             except BadInput as error:
@@ -172,6 +170,11 @@ def _searched(experiment: Experiment, options: Options, limit: float, files: Fil
 
     Returns the scenario of its failure, if there is one; the sweep then runs only that. Its doubts are the sweep's too.
     """
+    # Imported lazily, because only a user's node needs them.
+    from playground.extras.own_code.report import search_text
+    from playground.extras.own_code.saving import how_to_look, saved
+    from playground.extras.own_code.search import Examination
+
     examination = Examination(experiment, Limits(options.jobs or cores(), search_time=limit / 2)).run()
     files.speak(search_text(examination))
     if (failure := next(iter(examination.failures), None)) is None:

@@ -27,7 +27,14 @@ from playground.figures.recovery import RecoveryWork
 from playground.io.deadline import check_time
 from playground.runs.checking.checked_service import checked_service
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
-from playground.runs.commands.fault_spans import FaultSpan, fault_spans, repair_spans, testing_times, with_events
+from playground.runs.commands.fault_spans import (
+    FaultSpan,
+    fault_spans,
+    fault_times,
+    long_enough_to_test,
+    repair_spans,
+    with_events,
+)
 from playground.runs.commands.given_commands import GivenCommand, given_commands
 from playground.runs.commands.halts import Halts
 from playground.session.language.validity import checks_of
@@ -58,7 +65,8 @@ class CheckedSession:
     """One cluster with one seed, checked and measured. All times are microseconds.
 
     `given` is the path of the file that commands call `input`. `observers` see everything, from the first boot on.
-    Without `checks_invariants`, the check `lemmas` is not made, and has no result.
+    Without `checks_invariants`, the check `lemmas` is not made, and has no result. Without `is_measured`, there are no
+    meters, and so no figures.
     """
 
     def __init__(
@@ -68,6 +76,7 @@ class CheckedSession:
         given: str = "",
         observers: Sequence[Observer | Watch] = (),
         checks_invariants: bool = True,
+        is_measured: bool = True,
     ) -> None:
         self._left_out = () if checks_invariants else (INVARIANTS,)
         self._services = [checked_service(spec, service.name, system_of(service.kind)) for service in spec.services]
@@ -76,23 +85,24 @@ class CheckedSession:
         self.session = session = Session(spec, seed, (*histories, *observers), given, stops_at_boot=True)
         self._attach_checkers()
         self._first_nodes = session.world.names
-        self._halts = Halts(session).found
+        self._halts = Halts(session).found if is_measured else []
+        timelines = session.timelines if is_measured else {}
         meters = {
             name: ServiceMeter(timeline, spec.work(name), skips_start=spec.script_rules, limits=spec.load)
-            for name, timeline in session.timelines.items()
+            for name, timeline in timelines.items()
         }
         self.recovery = {name: RecoveryWork(session, name, meter) for name, meter in meters.items()}
-        followers = {name: session.system(name).inspection.deliveries(session, name) for name in session.timelines}
+        followers = {name: session.system(name).inspection.deliveries(session, name) for name in meters}
         self._deliveries = {name: deliveries for name, deliveries in followers.items() if deliveries is not None}
-        self.measurements = {
-            service.name: Measurement(meters[service.name], service.checkers) for service in self._services
-        }
+        checkers = {service.name: service.checkers for service in self._services}
+        self.measurements = {name: Measurement(meter, checkers[name]) for name, meter in meters.items()}
         for name, meter in meters.items():
             session.world.add_observer(meter.watch(self._measurer(name)))
         removed = partial(removed_nodes, session)
         self.balance = {name: BalanceMeter(session, name, meter, removed) for name, meter in meters.items()}
         session.play_head_start()
-        self.provide(session, self)
+        if is_measured:
+            self.provide(session, self)
         self._looked_at = 0
         self._last_step: tuple[int, int] | None = None
         """The number of interventions and the time when the settle phase began."""
@@ -254,7 +264,8 @@ class CheckedSession:
 
     def fault_spans(self) -> tuple[FaultSpan, ...]:
         """When each fault was in force up to the final healing, and when nodes had crashed or been removed."""
-        return with_events(self._spans_of_commands(), self._halts, self.recovery, self._healed_at)
+        spans = fault_spans(self._before_settling(), self._healed_at, self._first_nodes, self._halts)
+        return with_events(spans, self._halts, self.recovery, self._healed_at)
 
     def repair_spans(self) -> tuple[FaultSpan, ...]:
         """The repairs before the final healing."""
@@ -264,20 +275,18 @@ class CheckedSession:
         """The faults, repairs and requests up to the final healing, without the commands that they have implied."""
         return given_commands(self._before_settling(), self._first_nodes, self._halts)
 
-    def _spans_of_commands(self) -> tuple[FaultSpan, ...]:
-        return fault_spans(self._before_settling(), self._healed_at, self._first_nodes, self._halts)
-
-    def _first_and_all_spans(self) -> Iterator[Sequence[FaultSpan]]:
+    def _first_and_all_fault_times(self) -> Iterator[list[range]]:
         """Random faults are hundreds of commands, and each must be parsed. The first few usually answer a question."""
         commands = self._before_settling()
         if len(commands) > FIRST_COMMANDS:
-            yield fault_spans(commands[:FIRST_COMMANDS], commands[FIRST_COMMANDS].at, self._first_nodes)
-        yield self._spans_of_commands()
+            first = given_commands(commands[:FIRST_COMMANDS], self._first_nodes)
+            yield fault_times(first, commands[FIRST_COMMANDS].at)
+        yield fault_times(self.given_commands(), self._healed_at)
 
     def _experience(self, name: str) -> Experience:
         experience = self.measurements[name].experience(self._now)
-        for spans in self._first_and_all_spans():
-            times = testing_times(spans, has_workload=bool(self.session.spec.work(name)))
+        for all_times in self._first_and_all_fault_times():
+            times = long_enough_to_test(all_times, has_workload=bool(self.session.spec.work(name)))
             if experience.was_asked_in(times):
                 return experience
         return experience.untested() if times else experience
@@ -286,7 +295,7 @@ class CheckedSession:
         self, experiences: Mapping[str, Experience], results: Mapping[str, Sequence[CheckResult]]
     ) -> dict[str, ServiceFigures]:
         found = {}
-        for service in (service for service in self._services if service.name in results):
+        for service in (service for service in self._services if service.name in experiences):
             name = service.name
             checking = service.kind.checking
             figures = self.measurements[name].with_harm(experiences[name], checking, service.checkers, results[name])

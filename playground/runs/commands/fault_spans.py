@@ -133,9 +133,19 @@ def with_events(
 
 
 def testing_times(faults: Sequence[FaultSpan], has_workload: bool) -> list[range]:
+    """Return the times of those faults that are `long_enough_to_test`."""
+    return long_enough_to_test([range(span.since, span.until) for span in faults], has_workload)
+
+
+def long_enough_to_test(times: Sequence[range], has_workload: bool) -> list[range]:
     """When a service has to be asked for its outages to count. A short fault may fall between a workload's requests."""
     shortest = CLIENT_IDLE_TIME if has_workload else 0
-    return [range(span.since, span.until) for span in faults if span.until - span.since > shortest]
+    return [time for time in times if len(time) > shortest]
+
+
+def fault_times(commands: Sequence[GivenCommand], end: int) -> list[range]:
+    """Return only the times of the `fault_spans`. Their labels and parts cost far more."""
+    return [range(given.recorded.at, given.until(end)) for given in commands if has_span(given)]
 
 
 def fault_spans(
@@ -163,7 +173,7 @@ def has_span(given: GivenCommand) -> bool:
     recorded = given.recorded
     if not recorded.is_request or is_socket_line(recorded.text):
         return given.is_fault
-    ask = parse(recorded.text)
+    ask = given.command
     if not isinstance(ask, Ask):
         return False
     verb = verb_of(ask.request)
@@ -175,9 +185,10 @@ def has_span(given: GivenCommand) -> bool:
 def span_of(fault: GivenCommand, end: int, startups: Sequence[Halt] = ()) -> FaultSpan:
     """Return the span of a fault in a run that goes up to the instant `end` and has these start-ups of nodes."""
     recorded = fault.recorded
-    command = _with_stars(recorded, fault.nodes)
+    typed = _as_typed(recorded)
+    command = _with_stars(fault.command, typed, fault.nodes)
     targets = tuple(dict.fromkeys(_targets(command)))
-    typed = _as_typed(recorded) if ZONE in recorded.typed else None  # Parsing is slow, and only zones matter here.
+    with_zones = typed if ZONE in recorded.typed else None
     until = fault.until(end)
     span = FaultSpan(
         command_label(recorded, command),
@@ -186,8 +197,8 @@ def span_of(fault: GivenCommand, end: int, startups: Sequence[Halt] = ()) -> Fau
         targets=targets,
         services=_touched_services(fault),
         place=fault.place,
-        description=describe(command, typed),
-        short_description=describe(command, typed, is_short=True),
+        description=describe(command, with_zones),
+        short_description=describe(command, with_zones, is_short=True),
         parsed=command,
         parts=tuple(parts_of_command(fault, command, until)),
     )
@@ -216,7 +227,7 @@ def _with_startups(span: FaultSpan, startups: Sequence[Halt], end: int) -> Fault
 
 def _touched_services(given: GivenCommand) -> tuple[str, ...]:
     """The services that are asked for a change, or in which a fault acts. Empty if it acts on what they all share."""
-    command = parse(given.recorded.text)
+    command = given.command
     if isinstance(command, Ask):
         further = [parse(recorded.text) for recorded in given.further]
         services = [ask.service or "" for ask in (command, *further) if isinstance(ask, Ask)]
@@ -258,11 +269,10 @@ def _targets(command: Command) -> tuple[str, ...]:
     return ()
 
 
-def _with_stars(command: Intervention, nodes: Sequence[str]) -> Command:
+def _with_stars(done: Command, as_typed: Command | None, nodes: Sequence[str]) -> Command:
     """The command with `*` for all nodes, where the recording has listed them."""
-    done = parse(command.text)
     everyone = (Some(Choice.EVERYONE),)
-    match done, _as_typed(command):
+    match done, as_typed:
         case Partition(sides), Partition(typed) if len(typed) == len(sides):
             pairs = zip(typed, sides, strict=True)
             return Partition(tuple(said if said == everyone else side for said, side in pairs))

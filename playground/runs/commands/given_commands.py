@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from nodes import faults
 from playground.runs.commands.halts import Halt
@@ -38,6 +39,11 @@ class GivenCommand:
     """The other commands of a change of members."""
     replaced_at: int | None = None
     """For a partition whose `for` has ended under a later partition: when that one began."""
+
+    @cached_property
+    def command(self) -> Command:
+        """The recorded command as a value."""
+        return parse(self.recorded.text) if self.standing is None else self.standing.command
 
     def until(self, end: int) -> int:
         """When it has stopped being in force, in a run that goes up to the instant `end`."""

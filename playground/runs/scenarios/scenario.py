@@ -207,6 +207,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """The question in a script's first line, if any. It replaces the script's name at the start of the title."""
     eases_at_once: bool = False
     """Whether the settle phase starts by lowering the load, as it would for a service that was omitted."""
+    is_measured: bool = True
+    """Whether runs have meters. Without them, a result has its checks and its digest, but no metrics."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
