@@ -149,7 +149,7 @@ class Comparison:
                 previewed = finished
             return ""
 
-        runner = partial(run_seed, with_fault_phase=self.with_impact)
+        runner = partial(run_seed, with_fault_phase=self.with_impact, with_incidents=True)
         with without_secret(), hired(self._request.jobs, self._request.dask, progress.total) as workers:
             return follow(Sweep(scenarios, self._seeds, workers, runner=runner), workers, progress, take) != INTERRUPTED
 

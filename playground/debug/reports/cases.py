@@ -9,15 +9,19 @@ from contextlib import suppress
 from html import escape
 from typing import NamedTuple
 
+from algorithms.machine import counted
 from playground.checks.verdict import CheckResult
-from playground.figures.record import ServiceFigures
+from playground.debug.travel.incident_readings import longest_outage
+from playground.figures.record import Outage, Period, ServiceFigures
 from playground.figures.words.labels import MEASURES, numbers_of
 from playground.figures.words.outages import extent_of
 from playground.io.escaping import visible_lines
 from playground.io.terminal import WorkflowCommand
-from playground.runs.playing.result import RunResult
-from playground.runs.reports.sentences import check_lines
+from playground.runs.playing.result import STEPS, RunResult
+from playground.runs.reports.sentences import check_lines, failed_lines
 from playground.runs.scenarios.scenario import Scenario
+from playground.runs.steps.claims import which_step
+from playground.session.language import write_duration
 
 
 class Case(NamedTuple):
@@ -66,24 +70,50 @@ def _in_full(check: CheckResult) -> str:
 
 
 def suite_of(result: RunResult, seconds: float) -> Suite:
-    """A run, with a case for each check. A check that could not decide is an error."""
-    cases = [Case(check.name, check.verdict, _in_full(check), result.repeat) for check in result.checks]
+    """A run, with a case for each check and for each failed line. A check that could not decide is an error."""
+    cases = [case for check in result.checks for case in _cases_of(check, result)]
     verdicts = [case.verdict for case in cases]
-    properties = {
-        f"{service}.{name}": value
-        for service, own in result.figures.items()
-        for name, value in _properties(own).items()
-    }
+    properties = {}
+    for service, figures in result.figures.items():
+        outages = figures.periods
+        if result.overview is not None:
+            outages = tuple(outage.period for outage in result.overview.incidents[service].outages)
+        properties |= {f"{service}.{name}": value for name, value in _properties(figures, outages).items()}
     failures = verdicts.count("fail")
     errors = verdicts.count("unknown")
     return Suite(result.scenario, len(cases), failures, errors, seconds, cases, properties)
 
 
-def _properties(figures: ServiceFigures) -> dict[str, object]:
+def _cases_of(check: CheckResult, result: RunResult) -> Iterator[Case]:
+    """Yield the case of a check. If several lines fail `steps`, each gets a case, and the first keeps that name."""
+    claims = failed_lines(result) if check.name == STEPS else []
+    if len(claims) < 2:
+        yield Case(check.name, check.verdict, _in_full(check), result.repeat)
+        return
+
+    sentences = {finding.which: finding.sentence for finding in reversed(check.findings)}
+    for claim in claims:
+        line = which_step(claim.line)
+        sentence = sentences.get(line, f"{line}: {claim.text} ({claim.detail})")
+        causes = (f"cause: {cause}" for cause in claim.causes)
+        complaint = "\n".join((f"violation: {sentence}, at {write_duration(claim.at)}", *causes))
+        yield Case(STEPS if claim is claims[0] else f"{STEPS} ({line})", "fail", complaint, result.repeat)
+
+
+def _properties(figures: ServiceFigures, outages: Sequence[Period]) -> dict[str, object]:
     counts = {name: getattr(figures, name) for name in ("requests", "served", "failed", "waiting")}
-    texts = {"outage_extent": figures.outage and extent_of(figures.outage, figures.shard_noun)}
+    outage = longest_outage(outages) if figures.outage else None
+    texts = {"outage_extent": outage and _extent(outage, figures.shard_noun)}
     texts["at_least"] = " ".join(name for name in figures.at_least if name in MEASURES)
     return {**counts, **numbers_of(figures), **{name: text for name, text in texts.items() if text}}
+
+
+def _extent(outage: Period, noun: str) -> str:
+    """Format what was down, as in `12 of 12 partitions` or `writes only`; empty for all of a service without shards."""
+    partial = extent_of(Outage(outage.since, outage.until, False, outage.shards, outage.shard_count, outage.only), noun)
+    if partial or outage.shard_count < 2:
+        return partial
+    return f"{outage.shard_count:,} of {counted(outage.shard_count, noun)}"
 
 
 # ---------------------------------------------------------------- JUnit

@@ -10,6 +10,7 @@ import msgspec
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.comparison import Divergence
 from playground.debug.travel.differences import CHECK, Cell, Column, Row
+from playground.debug.travel.fault_rows import FaultRows
 from playground.runs.reports.terminal import MARKS
 from playground.runs.scenarios.compared_designs import Design
 
@@ -45,8 +46,17 @@ def _columns(table: ComparisonTable, designs: Sequence[Design]) -> list[dict[str
             | {"shown": {label: it.answer if it.number is None else it.number for label, it in run.shown.items()}}
             for run in column.runs
         ]
-        columns.append({"settings": design, "verdict": table.outcomes[place], "figures": figures, "runs": runs})
+        facts = {"settings": design, "verdict": table.outcomes[place], "figures": figures, "runs": runs}
+        columns.append(facts | {"faults": [_fault(fault, place, column) for fault in table.all_faults]})
     return columns
+
+
+def _fault(fault: FaultRows, place: int, column: Column) -> dict[str, Any]:
+    """Return the metrics of one fault in the column at this place."""
+    figures: dict[str, dict[str, Any]] = {}
+    for row in fault.rows:
+        figures.setdefault(row.service, {})[row.figure] = _figure(row.cells[place], column)
+    return {"command": fault.fault.command, "at": fault.at, "figures": figures}
 
 
 def _figure(cell: Cell, column: Column) -> dict[str, Any]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from textwrap import wrap
 
 from playground.io.escaping import visible
 from playground.runs.reports.figure_table import table_lines
@@ -13,7 +14,22 @@ def grid_lines(grid: Sequence[tuple[str, ...]], width: int, designs: Sequence[De
     """Lay out the headings and the rows.
 
     If anything would wrap, and `designs` has the settings of each column, each setting gets a line with its values.
+    A row without values is the title of the rows below it, and may extend into their columns.
     """
+    titles = {}
+    narrow = list(grid)
+    for place, (label, *cells) in enumerate(grid):
+        if place and not any(cells):
+            titles[f"#{place}"] = label
+            narrow[place] = (f"#{place}", *cells)
+
+    lines = []
+    for line in _fitted_lines(narrow, width, designs):
+        lines += wrap(titles[line], width, subsequent_indent="  ") if line in titles else [line]
+    return lines
+
+
+def _fitted_lines(grid: Sequence[tuple[str, ...]], width: int, designs: Sequence[Design]) -> list[str]:
     (corner, *_), *rows = grid
     lines = table_lines(grid, width)
     settings = _setting_rows(designs)

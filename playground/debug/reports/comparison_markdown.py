@@ -11,7 +11,7 @@ from typing import NamedTuple, TypeVar
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.debug.reports.comparison_table import CHANCE, ComparisonTable
+from playground.debug.reports.comparison_table import BY_FAULT, CHANCE, ComparisonTable
 from playground.debug.travel.differences import CHECK, NETWORK, OUTAGE, SHOWN, Cell, Row
 from playground.debug.travel.fault_readings import AVAILABILITY
 from playground.io.markdown import Document
@@ -95,7 +95,7 @@ def as_markdown(subject: Subject, findings: Findings) -> str:
 
 
 def _add_setups(document: Document, subject: Subject) -> None:
-    """Describe each distinct cluster once, and then each distinct script, without the compared settings."""
+    """Describe each distinct cluster once, and then each distinct script, with a `compare` line for the settings."""
     scenarios = list(subject.scenarios.values())
     shared = tuple(setting for setting in scenarios[0].stated if all(setting in own.stated for own in scenarios))
     clusters: dict[Design, RunSetup] = {}
@@ -105,6 +105,8 @@ def _add_setups(document: Document, subject: Subject) -> None:
         setup = setup_of(replace(scenario, stated=shared), (*spec.nodes, *spec.clients))
         clusters[design] = replace(setup, script="")
         scripts[design] = setup.script.strip()
+    if len(set(scripts.values())) == 1:
+        scripts = {design: _with_compare_line(script, subject) for design, script in scripts.items()}
 
     if len(scenarios) > 1:
         document.paragraph(f"Configurations: {'; '.join(map(format_for_title, subject.scenarios))}.")
@@ -117,6 +119,23 @@ def _add_setups(document: Document, subject: Subject) -> None:
             document.code(script)
     if scenarios[0].chaos:
         document.paragraph("Each run also has random faults, which depend on its seed.")
+
+
+def _with_compare_line(script: str, subject: Subject) -> str:
+    """Add the line that makes a script run all configurations. It follows the `use` line, if there is one."""
+    values: dict[str, dict[str, None]] = {}
+    for design in subject.scenarios:
+        for setting in design:
+            key, _, value = setting.partition("=")
+            values.setdefault(key, {})[value] = None
+    alternatives = [f"{key}={','.join(own)}" for key, own in values.items() if len(own) > 1]
+    if not script or not alternatives:
+        return script
+
+    lines = script.splitlines()
+    first = next(iter(subject.scenarios.values()))
+    lines.insert(1 if first.cluster else 0, f"compare {' '.join(alternatives)}")
+    return "\n".join(lines)
 
 
 def _distinct(values: Mapping[Design, T]) -> Iterator[tuple[str, T]]:
@@ -171,12 +190,15 @@ def _grid(table: ComparisonTable) -> list[tuple[str, ...]]:
     rows = [*table.rows, *equal_rows]
     services = list(dict.fromkeys(row.service for row in rows))
     rows.sort(key=lambda row: services.index(row.service))
-    return grid + [(row.service, row.label, *table.cells(row)) for row in rows]
+    grid += [(row.service, row.label, *table.cells(row)) for row in rows]
+    for fault in table.faults:
+        grid += [(row.service, f"{fault.heading}: {row.label}", *table.cells(row)) for row in fault.rows]
+    return grid
 
 
 def _legend(table: ComparisonTable) -> Iterator[str]:
     """Explain the notation that occurs in the table."""
-    rows = [*table.rows, *table.equal_rows()]
+    rows = [*table.shown_rows(), *table.equal_rows()]
     cells = [cell for row in rows for cell in row.cells]
     if len(table.seeds) > 1:
         yield (
@@ -185,8 +207,10 @@ def _legend(table: ComparisonTable) -> Iterator[str]:
         )
     if table.covers_faults:
         yield table.coverage
+    if table.faults and len(table.seeds) > 1:
+        yield BY_FAULT
     if any(AVAILABILITY in (row.figure, row.fault_metric) for row in rows):
-        yield "Availability is the percentage of requests that succeeded, however late."
+        yield "A request counts as succeeded however late its response was."
     if any(reading.is_lower_bound for cell in cells for reading in cell.readings if reading):
         yield "≥ marks a lower bound: the condition lasted until the end of the run, or some requests got no response."
     if len(table.seeds) > 1 and any(cell.may_be_chance for cell in cells):

@@ -10,6 +10,7 @@ from playground.debug.travel.balance_readings import ROWS as BALANCE_ROWS
 from playground.debug.travel.differences import (
     CLIENT_OUTAGE,
     ELECTIONS,
+    FAILED,
     FEWEST_SEEDS,
     HARM,
     NETWORK,
@@ -66,6 +67,7 @@ LEADING = (
     "throughput",
     "availability",
     OUTAGE,
+    FAILED,
     "moved_share",
     "partitions_stopped",
 )
@@ -237,11 +239,11 @@ class RowChoice:
             # A short fail-over of all shards would look worse than the lasting loss of a few.
             is_partial = any(reading.is_partial for cell in row.cells for reading in cell.readings if reading)
             return is_partial and (row.service, STILL_DOWN) not in self._rows
-        if row.figure.startswith(MAIN):
+        if row.figure.startswith(MAIN) or row.figure == FAILED:
             return True
         if self._has_one_design:
             return row.figure in MEASURES
-        if row.service == NETWORK or row.figure in REQUESTS:  # The share that was served tells of the requests.
+        if row.service == NETWORK or row.figure in REQUESTS:  # The success rate and the failures cover these.
             return False
         if self._has_capacity(row.service):  # Counts of repairs would distract, and so would tails beside sizes.
             is_telling = row.figure in MEASURES and not self._is_resized(row.service)

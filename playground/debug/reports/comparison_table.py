@@ -8,6 +8,7 @@ from textwrap import wrap
 
 from msgspec.structs import replace
 
+from algorithms.machine import counted
 from playground.checks.decision import Outcome, decide
 from playground.debug.reports.comparison_layout import grid_lines
 from playground.debug.reports.comparison_rows import (
@@ -19,7 +20,8 @@ from playground.debug.reports.comparison_rows import (
     has_full_copies,
 )
 from playground.debug.travel.balance_readings import BUSIEST, OF_THE_SPREAD
-from playground.debug.travel.differences import OUTAGE, Column, Row, differences
+from playground.debug.travel.differences import OUTAGE, Column, Row, differences, with_common_windows
+from playground.debug.travel.fault_rows import FaultRows, rows_by_fault, telling_rows
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES, measure_of, time_range
 from playground.figures.words.load import lasting_overload
@@ -34,8 +36,13 @@ from playground.runs.scenarios.compared_designs import Design
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
 CHANCE = "~"
-DURING_FAULTS = "Availability and latency cover the requests sent during the faults."
-DURING_REBALANCE = "Availability and latency cover the requests sent during the faults, or while data was moving."
+DURING_FAULTS = "Success rates and latencies cover the requests sent during the faults."
+DURING_REBALANCE = (
+    "Success rates and latencies cover the requests sent during the faults, at least until the slowest rebalance ended."
+)
+BY_FAULT = "The medians of the faults need not add up to those of the whole run."
+MOST_FAULTS = 4
+"""A brief table has rows for so many faults. It keeps the worst."""
 NONE = {OVERLOAD: "no overload", OUTAGE: "no outage", "lost_writes": "no lost writes", "stale_reads": "no stale reads"}
 
 
@@ -46,7 +53,8 @@ class ComparisonTable:
     differs, and one sentence lists the others. A single configuration has a row for each metric that is not 0.
 
     With `with_impact`, availability and latency are always reported: in a row, or in the sentence on equal metrics.
-    They cover the faults if the runs have a `fault_phase`, and otherwise the whole run.
+    They cover the faults if the runs have a `fault_phase`, and otherwise the whole run. That time is the same in all
+    columns. A script with several faults also gets the outage and the failed requests of each.
 
     `designs` has the settings of each column, if its heading consists of them. A narrow table then stacks them.
     """
@@ -60,13 +68,15 @@ class ComparisonTable:
         designs: Sequence[Design] = (),
         with_impact: bool = False,
     ) -> None:
-        self.columns = columns
+        self.columns = columns = with_common_windows(columns)
         self.verbose = verbose
         self._designs = designs
         self.has_one_design = len(columns) == 1
         self.all_rows = differences(columns)
         self._choice = RowChoice(columns, self.all_rows, verbose, always, with_impact)
         self.rows = self._choice.rows()
+        self.all_faults = rows_by_fault(columns)
+        self.faults, self._omitted_faults = _chosen_faults(self.all_faults, verbose)
         self.covers_faults = any(row.fault_metric for row in self.all_rows)
         """Whether availability and latency are those during the faults."""
         self.seeds = [run.seed for run in columns[0].runs]
@@ -89,16 +99,26 @@ class ComparisonTable:
         grid = [(corner, *(visible(column.heading) for column in self.columns))]
         if self.shows_verdicts:
             grid.append(("verdict", *self.verdicts()))
-        width = max((len(row.service) for row in self.rows), default=0)
-        last = ""
-        for row in self.rows:
-            grid.append((f"{'' if row.service == last else row.service:<{width}}  {row.label}", *self.cells(row)))
-            last = row.service
+        width = max((len(row.service) for row in self.shown_rows()), default=0)
+        grid += self._block(self.rows, width)
+        for fault in self.faults:
+            grid.append((f"{fault.heading}:", *("" for _ in self.columns)))
+            grid += self._block(fault.rows, width)
         return grid
+
+    def shown_rows(self) -> list[Row]:
+        """Return the rows of the whole run, and then those of each fault."""
+        return [*self.rows, *(row for fault in self.faults for row in fault.rows)]
+
+    def _block(self, rows: Sequence[Row], width: int) -> Iterator[tuple[str, ...]]:
+        last = ""
+        for row in rows:
+            yield (f"{'' if row.service == last else row.service:<{width}}  {row.label}", *self.cells(row))
+            last = row.service
 
     def lines(self, width: int) -> Iterator[str]:
         """The table and its notes within this width, and then the commands, which are never broken."""
-        if self.rows or self.shows_verdicts:
+        if self.rows or self.faults or self.shows_verdicts:
             yield from grid_lines(self.grid(), width, self._designs)
         yield from assumption_lines(self.assumptions(), width)
         for sentence in self.notes():
@@ -122,7 +142,11 @@ class ComparisonTable:
         """How to read the table, what it leaves out, and why the designs have fared as they did."""
         if self.covers_faults:
             yield self.coverage
-        if len(self.seeds) > 1 and any(cell.may_be_chance for row in self.rows for cell in row.cells):
+        if self.faults and len(self.seeds) > 1:
+            yield BY_FAULT
+        if self._omitted_faults:
+            yield f"Use -v to see {counted(self._omitted_faults, 'more fault')} with less impact."
+        if len(self.seeds) > 1 and any(cell.may_be_chance for row in self.shown_rows() for cell in row.cells):
             yield f"{CHANCE} means the difference from an earlier column may be noise; try more --seeds."
         yield from map(visible, self.full_copies())
         yield from self.same_in_all()
@@ -244,11 +268,16 @@ class ComparisonTable:
     def _causes_of_outages(self, of_all: bool) -> Iterator[str]:
         """Why a service was down, in the median run of its worst design; with `of_all`, of every design."""
         for row in (row for row in self.all_rows if row.figure == OUTAGE):
-            runs = self._median_runs(row)
-            runs = [(heading, figures) for heading, figures in runs if figures.outage or figures.cut_off]
+            runs = []
+            for column, cell in zip(self.columns, row.cells, strict=True):
+                run = None if cell.median is None else column.runs[cell.median]
+                if run and (run.services[row.service].outage or run.services[row.service].cut_off):
+                    runs.append((column.heading, run.services[row.service], run.outages_of(row.service)))
             if runs and not of_all:
                 runs = [max(runs, key=lambda run: run[1].longest_outage or 0)]
-            headings = {next(sentences_of(row.service, figures), ""): heading for heading, figures in reversed(runs)}
+            headings = {}
+            for heading, figures, outages in reversed(runs):
+                headings[next(sentences_of(row.service, figures, outages), "")] = heading
             yield from (_under(heading, sentence) for sentence, heading in reversed(headings.items()) if sentence)
 
     def _causes_of_lag(self) -> Iterator[str]:
@@ -318,6 +347,20 @@ class ComparisonTable:
                 if (worst := row.cells[place].worst) is not None and (repeat := column.runs[worst].repeat):
                     figures.setdefault(repeat, []).append(f"{row.service} {row.label}")
         return figures
+
+
+def _chosen_faults(faults: Sequence[FaultRows], verbose: bool) -> tuple[list[FaultRows], int]:
+    """Return the faults that get rows, and the number of other faults that had an impact too.
+
+    The rows of a single fault would only repeat those of the whole run.
+    """
+    if len(faults) < 2:
+        return [], 0
+    if verbose:
+        return list(faults), 0
+    telling = [fault._replace(rows=rows) for fault in faults if (rows := telling_rows(fault.rows))]
+    worst = sorted(telling, key=lambda fault: fault.impact.severity, reverse=True)[:MOST_FAULTS]
+    return [fault for fault in telling if fault in worst], len(telling) - len(worst)
 
 
 def _range_of_medians(row: Row) -> str:

@@ -16,10 +16,13 @@ from playground.checks.decision import Outcome
 from playground.debug.reports.cases import complaint_of
 from playground.debug.travel.balance_readings import ROWS as BALANCE_ROWS
 from playground.debug.travel.balance_readings import balance_of
+from playground.debug.travel.common_window import RequestLog, common_windows
 from playground.debug.travel.comparison import median_interval
 from playground.debug.travel.fault_readings import CLIENT_IMPACT, differing_clients, value_in
+from playground.debug.travel.incident_readings import IncidentSummary, incident_summaries, longest_outage
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, written
+from playground.figures.words.sentences import RecordedOutages
 from playground.io.escaping import visible
 from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.result import STEPS, RunResult
@@ -44,19 +47,25 @@ STILL_DOWN = "shards_still_down"
 CLIENT_OUTAGE = "outage_of_"
 HARM = ("lost_writes", NEVER_READ, READ_TWICE, "stale_reads")
 """One run in which these are above 0 proves that a design allows them, so they are never put down to chance."""
-REQUESTS = {"served": "requests served", "failed": "requests failed", "unknown": "outcomes unknown"}
+FAILED = "failed"
+REQUESTS = {"served": "successful requests", FAILED: "failed requests", "unknown": "outcomes unknown"}
 """The labels of the counts behind the availability, by their field of `ServiceFigures`."""
 ELECTIONS = "elections"
 KEPT_AT_ZERO = (*MEASURES, *OF_LOAD, *REQUESTS, ELECTIONS, "messages", "messages-lost")
 """Any other figure that is 0 in all runs gets no row."""
 OBJECTIVES = ("served_in_time", "outage_count", "total_outage")
 """These have a row only if they add something in some run."""
+SUCCESS_RATES = ("availability", "served_in_time")
 WHOLE_RUN = (*CLIENT_IMPACT, "served_in_time")
 """The metrics of the whole run that nearly repeat the availability and latency during the faults."""
 ORDER = ("availability", "served_in_time", OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE, *MEASURES, *BALANCE_ROWS)
 UNENDED = 1e18
 FEWEST_SEEDS = 4
 """With so many, all runs of one design beat all runs of an equal one in fewer than 3 of 100 comparisons."""
+FAR_RATIO = 2
+"""With fewer seeds, two designs clearly differ if every run of one is at least so many times as bad as any other's."""
+FAR_GAP = 3
+"""With three seeds, they also differ if the gap between their ranges is so many times as wide as either range."""
 
 
 class MetricValue(NamedTuple):
@@ -100,6 +109,23 @@ class RunFigures(NamedTuple):
     shows_holdings: bool = False
     fault_phase: Phase | None = None
     """The requests that were sent during the faults; None without faults, or if they were not measured."""
+    incidents: Mapping[str, IncidentSummary] = {}
+    """The record of each service; empty until `with_incidents` adds it, which an ordinary sweep does not need."""
+    request_log: RequestLog | None = None
+    """What it takes to make the `fault_phase` for another window."""
+
+    def with_incidents(self, run: Run, result: RunResult) -> RunFigures:
+        """Return a copy with the record of the run's incidents. Random faults are too many to get a row each."""
+        overview = result.overview or run.with_overview(result).overview
+        if overview is None:
+            return self
+        commands = () if result.has_random_faults else run.session.interventions
+        return self._replace(incidents=incident_summaries(overview, commands))
+
+    def outages_of(self, service: str) -> RecordedOutages:
+        """Return the outages of a service as its report lists them, or without a record, those in its figures."""
+        summary = self.incidents.get(service)
+        return summary.outages if summary else dict.fromkeys(self.services[service].periods, ())
 
     @classmethod
     def of(cls, result: RunResult) -> RunFigures:
@@ -220,8 +246,20 @@ def recorded_and_measured(run: Recording | Scenario) -> tuple[Recording, RunFigu
     with with_bug(plant), Run.guarded(run) as running:
         result = running.play().result()
         services = result.figures or running.figures()
-    figures = RunFigures.of(result)._replace(services=services, outcome="pass", complaints=())
+        figures = RunFigures.of(result).with_incidents(running, result)
+    figures = figures._replace(services=services, outcome="pass", complaints=())
     return run if isinstance(run, Recording) else running.recording, figures
+
+
+def with_common_windows(columns: Sequence[Column]) -> list[Column]:
+    """Return the columns with a `fault_phase` that covers the same time in all runs of one seed."""
+    runs_by_column = [list(column.runs) for column in columns]
+    for place, runs in enumerate(zip(*runs_by_column, strict=True)):
+        windows = common_windows([run.request_log for run in runs if run.request_log])
+        for own_runs, run in zip(runs_by_column, runs, strict=True):
+            if run.request_log and run.request_log.windows != windows:
+                own_runs[place] = run._replace(fault_phase=run.request_log.phase(windows))
+    return [Column(column.heading, runs) for column, runs in zip(columns, runs_by_column, strict=True)]
 
 
 def differences(columns: Sequence[Column]) -> list[Row]:
@@ -236,7 +274,7 @@ def differences(columns: Sequence[Column]) -> list[Row]:
         names = dict.fromkeys(name for column in readings for run in column for name in run)
         numbers = [numbers_of(own) for own in figures]
         telling = [name for name in names if not numbers or not all(adds_nothing(metrics, name) for metrics in numbers)]
-        own = (_row(service, name, readings) for name in telling)
+        own = (row_of(service, name, readings) for name in telling)
         whole_run = [row for row in own if row.figure in KEPT_AT_ZERO or not row.is_zero]
         during_faults = list(_fault_rows(service, columns))
         rows += sorted((*during_faults, *whole_run), key=lambda row: _place(row.figure))
@@ -267,7 +305,7 @@ def _fault_rows(service: str, columns: Sequence[Column]) -> Iterator[Row]:
             readings = [[_fault_reading(run, service, client, metric) for run in column.runs] for column in columns]
             if any(map(any, readings)):
                 figure = f"{metric}_during_faults_of_{client}" if client else f"{metric}_during_faults"
-                yield _row(service, metric, readings)._replace(figure=figure, fault_metric=metric, client=client)
+                yield row_of(service, metric, readings)._replace(figure=figure, fault_metric=metric, client=client)
 
 
 def _fault_reading(run: RunFigures, service: str, client: str, metric: str) -> dict[str, MetricValue]:
@@ -307,16 +345,15 @@ def _readings(
     for name, label in REQUESTS.items():
         count = getattr(figures, name)
         yield name, MetricValue(count, written(name, count), label)
-    # Of an outage that lasts, what matters is what stays down, and not the fail-over with which it began.
-    outage = figures.outage if figures.outage and figures.outage.is_open else figures.peak or figures.outage
+    outage = longest_outage(run.outages_of(service)) if figures.outage else None
     is_countable = outage is None or outage.shard_count > 0  # Without a running node, nobody knows the ring's ranges.
     if figures.shard_noun and figures.longest_outage is not None and is_countable:
-        down = outage.width if outage else 0
+        down = (len(outage.shards) or outage.shard_count) if outage else 0
         text = f"{down} of {outage.shard_count}" if outage else "none"
         label = f"{figures.shard_noun}s affected"
         whole = outage.shard_count if outage else 0
         yield SHARDS_DOWN, MetricValue(down, text, label, is_partial=bool(outage and outage.shards), whole=whole)
-        yield STILL_DOWN, _still_down(figures)
+        yield STILL_DOWN, _still_down(run.outages_of(service), figures.shard_noun)
     for client in clients:
         own = figures.cut_off.get(client)
         length, is_open = (own.length, own.is_open) if own else (0, False)
@@ -326,10 +363,10 @@ def _readings(
         )
 
 
-def _still_down(figures: ServiceFigures) -> MetricValue:
+def _still_down(outages: RecordedOutages, noun: str) -> MetricValue:
     """The shards that were down at the last step."""
-    label = f"{figures.shard_noun}s left down"
-    periods = [period for period in figures.periods if period.lasts and not period.client]
+    label = f"{noun}s left down"
+    periods = [period for period in outages if period.lasts and not period.client]
     if not periods:
         return MetricValue(0, "none", label)
     whole = max(period.shard_count for period in periods)
@@ -339,14 +376,16 @@ def _still_down(figures: ServiceFigures) -> MetricValue:
     return MetricValue(down, f"{down} of {whole}", label, is_partial=down < whole, whole=whole)
 
 
-def _row(service: str, figure: str, readings: Sequence[Sequence[dict[str, MetricValue]]]) -> Row:
+def row_of(service: str, figure: str, readings: Sequence[Sequence[dict[str, MetricValue]]]) -> Row:
+    """Build the row of a figure from the readings of each run in each column."""
     cells = [_cell(figure, tuple(run.get(figure) for run in column)) for column in readings]
     label = next(reading.label for cell in cells for reading in cell.readings if reading)
     is_clear = False
     # Tokens and assignments do not depend on the seed.
     is_certain = figure in HARM or (figure in BALANCE_ROWS and all(cell.is_steady for cell in cells))
     for place, cell in enumerate(cells):
-        clear = [is_certain or _clearly_differ(other, cell) for other in cells[:place] if other.text != cell.text]
+        others = [other for other in cells[:place] if other.text != cell.text]
+        clear = [is_certain or _clearly_differ(other, cell) or _are_far_apart(figure, other, cell) for other in others]
         cells[place] = cell._replace(may_be_chance=not all(clear))
         is_clear = is_clear or any(clear)
     return Row(service, figure, label, tuple(cells), is_clear)
@@ -378,6 +417,33 @@ def _clearly_differ(one: Cell, other: Cell) -> bool:
         return True
     bounds = median_interval([b - a for a, b in pairs])
     return bounds is not None and (bounds[0] > 0 or bounds[1] < 0)
+
+
+def _are_far_apart(figure: str, one: Cell, other: Cell) -> bool:
+    """Return whether the ranges of two designs are so far apart that even a few seeds show the difference."""
+    ours = [reading for reading in one.readings if reading]
+    theirs = [reading for reading in other.readings if reading]
+    seeds = min(len(ours), len(theirs))
+    if seeds < 2:
+        return False
+
+    lower, upper = sorted((ours, theirs), key=lambda readings: readings[0].size)
+    is_all_open = all(reading.is_lower_bound for reading in (*lower, *upper))
+    if any(reading.is_lower_bound for reading in lower) and not is_all_open:
+        return False  # What has not ended could still reach the other range.
+
+    sizes = [sorted(reading.size for reading in readings) for readings in (lower, upper)]
+    if figure in SUCCESS_RATES:  # 96% and 82% are close, but 4% and 18% of the requests are not.
+        sizes = [sorted(100 - size for size in own) for own in reversed(sizes)]
+    low, high = sizes
+    gap = high[0] - low[-1]
+    if gap <= 0:
+        return False
+    # Whether a fault hits the server that matters is often luck, so two zeros prove nothing.
+    if high[0] >= FAR_RATIO * low[-1] and (seeds > 2 or low[-1] > 0):
+        return True
+    widest = max(low[-1] - low[0], high[-1] - high[0])
+    return seeds > 2 and not is_all_open and gap > FAR_GAP * widest
 
 
 def _rank(reading: MetricValue) -> float:

@@ -73,6 +73,26 @@ def of_period(
     return f"{what}{_time(period, with_start)}{remark}{_why(period, time, known, above)}"
 
 
+def of_divided_period(period: Period, parts: Sequence[Period], noun: str) -> str:
+    """Format a period like `of_period`. If its `parts` were down for different reasons, give the main one of each."""
+    if len(parts) < 2:
+        return of_period(period, noun)
+    remark = "" if period.is_asked else " (no traffic at the time)"
+    text = f"{_subject(period, noun)}{_time(period, with_start=True)}{remark}"
+    for part in parts:
+        place = f"on {counted(len(part.shards) or part.shard_count, noun)}"
+        phase = max(main_phases(part), key=lambda phase: phase.length, default=None)
+        if phase is None:
+            text += cause_ending(NO_CAUSE, place)
+            continue
+        if period.until - phase.until >= NOTICEABLE:
+            place = f"until {instant(phase.until)} {place}"
+        if phase.since - period.since >= NOTICEABLE:
+            place = f"from {instant(phase.since)} {place}"
+        text += cause_ending(in_words(phase.cause), place)
+    return f"{text}."
+
+
 def _of_series(period: Period, noun: str) -> str:
     answers = f"{period.client}'s responses" if period.client else "responses"
     if period.shards:

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.figures.measure.service_context import MANY
-from playground.figures.record import Outage, ServiceFigures
+from playground.figures.record import Outage, Period, ServiceFigures
 from playground.figures.words.labels import written
 from playground.figures.words.load import of_load
-from playground.figures.words.outages import NOTICEABLE, SAME_CAUSE, cause_ending, instant, of_period
+from playground.figures.words.outages import NOTICEABLE, SAME_CAUSE, cause_ending, instant, of_divided_period
 from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
 from playground.status.causes import Cause
@@ -22,6 +22,9 @@ from playground.status.words import lasting, listed
 LONGEST_ERROR = 100
 MOST_CAUSES = 2
 MAX_UNAVAILABILITIES = MOST_OUTAGES = 3
+
+RecordedOutages = Mapping[Period, Sequence[Period]]
+"""The outages in the record of a run's incidents, each with its parts that had different causes."""
 
 
 def what_stopped(unavailability: Unavailability, noun: str) -> str:
@@ -37,9 +40,9 @@ def what_stopped(unavailability: Unavailability, noun: str) -> str:
 # ---------------------------------------------------------------- sentences
 
 
-def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
+def sentences_of(service: str, figures: ServiceFigures, outages: RecordedOutages | None = None) -> Iterator[str]:
     """What a service that has suffered went through, and why. Clients and consumers that fared worse follow."""
-    yield from of_requests(service, figures)
+    yield from of_requests(service, figures, outages)
     for unavailability in figures.further_stoppages[:MAX_UNAVAILABILITIES]:
         yield of_unavailability(service, unavailability, figures)
     yield from of_lag(service, figures)
@@ -48,15 +51,20 @@ def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
         yield from of_misread(service, figures, kind)
 
 
-def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
-    """Its longest outages, the longest first, and that of each client that fared worse. Then its other requests."""
-    periods = sorted(figures.periods, key=lambda period: (bool(period.client), not period.is_asked, -period.longest))
+def of_requests(service: str, figures: ServiceFigures, outages: RecordedOutages | None = None) -> Iterator[str]:
+    """Its longest outages, the longest first, and that of each client that fared worse. Then its other requests.
+
+    Without the record's `outages`, it describes the periods in the figures.
+    """
+    if outages is None:
+        outages = dict.fromkeys(figures.periods, ())
+    periods = sorted(outages, key=lambda period: (bool(period.client), not period.is_asked, -period.longest))
     told: Counter[tuple[str, bool]] = Counter()
     for period in periods:
         is_minor = bool(period.client) or (not period.lasts and period.longest < NOTICEABLE)
         if told[period.client, period.is_asked] < (1 if is_minor else MOST_OUTAGES):
             told[period.client, period.is_asked] += 1
-            yield f"{service}: {of_period(period, figures.shard_noun)}"
+            yield f"{service}: {of_divided_period(period, outages[period], figures.shard_noun)}"
     if figures.shows_load and figures.overloads:
         yield from of_load(service, figures)
         return

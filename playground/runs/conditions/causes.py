@@ -5,10 +5,18 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from playground.figures.experience import Experience
 from playground.figures.record import ServiceFigures
 from playground.figures.words.load import of_load
 from playground.figures.words.moves import balance_sentences
-from playground.figures.words.sentences import of_held_back, of_misread, of_requests, of_stayed_down, of_unread
+from playground.figures.words.sentences import (
+    RecordedOutages,
+    of_held_back,
+    of_misread,
+    of_requests,
+    of_stayed_down,
+    of_unread,
+)
 from playground.runs.checking.checked_session import CheckedSession
 from playground.session.language.conditions import Call, Word
 from playground.session.language.figures import BY_QUESTION, Topic
@@ -46,10 +54,20 @@ def _behind(call: Call, run: CheckedSession) -> Iterator[str]:
             yield from balance_sentences(service, run.balance[service].added_to(experience.figures), figure.field)
     elif figure.topic in (*OF_SERVICE, Topic.LAG):
         for service, experience in run.experiences(*services).items():
-            if figure.topic in OF_SERVICE:
+            if figure.topic in (Topic.REQUESTS, Topic.OUTAGES):
+                yield from of_requests(service, experience.figures, _recorded_outages(service, experience, run))
+            elif figure.topic in OF_SERVICE:
                 yield from OF_SERVICE[figure.topic](service, experience.figures)
             else:
                 yield from _of_groups(service, experience.figures, words)
+
+
+def _recorded_outages(service: str, experience: Experience, run: CheckedSession) -> RecordedOutages:
+    """Return the outages so far, as the table of a report lists them."""
+    from playground.runs.incidents.building import incidents_of  # Imported lazily, since most conditions hold.
+
+    record = incidents_of(service, experience, run.fault_spans())
+    return {outage.period: outage.by_cause for outage in record.outages}
 
 
 def _of_groups(service: str, figures: ServiceFigures, words: list[str]) -> Iterator[str]:

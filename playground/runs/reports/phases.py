@@ -204,38 +204,79 @@ def phases_of(
 
 
 def fault_phase(overview: Overview, steps: Sequence[Step]) -> Phase | None:
-    """Build one phase from all the times at which a fault is active; None without faults.
-
-    A change such as `add node` counts until the next step, or at servers with a capacity, until its data has moved. A
-    stopped node counts until it has started again.
-    """
+    """Build one phase from the `fault_windows`; None without faults."""
     own_steps = [step for step in steps if step.faults or step.earlier]
     if not own_steps:
         return None
-    times = [range(step.time.start, min(step.time.stop, overview.until)) for step in own_steps]
-    start_ups = [range(fault.until, fault.starting_until) for fault in overview.faults if fault.starting_until]
-    periods = joined([*times, *start_ups], pause=1)
+    windows = fault_windows(overview, steps)
 
     slices = {}
     for service, experience in overview.experiences.items():
-        by_step = requests_by_step(service, experience, steps)
-        requests: list[Request] = []
-        for step, step_requests in zip(steps, by_step, strict=True):
-            if step.faults or step.earlier:
-                until = _end_of_change(step, overview.figures[service])
-                requests += [request for request in step_requests if until is None or request.began <= until]
-            elif start_ups:
-                requests += [request for request in step_requests if any(request.began in time for time in start_ups)]
-        baseline = by_step[0] if steps[0].is_start else []
+        requests = _sent_during(windows[service], experience.requests, experience.slow_threshold)
+        baseline = requests_by_step(service, experience, steps)[0] if steps[0].is_start else []
         outages = _outages_started(overview.incidents[service], own_steps)
         slices[service] = _Slice(requests, outages, (), baseline, experience.slow_threshold)
 
+    times = [range(step.time.start, min(step.time.stop, overview.until)) for step in own_steps]
+    periods = joined([*times, *_start_ups(overview)], pause=1)
     label = f"{len(periods):,} periods with faults"
     if len(periods) <= MAX_LISTED_PERIODS:
         label = join_with_and([f"{instant(period.start)} to {instant(period.stop)}" for period in periods])
     time = range(periods[0].start, periods[-1].stop)
     phase = _phase(time, f"total of {label}", slices, is_baseline=False, is_folded=len(own_steps) > 1)
     return replace(phase, steady_states=())  # They describe a single step.
+
+
+def fault_windows(overview: Overview, steps: Sequence[Step]) -> dict[str, list[range]]:
+    """Return, for each service, the times at which a fault is active.
+
+    A change such as `add node` counts until the next step, or at servers with a capacity, until its data has moved. A
+    stopped node counts until it has started again.
+    """
+    windows = {}
+    for service, figures in overview.figures.items():
+        times = _start_ups(overview)
+        for step in steps:
+            if step.faults or step.earlier:
+                end = _end_of_change(step, figures)
+                times.append(step.time if end is None else range(step.time.start, min(step.time.stop, end + 1)))
+        windows[service] = joined(times, pause=1)
+    return windows
+
+
+def phase_during(
+    windows: Mapping[str, Sequence[range]],
+    requests: Mapping[str, Sequence[Request]],
+    slow_thresholds: Mapping[str, int],
+) -> Phase | None:
+    """Build a phase that has only the requests in each service's windows, and no outages; None without windows."""
+    slices = {}
+    for service, own in requests.items():
+        if windows.get(service):
+            threshold = slow_thresholds[service]
+            slices[service] = _Slice(_sent_during(windows[service], own, threshold), (), (), (), threshold)
+    if not slices:
+        return None
+    since = min(windows[service][0].start for service in slices)
+    until = max(windows[service][-1].stop for service in slices)
+    return _phase(range(since, until), "during the faults", slices, is_baseline=False, is_folded=True)
+
+
+def _start_ups(overview: Overview) -> list[range]:
+    return [range(fault.until, fault.starting_until) for fault in overview.faults if fault.starting_until]
+
+
+def _sent_during(times: Sequence[range], requests: Sequence[Request], slow_threshold: int) -> list[Request]:
+    """Return the requests that were sent in these ordered times, or were in flight and not yet slow when one began."""
+    found = []
+    for request in requests:
+        place = bisect_right(times, request.began, key=lambda time: time.stop)
+        if place == len(times):
+            continue
+        ended_or_slow_at = min(request.ended, request.began + slow_threshold)
+        if request.began in times[place] or times[place].start < ended_or_slow_at:
+            found.append(request)
+    return found
 
 
 def _end_of_change(step: Step, figures: ServiceFigures) -> int | None:

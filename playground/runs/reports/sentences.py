@@ -20,6 +20,7 @@ from playground.io.wording import join_with_and
 from playground.runs.chaos.drawing import AT_THE_BUDGET
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import IDLE_CORE, LIVENESS, STEPS, RunResult
+from playground.runs.steps.line import Claim
 from playground.session.events.explanation import AT_START_UP
 from playground.session.language import write_duration
 from playground.session.recording import Intervention
@@ -68,10 +69,11 @@ def verdict_line(result: RunResult, verbose: bool = False) -> str:
 
 
 def tally(result: RunResult) -> str:
-    """How many checks fail, are undecided, fail as the scenario expects, pass, and saw nothing."""
+    """Count the checks that fail, are undecided, fail as expected, pass, and saw nothing. Each failed line is one."""
     kinds = Counter(
         "expected" if check.verdict == "pass" and check.is_expected_failure else check.sign for check in result.checks
     )
+    kinds["fail"] += max(0, len(failed_lines(result)) - 1)
     verbs = {
         "fail": ("failed", "failed"),
         "unknown": ("is undecided", "are undecided"),
@@ -85,6 +87,16 @@ def tally(result: RunResult) -> str:
             parts.append(f"{number if parts else counted(number, 'check')} {one if number == 1 else many}")
     every = "All " if kinds["pass"] == len(result.checks) > 1 else ""
     return f"{every}{', '.join(parts)}"
+
+
+def failed_lines(result: RunResult) -> list[Claim]:
+    """Return the first failure of each line that makes the check `steps` fail; none if that check is meant to."""
+    if not any(check.name == STEPS and check.verdict == "fail" for check in result.checks):
+        return []
+    by_line: dict[int, Claim] = {}
+    for claim in result.failed_steps:
+        by_line.setdefault(claim.line, claim)
+    return list(by_line.values())
 
 
 def unserved_line(result: RunResult) -> str:

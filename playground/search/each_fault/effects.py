@@ -1,6 +1,6 @@
 """What one fault has done to one service, and whether a design may pass with that.
 
-Nothing is measured here. It reads the figures from which the report of that run is made.
+Nothing is measured here. It reads the figures and the record of incidents from which the report of that run is made.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from playground.debug.travel.differences import RunFigures
 from playground.figures.record import ServiceFigures
 from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
+from playground.runs.incidents.ranking import COMMIT_DISCOUNT, Impact
 from playground.runs.scenarios.single_fault import SingleFault, fault_duration
 from playground.search.sweeps.batch import SeedResult
 from playground.session.plugin.registry import system_of
@@ -91,17 +92,32 @@ class Effect(NamedTuple):
         return not self.is_harmful and not self.is_undecided
 
     @property
-    def gravity(self) -> tuple[object, ...]:
-        """A key by which the worst effect is the greatest."""
-        works = [work in self.stopped for work in Work]
-        extent = sum(
-            len(unavailability.shards) / unavailability.shard_count if unavailability.shards else 1
-            for unavailability in self.unavailabilities
-        )
+    def impact(self) -> Impact:
+        """The impact on the service. What stays down counts for the whole `duration`, even if the run ended early."""
         if self.is_harmful:
-            return (True, self.lost, works, extent)
-        is_stranded = self.strands_clients or self.strands_consumers
-        return (False, self.is_undecided, is_stranded, self.outage, self.figures.stale_reads or 0, self.figures.failed)
+            return Impact(lost_writes=self.lost, downtime=self._lasting_downtime())
+        summary = self.run.incidents.get(self.service)
+        return summary.impact if summary else Impact(downtime=self.outage, errors=self.figures.failed)
+
+    def _lasting_downtime(self) -> int:
+        """Weight the `duration` as the record of incidents does: by the shards that are down, and less for commits."""
+        shards: set[str] = set()
+        share = 0.0
+        other_work = 0
+        for unavailability in self.unavailabilities:
+            if unavailability.group:
+                other_work += self.duration // COMMIT_DISCOUNT
+            elif unavailability.shards:
+                shards.update(unavailability.shards)
+                share = max(share, len(shards) / unavailability.shard_count)
+            else:
+                share = 1
+        return int(share * self.duration) + other_work
+
+    @property
+    def gravity(self) -> tuple[object, ...]:
+        """A key by which the worst effect is the greatest: its verdict, and then the severity of its `impact`."""
+        return (self.is_harmful, self.is_undecided, self.impact.severity, len(self.stopped))
 
     def complaints(self) -> Iterator[str]:
         """Why the design does not pass, if it does not."""

@@ -233,7 +233,8 @@ class FaultReport:
         if not harmful and not survey.failed:
             worst = survey.worst
             fault = faults_in_words([worst.fault], survey.tried)
-            for sentence in islice(of_requests(worst.service, worst.figures), 1):
+            outages = worst.run.outages_of(worst.service)
+            for sentence in islice(of_requests(worst.service, worst.figures, outages), 1):
                 yield f"{fault}, {sentence}"
             if worst.strands_consumers and (unread := worst.figures.unread):
                 yield of_unread(worst.service, unread, worst.figures)

@@ -32,6 +32,7 @@ from nodes.observation import Observer
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.verdict import CheckResult
 from playground.debug.reports.cases import complaint_of
+from playground.debug.travel.common_window import RequestLog
 from playground.debug.travel.differences import RunFigures
 from playground.figures.record import ServiceFigures
 from playground.io.errors import BadInput, RunFailed
@@ -39,11 +40,10 @@ from playground.io.escaping import visible_lines
 from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
 from playground.runs.playing.evidence import ProgramWatcher, evidence_of
+from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.weaknesses import DesignFinding
-from playground.runs.reports.incident import steps_of
-from playground.runs.reports.phases import Phase, fault_phase
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import cause_of, failed_checks
 from playground.search.sweeps.behaviour import Behaviours, Reach
@@ -197,15 +197,16 @@ def run_seed(
     observers: Sequence[Observer] = (),
     on_start: Callable[[Run], None] | None = None,
     with_fault_phase: bool = False,
+    with_incidents: bool = False,
 ) -> SeedResult:
     """Run and check one seed. A `RunFailed` exception becomes a result with the verdict `error`.
 
     `on_start` is called with the run before its first step. `with_fault_phase` also measures the requests during the
-    faults, which only comparisons need.
+    faults, and `with_incidents` builds the record of the outages. Only comparisons need these.
     """
     cpu_start = process_time()
     try:
-        result = _run_and_check(scenario, seed, observers, on_start, with_fault_phase)
+        result = _run_and_check(scenario, seed, observers, on_start, with_fault_phase, with_incidents)
     except RunFailed as failure:
         result = _error_result(scenario, seed, failure)
 
@@ -229,6 +230,7 @@ def _run_and_check(
     observers: Sequence[Observer],
     on_start: Callable[[Run], None] | None,
     with_fault_phase: bool,
+    with_incidents: bool,
 ) -> SeedResult:
     """Run one seed, and condense its result.
 
@@ -247,11 +249,15 @@ def _run_and_check(
         # The printed command takes no shortcuts, and must reproduce exactly the failure that is reported.
         # Without `brief_fault` the run cannot end early again, so this recurses only once.
         full_scenario = msgspec.structs.replace(scenario, is_lean=False, brief_fault=None)
-        return _run_and_check(full_scenario, seed, observers, on_start=None, with_fault_phase=with_fault_phase)
+        return _run_and_check(full_scenario, seed, observers, None, with_fault_phase, with_incidents)
 
     details = _collect_details(run, result, failed, programs)
+    if (with_fault_phase or with_incidents) and result.overview is None:
+        result = run.with_overview(result)
     if with_fault_phase:
-        details = details._replace(run=details.run._replace(fault_phase=_fault_phase_of(run, result)))
+        details = details._replace(run=_with_fault_phase(details.run, result.overview))
+    if with_incidents:
+        details = details._replace(run=details.run.with_incidents(run, result))
     complaints = "\n  ".join(map(complaint_of, failed))
     missed_situations = [situation for situation, occurred in result.sometimes if not occurred]
     failed_names = [check.name for check in failed]
@@ -267,12 +273,12 @@ def _run_and_check(
     )
 
 
-def _fault_phase_of(run: Run, result: RunResult) -> Phase | None:
-    """Measure the requests during the faults; None if the run has no faults or no metrics."""
-    overview = result.overview or run.with_overview(result).overview
-    if overview is None or not overview.faults:
-        return None
-    return fault_phase(overview, steps_of(overview))
+def _with_fault_phase(figures: RunFigures, overview: Overview | None) -> RunFigures:
+    """Add the requests during the faults, unless the run has no metrics."""
+    if overview is None:
+        return figures
+    log = RequestLog.of(overview)
+    return figures._replace(fault_phase=log.phase(log.windows), request_log=log)
 
 
 def _collect_details(run: Run, result: RunResult, failed: list[CheckResult], programs: ProgramWatcher) -> Details:

@@ -109,7 +109,7 @@ RECOVERY = _question(
 DECLARED = (
     Figure(
         "availability",
-        "availability",
+        "requests succeeded",
         Unit.PERCENT,
         Topic.REQUESTS,
         _question("availability([SERVICE])", "the percentage of requests served so far", "availability(raft) >= 95%"),
