@@ -85,7 +85,7 @@ def agree(service: str, new: Watched, old: Watched) -> bool:
     old_rows = rows_of(service, old.report)
     labels = new_rows.keys() & old_rows
     if (DURING_FAULTS in new.report) != (DURING_FAULTS in old.report):
-        labels = {label for label in labels if not label.startswith(("availability", "latency"))}
+        labels = {label for label in labels if not label.startswith(("availability", "requests succeeded", "latency"))}
     return new.code == old.code and all(new_rows[label] == old_rows[label] for label in labels)
 
 

@@ -73,7 +73,7 @@ def suite_of(result: RunResult, seconds: float) -> Suite:
     """A run, with a case for each check and for each failed line. A check that could not decide is an error."""
     cases = [case for check in result.checks for case in _cases_of(check, result)]
     verdicts = [case.verdict for case in cases]
-    properties = {}
+    properties: dict[str, object] = {}
     for service, figures in result.figures.items():
         outages = figures.periods
         if result.overview is not None:
@@ -102,13 +102,13 @@ def _cases_of(check: CheckResult, result: RunResult) -> Iterator[Case]:
 
 def _properties(figures: ServiceFigures, outages: Sequence[Period]) -> dict[str, object]:
     counts = {name: getattr(figures, name) for name in ("requests", "served", "failed", "waiting")}
-    outage = longest_outage(outages) if figures.outage else None
+    outage = figures.outage and (longest_outage(outages) or figures.outage)
     texts = {"outage_extent": outage and _extent(outage, figures.shard_noun)}
     texts["at_least"] = " ".join(name for name in figures.at_least if name in MEASURES)
     return {**counts, **numbers_of(figures), **{name: text for name, text in texts.items() if text}}
 
 
-def _extent(outage: Period, noun: str) -> str:
+def _extent(outage: Period | Outage, noun: str) -> str:
     """Format what was down, as in `12 of 12 partitions` or `writes only`; empty for all of a service without shards."""
     partial = extent_of(Outage(outage.since, outage.until, False, outage.shards, outage.shard_count, outage.only), noun)
     if partial or outage.shard_count < 2:

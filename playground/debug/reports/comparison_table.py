@@ -20,7 +20,7 @@ from playground.debug.reports.comparison_rows import (
     has_full_copies,
 )
 from playground.debug.travel.balance_readings import BUSIEST, OF_THE_SPREAD
-from playground.debug.travel.differences import OUTAGE, Column, Row, differences, with_common_windows
+from playground.debug.travel.differences import NETWORK, OUTAGE, Column, Row, differences, with_common_windows
 from playground.debug.travel.fault_rows import FaultRows, rows_by_fault, telling_rows
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES, measure_of, time_range
@@ -99,7 +99,8 @@ class ComparisonTable:
         grid = [(corner, *(visible(column.heading) for column in self.columns))]
         if self.shows_verdicts:
             grid.append(("verdict", *self.verdicts()))
-        width = max((len(row.service) for row in self.shown_rows()), default=0)
+        # The long name of the network, which has the last row, would take room from all columns.
+        width = max((len(row.service) for row in self.shown_rows() if row.service != NETWORK), default=0)
         grid += self._block(self.rows, width)
         for fault in self.faults:
             grid.append((f"{fault.heading}:", *("" for _ in self.columns)))

@@ -48,7 +48,7 @@ CLIENT_OUTAGE = "outage_of_"
 HARM = ("lost_writes", NEVER_READ, READ_TWICE, "stale_reads")
 """One run in which these are above 0 proves that a design allows them, so they are never put down to chance."""
 FAILED = "failed"
-REQUESTS = {"served": "successful requests", FAILED: "failed requests", "unknown": "outcomes unknown"}
+REQUESTS = {"served": "requests served", FAILED: "failed requests", "unknown": "outcomes unknown"}
 """The labels of the counts behind the availability, by their field of `ServiceFigures`."""
 ELECTIONS = "elections"
 KEPT_AT_ZERO = (*MEASURES, *OF_LOAD, *REQUESTS, ELECTIONS, "messages", "messages-lost")
@@ -345,7 +345,8 @@ def _readings(
     for name, label in REQUESTS.items():
         count = getattr(figures, name)
         yield name, MetricValue(count, written(name, count), label)
-    outage = longest_outage(run.outages_of(service)) if figures.outage else None
+    # The record omits an outage that is only presumed, which can be the only one.
+    outage = figures.outage and (longest_outage(run.outages_of(service)) or figures.outage)
     is_countable = outage is None or outage.shard_count > 0  # Without a running node, nobody knows the ring's ranges.
     if figures.shard_noun and figures.longest_outage is not None and is_countable:
         down = (len(outage.shards) or outage.shard_count) if outage else 0

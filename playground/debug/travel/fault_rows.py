@@ -83,6 +83,16 @@ def _readings(impact: FaultImpact) -> dict[str, MetricValue]:
 
 
 def telling_rows(rows: Sequence[Row]) -> list[Row]:
-    """Return each affected service's outage and failed requests, or its slow requests if it had nothing worse."""
+    """Return each harmed service's outage and failed requests. Slow requests tell less, and mostly get no row."""
     harmed = {row.service for row in rows if row.figure != SLOW and not row.is_zero}
-    return [row for row in rows if (row.figure != SLOW if row.service in harmed else not row.is_zero)]
+    telling = []
+    for row in rows:
+        if row.figure != SLOW:
+            is_telling = row.service in harmed
+        elif harmed:
+            is_telling = row.service not in harmed and row.is_clear
+        else:
+            is_telling = not row.is_zero
+        if is_telling:
+            telling.append(row)
+    return telling

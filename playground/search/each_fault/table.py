@@ -164,8 +164,10 @@ def lasting_troubles(effects: Sequence[Effect]) -> Iterator[str]:
         yield "some clients are not served"
     figures = [effect.figures for effect in effects if effect.fault.is_silent]
     if any(shares := [ceil(100 - metrics.availability) for metrics in figures if metrics.availability is not None]):
-        outcome = "fail" if any(metrics.failed for metrics in figures) else "get no response"
-        yield f"{_range(shares)}% of requests {outcome}"
+        outcomes = ["fail"] if any(metrics.failed for metrics in figures) else []
+        if any(metrics.waiting for metrics in figures):
+            outcomes.append("get no response")
+        yield f"{_range(shares)}% of requests {either(outcomes)}"
     if any(effect.strands_consumers for effect in effects):
         yield "a consumer group keeps lagging"
     if any(missed := [effect.figures.never_read or 0 for effect in effects]):

@@ -89,7 +89,7 @@ def test_latency_is_reported_once_whether_or_not_it_differs(has_faults, other_la
     columns = [column("a", 70 * MS, has_faults=has_faults), column("b", other_latency * MS, has_faults=has_faults)]
     table = ComparisonTable(columns, with_impact=True)
     text = " ".join(table.lines(200))
-    assert (text.count("latency p50"), text.count("latency p99"), text.count("availability")) == (1, 1, 1)
+    assert (text.count("latency p50"), text.count("latency p99"), text.count("requests succeeded")) == (1, 1, 1)
     assert f"{other_latency} ms" in text
     assert ("latency p50" in table.same_in_all()[0]) == (other_latency < 75)
 
@@ -195,7 +195,7 @@ def test_the_table_has_the_values_of_the_json_report(run, seed):
     check_structure(tokens)
     designs = json.loads(ran.out)["designs"]
     cells = texts_in(tokens, "td")
-    first = list(pairwise(cells)).index((service, "availability")) + 2
+    first = list(pairwise(cells)).index((service, "requests succeeded")) + 2
     expected = [f"{int(design['figures'][service]['availability_during_faults']['median'])}%" for design in designs]
     assert cells[first : first + len(designs)] == expected
     assert {"latency p50", "latency p99"} <= set(cells)

@@ -7,7 +7,7 @@ from helpers.releases import playground
 
 PAIR = ("diff", "raft-leader-crash@3", "raft-leader-crash@4")
 LABELS = (
-    "longest outage", "elections", "requests served", "requests failed", "outcomes unknown", "latency p50",
+    "longest outage", "elections", "requests served", "failed requests", "outcomes unknown", "latency p50",
     "latency p99", "messages", "messages lost",
 )  # fmt: skip
 

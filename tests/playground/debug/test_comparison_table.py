@@ -42,8 +42,8 @@ def test_a_cell_has_the_median_and_the_worst_and_only_overlapping_designs_are_ma
     assert list(ComparisonTable([a, b, c]).worst_runs()) == ["again a 1", "again b 2", "again c 4"]
 
 
-def test_three_seeds_cannot_rule_out_chance_and_many_can_despite_an_overlap():
-    assert rows(column("a", [1, 2, 3]), column("b", [7, 8, 9]))["longest outage"][1].endswith("~")
+def test_three_seeds_cannot_rule_out_chance_for_close_ranges_and_many_can_despite_an_overlap():
+    assert rows(column("a", [4, 5, 6]), column("b", [7, 8, 9]))["longest outage"][1].endswith("~")
     usual = range(100, 200, 5)
     assert "~" not in rows(column("a", usual), column("b", [each + 20 for each in usual]))["longest outage"][1]
 
@@ -62,7 +62,7 @@ def test_harm_keeps_its_row_if_it_is_rare_or_the_same_in_all_and_is_never_put_do
     same = [column(name, quiet, lost={3: 2}, broken={3: ("lost-write",)}) for name in "ab"]
     assert rows(*same) == {"lost writes": ["0 (2)"] * 2, "lost-write": ["fails in 1 of 5"] * 2}
     assert ComparisonTable(same).same_in_all() == [
-        "In all configurations: availability 100%; no outage; no stale reads."
+        "In all configurations: requests succeeded 100%; no outage; no stale reads."
     ]
 
 
@@ -133,7 +133,7 @@ def test_a_long_name_of_a_setting_does_not_split_the_table():
 def test_a_single_design_has_a_row_for_each_figure_that_is_not_zero():
     table = ComparisonTable([column("", [100, 300, 200])])
     assert rows(*table.columns) == {
-        "availability": ["100%"],
+        "requests succeeded": ["100%"],
         "longest outage": ["200 ms (300 ms)"],
         "latency p50": ["1 ms"],
         "latency p99": ["1 ms"],

@@ -37,7 +37,9 @@ def test_an_answer_and_a_cure_say_that_a_paused_member_of_three_keeps_a_third_of
     survey = survey_of(ETCD, SingleFault("pause", "n2"))
     for sentence in (survey.answer(), TriedCure(["nodes=3"], [], "", survey).in_words(with_outages=False)):
         assert "survives" in sentence
-        assert int(re.search(r"(\d+)% of requests fail during a pause", sentence)[1]) == pytest.approx(33, abs=10)
+        assert int(
+            re.search(r"(\d+)% of requests fail or get no response during a pause", sentence)[1]
+        ) == pytest.approx(33, abs=10)
 
 
 @pytest.mark.parametrize(

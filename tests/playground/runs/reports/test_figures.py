@@ -208,4 +208,4 @@ def test_a_sweep_gives_the_median_and_the_worst_with_its_seed():
     for seed, served, outage in ((4, 90, 3), (1, 50, 1), (2, 70, 3), (3, 100, 2), (5, 95, 0)):
         spread.add({"raft": ServiceFigures(100, served, served, outage * SECOND, None, None)}, seed, "")
     rows = dict(sweep_rows(spread.facts()))
-    assert (rows["availability"], rows["longest outage"]) == ("90%/50% #1", "2 s/3 s #2")
+    assert (rows["requests succeeded"], rows["longest outage"]) == ("90%/50% #1", "2 s/3 s #2")
