@@ -35,9 +35,6 @@ class RecentRequests:
         """When the request began that succeeded last."""
         self.last_client = ""
         """Whose request that was."""
-        self.last_outage = 0
-        """How long the outage was that it ended; 0 if there was none, or if the clients had stopped asking."""
-        self._served_at = 0
         self._last_began = 0
         """When the newest request began that has ended."""
         self.last_failed = 0
@@ -62,9 +59,6 @@ class RecentRequests:
             self.succeeded += 1
             self.last_served = request.began
             self.last_client = client
-            if request.ended_outage or at != self._served_at:  # One turn can answer a whole batch.
-                self.last_outage = request.ended_outage
-                self._served_at = at
             self._count(at, SLOW if is_slow else OK)
         elif request.end is not End.WAITING:
             self._failed[client] = at

@@ -41,6 +41,8 @@ class SentRequests:
         self._clients = clients
         self.reach: dict[int, Reach] = {}
         """By request id: what the client could reach when it started the request."""
+        self.started_at: dict[int, int] = {}
+        """By request id: when the client started the request (us)."""
         self.ended_at: dict[int, int] = {}
         """By request id: when the client received the response (us)."""
         self.pending: dict[tuple[str, str], set[int]] = {}
@@ -51,6 +53,7 @@ class SentRequests:
         machine = turn.node, turn.service
         if type(turn.event) is Asked and turn.node in self._clients:
             self.pending.setdefault(machine, set()).add(turn.event.request_id)
+            self.started_at[turn.event.request_id] = turn.at
             if world is not None:
                 self.reach[turn.event.request_id] = reach_of(world, turn.node, self._clients)
 

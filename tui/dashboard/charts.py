@@ -1,4 +1,4 @@
-"""The report of the run so far: its headline, its strips, its timeline and its table, and who holds what."""
+"""The report of the run so far: its strips, its headline, its timeline and its table, and who holds what."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ GAP = 3
 
 
 def draw_charts(canvas: Canvas, picture: Picture) -> None:
-    """The strips are on top, with the bars of what was rebalanced. A wide screen has the timeline beside the table."""
+    """Draw the report on the visible services. A wide screen has the timeline beside the table."""
     # The first screen needs nothing of the reports.
     from tui.dashboard.report_so_far import Widths, report_so_far
     from tui.dashboard.share_bars import draw_bars, rows_of_bars
@@ -34,12 +34,13 @@ def draw_charts(canvas: Canvas, picture: Picture) -> None:
     is_wide = width >= BESIDE
     column = max(TABLE, width // 2) if is_wide else width
     widths = Widths(width, width - column - GAP if is_wide else width, column)
-    report = report_so_far(run, tuple(run.monitor.services), widths)
+    report = report_so_far(run, picture.view.tiles, widths)
 
-    below_strips = len(report.headline) + len(report.faults) + len(report.strips) + 2
+    below_strips = len(report.faults) + len(report.strips) + 2
+    below_headline = below_strips + len(report.headline)
     rebalanced = [history for history in report.holdings if history.is_rebalanced]
     others = [history for history in report.holdings if not history.is_rebalanced]
-    top = below_strips + rows_of_bars(rebalanced, width)
+    top = below_headline + rows_of_bars(rebalanced, width)
     below_timeline = top + len(report.timeline)
     table_top = top if is_wide else below_timeline + 1
     bottom = max(below_timeline, table_top + len(report.table))
@@ -47,14 +48,14 @@ def draw_charts(canvas: Canvas, picture: Picture) -> None:
     page = Canvas.blank(width, height, canvas.look, canvas.machines)
     right = page.part(width - column, 0, column, page.height)
 
-    draw_report_lines(page, report.headline)
-    _strips(page.part(0, len(report.headline), width, height), report)
+    _strips(page, report)
+    draw_report_lines(page, report.headline, below_strips)
     draw_report_lines(page, report.timeline, top)
     for y in range(top, bottom) if is_wide else ():
         page.text(width - column - 2, y, "│", canvas.colors.line)
     draw_report_lines(right, report.table, table_top)
     color_names(page.page, picture.scene(picture.view.service).moment.servers, canvas.look)
-    draw_bars(page.part(0, below_strips - 1, width, height), rebalanced)
+    draw_bars(page.part(0, below_headline - 1, width, height), rebalanced)
     draw_bars(page.part(0, bottom, width, height), others)
     draw_scrolled(canvas, page, page.height, picture.view, "charts")
 

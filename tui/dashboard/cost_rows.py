@@ -183,15 +183,16 @@ def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
 def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) -> list[CostRow]:
     """Make the latest rows for this instant, oldest first."""
     # The first screen needs nothing of the reports.
-    from playground.runs.reports.so_far import latest_steps
+    from playground.runs.reports.so_far import recent_steps
     from tui.dashboard.step_names import names_of_step
 
     settled_before = run.now - time_to_settle(run.session.spec, LATE_EFFECTS)
     rows = []
-    for step in latest_steps(run.session, run.monitor, services, most):
+    steps, without_effect = recent_steps(run.session, run.monitor, services, most)
+    for step in steps:
         if step.is_start:
             continue
-        cells = _cells(run, step)
+        cells = _cells(run, step, has_effect=step.time.start not in without_effect)
         spans = (*step.faults, *step.repairs, *step.ended)
         nodes = frozenset(chain.from_iterable(span.targets for span in spans))
         reaction_times = {service: reaction.time for service, reaction in step.reactions.items()}
@@ -210,7 +211,7 @@ def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) ->
     return rows
 
 
-def _cells(run: LiveRun, step: Step) -> dict[str, list[Fact]]:
+def _cells(run: LiveRun, step: Step, *, has_effect: bool) -> dict[str, list[Fact]]:
     from playground.runs.reports.cost_cells import Fact, Present, Weight, cell_of
 
     has_faults = any(span.since < run.now <= span.until for span in (*step.faults, *step.earlier))
@@ -222,7 +223,8 @@ def _cells(run: LiveRun, step: Step) -> dict[str, list[Fact]]:
         is_at_work = outcome.response.stage is Stage.WORKING
         is_full = bool(outcome.load and outcome.load.full)
         shard_noun = run.monitor.services[service].meter.shard_noun
-        facts = cell_of(reaction, shard_noun, Present(run.now, has_faults, is_at_work, is_full, is_repair))
+        present = Present(run.now, has_faults, is_at_work, is_full, is_repair, has_effect)
+        facts = cell_of(reaction, shard_noun, present)
         if service in rejecting:
             facts = [Fact(Weight.CHANGE, ("change was rejected", "rejected")), *(fact for fact in facts if fact.weight)]
         cells[service] = facts

@@ -373,8 +373,8 @@ class Picture(Struct, frozen=True):
 
     @property
     def shown(self) -> tuple[str, ...]:
-        """The services on the screen: those with a tile, or all of them while the charts are enlarged."""
-        return tuple(self.run.log.services) if self.view.zoom == "charts" else self.view.tiles
+        """The services on the screen, which are those with a tile."""
+        return self.view.tiles
 
     def display_name(self, service: str) -> str:
         """Return the service's name for use in a heading, without a leading "the"."""

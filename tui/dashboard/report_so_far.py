@@ -44,6 +44,7 @@ class ReportSoFar(NamedTuple):
     table: list[Text]
     """The summary."""
     headline: list[Text]
+    """A paragraph for each affected service, the worst first. An empty line follows each."""
     holdings: list[HoldingHistory]
 
 
@@ -71,13 +72,15 @@ def _report(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSo
     for table in (list(outage_lines(results.outages, widths.timeline)), phase_table_lines(results, widths.timeline)):
         if table:
             timeline = [*table, Text(), *timeline]
-    headline = " ".join(measured_sentences(results))
+    headline: list[Text] = []
+    for paragraph in measured_sentences(results):
+        headline += (*map(Text, wrapped(paragraph, widths.strips)), Text())
     return ReportSoFar(
         faults=list(strips.fault_lines()),
         strips=list(zip(names_of_strips(overview), histories_of(overview), strict=True)),
         margin=strips.margin,
         timeline=timeline,
         table=summary_lines(summary_grid(results.summary, overview, is_narrow=True), widths.table),
-        headline=[Text(line, "bold") for line in wrapped(headline, widths.strips)],
+        headline=headline,
         holdings=developments(overview.figures, only_changed=False),
     )

@@ -16,6 +16,7 @@ from msgspec import Struct
 from algorithms.units import SECOND
 from playground.debug.travel.branches import Branch, Branches, Repetition
 from playground.io.job import measure_progress
+from playground.runs.incidents.ranking import Weight
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.session.timings import time_to_settle
@@ -116,7 +117,7 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
     else:
         effects = _watch(runs, longest, question.count)
     found = {name: differences(*pair, question.count) for name, pair in effects.items()}
-    service = min(services, key=lambda name: found[name][0].topic if found[name] else len(Topic))
+    service = max(services, key=lambda name: found[name][0].weight if found[name] else Weight.NOTHING)
     return Answer(
         question=question,
         fault=fault,
@@ -147,7 +148,7 @@ def _known_effect(question: Question, since: int, length: int) -> Effect | None:
     episode = question.episode
     if episode is None or (episode.cost.since, episode.history.until) != (since, since + length):
         return None
-    return Effect(since, episode.history, episode.cost.figures)
+    return Effect(since, episode.history, episode.cost.figures, incidents=episode.incidents)
 
 
 def _share_played(runs: Sequence[PostFaultRun], end: int, trial: Repetition | None) -> float:
@@ -200,7 +201,7 @@ def _both(runs: Sequence[PostFaultRun], time: int) -> dict[str, Effects]:
 
 def _is_at_rest(earlier: Effect, effect: Effect, count: Count | None) -> bool:
     """Whether the waits have ended, and the recovery that was asked about has taken place by the time of `earlier`."""
-    if effect.outage and effect.outage.is_open:
+    if effect.is_still_down:
         return False
     if any(wait.is_open and wait.length >= LEAST_UNREAD for wait in effect.unread):
         return False

@@ -1,27 +1,29 @@
 """Says in one sentence how the effect of a fault differs between two runs. `old` is the user's, and `new` the other.
 
 Any change of a setting also changes who happens to win an election, so a difference counts only if it is large.
+The outages come from the record of incidents, and its ranking orders the differences.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from enum import IntEnum
 from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS
 from playground.debug.reports.comparison_rows import LARGE
+from playground.figures.measure.summary import named
 from playground.figures.record import LoadWindow, Outage
 from playground.figures.words.cost import outage_time
 from playground.figures.words.labels import measure_of
 from playground.figures.words.outages import what_is_down
+from playground.runs.incidents.ranking import Weight
 from playground.status.backlog import Unread
 from playground.status.words import lasting
 from tui.live.effects import Effect
 from tui.systems.what_if import FULLEST, MOVED_COPIES, SERVED_REQUESTS, STOPPED, STOPPED_PARTITIONS, Count
 
-LEAST_OUTAGE = 100 * MS
 LEAST_UNREAD = 300 * MS
 LEAST_LATENCY = 2 * MS
 LEAST_COUNT = 5
@@ -33,7 +35,7 @@ FEWEST_REQUESTS = 10
 
 
 class Topic(IntEnum):
-    """What a difference is about, the gravest first."""
+    """What a difference is about. An answer has at most one difference of each topic."""
 
     HARM = 0
     WAITING = 1
@@ -50,15 +52,20 @@ class Difference(NamedTuple):
     is_worse: bool
     amounts: tuple[str, str] = ("", "")
     """Of the old and the new run, if a strip of requests cannot show them."""
+    weight: Weight = Weight.CHANGE
 
 
 def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Difference]:
     """The gravest difference of each topic, the gravest first. A `count` that was asked about comes before all."""
     if count == SERVED_REQUESTS and old.load and new.load:
         return [_throughput(old.load, new.load)]  # Other counts would mislead: who serves fewer has fewer slow ones.
-    asked: Iterable[Difference] = _recovery(old, new, count) if count else ()
+    asked = list(_recovery(old, new, count)) if count else []
     if count == MOVED_COPIES:
-        asked = (_moved(old, new),)
+        asked = [_moved(old, new)]
+    if _trades_stale_reads(old, new):
+        clause = _count_change(old.figures.failed, new.figures.failed, "failed requests")
+        failures = Difference(Topic.WAITING, clause, new.figures.failed > old.figures.failed, weight=Weight.ERRORS)
+        asked += (*_harm(old, new), failures)
     others = (
         difference
         for kind in old.figures.recovery
@@ -67,7 +74,8 @@ def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Di
     of_clients = (*_harm(old, new), *_waiting(old, new), *_reading(old, new), *_latency(old, new))
     moved = (difference for kind in (MOVED_COPIES, STOPPED_PARTITIONS) for difference in _recovery(old, new, kind))
     found: dict[Topic, Difference] = {}
-    for difference in (*asked, *of_clients, *moved, *others):
+    gravest_first = sorted(of_clients, key=lambda difference: difference.weight, reverse=True)
+    for difference in (*asked, *gravest_first, *moved, *others):
         found.setdefault(difference.topic, difference)
     return list(found.values())
 
@@ -93,15 +101,15 @@ def longest_unread(effect: Effect) -> Unread | None:
 
 def _alike(old: Effect, new: Effect) -> str:
     watched = lasting(new.length)
-    if old.outage and new.outage and (old.outage.is_open or new.outage.is_open):
-        if old.outage.is_open and new.outage.is_open:
+    if old.outages and new.outages and (old.is_still_down or new.is_still_down):
+        if old.is_still_down and new.is_still_down:
             return f"No difference in {watched}: the outage is ongoing in both runs."
         return f"Too soon to tell: after {watched}, the outage has ended in only one of the runs."
     requests = min(effect.figures.requests for effect in (old, new))
     if requests < FEWEST_REQUESTS:
         return f"Not enough data: clients sent {counted(requests, 'request')} in {watched}."
-    if old.outage and new.outage:
-        times = dict.fromkeys((_time(old.outage), _time(new.outage)))
+    if old.outages and new.outages:
+        times = dict.fromkeys((_downtime(old), _downtime(new)))
         return f"No clear difference: in both runs, the outage lasts {' or '.join(times)}."
     if _unserved(old) or _unserved(new):
         return f"No clear difference in {watched}: both runs leave some requests unserved."
@@ -114,10 +122,10 @@ def _alike(old: Effect, new: Effect) -> str:
 def _harm(old: Effect, new: Effect) -> Iterator[Difference]:
     """One lost write proves that a design allows them, so any number differs from none."""
     kinds = (
-        (old.figures.lost_writes or 0, new.figures.lost_writes or 0, "acknowledged write", "lost"),
-        (old.figures.stale_reads or 0, new.figures.stale_reads or 0, "read", "stale"),
+        (old.figures.lost_writes or 0, new.figures.lost_writes or 0, "acknowledged write", "lost", Weight.LOSS),
+        (old.figures.stale_reads or 0, new.figures.stale_reads or 0, "read", "stale", Weight.ERRORS),
     )
-    for before, after, noun, harm in kinds:
+    for before, after, noun, harm, weight in kinds:
         if bool(before) != bool(after) or _differ(before, after, LEAST_COUNT):
             amounts = (f"{before:,} {harm}", f"{after:,} {harm}")
             if _trades_stale_reads(old, new):
@@ -125,7 +133,8 @@ def _harm(old: Effect, new: Effect) -> Iterator[Difference]:
                     f"{amounts[0]}, {old.figures.failed:,} failed",
                     f"{amounts[1]}, {new.figures.failed:,} failed",
                 )
-            yield Difference(Topic.HARM, _count_change(before, after, f"{harm} {noun}s"), after > before, amounts)
+            clause = _count_change(before, after, f"{harm} {noun}s")
+            yield Difference(Topic.HARM, clause, after > before, amounts, weight)
 
 
 def _trades_stale_reads(old: Effect, new: Effect) -> bool:
@@ -139,23 +148,35 @@ def _trades_stale_reads(old: Effect, new: Effect) -> bool:
 
 
 def _waiting(old: Effect, new: Effect) -> Iterator[Difference]:
-    if _trades_stale_reads(old, new):
-        clause = _count_change(old.figures.failed, new.figures.failed, "failed requests")
-        yield Difference(Topic.WAITING, clause, new.figures.failed > old.figures.failed)
-    if _last_differently(old.outage, new.outage, LEAST_OUTAGE):
+    if _downtimes_differ(old, new):
         yield _outage(old, new)
-    counts = ((_unserved(old), _unserved(new), "unserved"), (old.figures.slow, new.figures.slow, "slow"))
-    for before, after, state in counts:
+    counts = (
+        (_unserved(old), _unserved(new), "unserved", Weight.ERRORS),
+        (old.figures.slow, new.figures.slow, "slow", Weight.DELAY),
+    )
+    for before, after, state, weight in counts:
         if _differ(before, after, LEAST_COUNT):
-            yield Difference(Topic.WAITING, _count_change(before, after, f"{state} requests"), after > before)
+            clause = _count_change(before, after, f"{state} requests")
+            yield Difference(Topic.WAITING, clause, after > before, weight=weight)
+
+
+def _downtimes_differ(old: Effect, new: Effect) -> bool:
+    """An outage that has not ended may go on for any time, so it cannot be the smaller one."""
+    better, worse = sorted((old, new), key=lambda effect: effect.outage_impact.severity)
+    if not better.outages:
+        return bool(worse.outages)
+    # No request can tell a smaller difference than this on one shard.
+    least = old.history.slow_threshold // max(1, better.outages[0].period.shard_count)
+    return not better.is_still_down and _differ(better.outage_impact.downtime, worse.outage_impact.downtime, least)
 
 
 def _outage(old: Effect, new: Effect) -> Difference:
-    before = f"{_down(old)} for {_time(old.outage)}" if old.outage else "no outage"
-    after = f"{_down(new)} for {_time(new.outage)}" if new.outage else "no outage"
-    if old.outage and new.outage and _down(old) == _down(new):
-        before = _time(old.outage)
-    return Difference(Topic.WAITING, f"{after} instead of {before}", _length(new.outage) > _length(old.outage))
+    before = f"{_down(old)} for {_downtime(old)}" if old.outages else "no outage"
+    after = f"{_down(new)} for {_downtime(new)}" if new.outages else "no outage"
+    if old.outages and new.outages and _down(old) == _down(new):
+        before = _downtime(old)
+    is_worse = new.outage_impact.severity > old.outage_impact.severity
+    return Difference(Topic.WAITING, f"{after} instead of {before}", is_worse, weight=Weight.OUTAGE)
 
 
 def _throughput(old: LoadWindow, new: LoadWindow) -> Difference:
@@ -179,10 +200,10 @@ def _reading(old: Effect, new: Effect) -> Iterator[Difference]:
     if after is not None:
         instead = _time(before) if before else "keeping up"
         clause = f"consumers lag for {_time(after)} instead of {instead}"
-        yield Difference(Topic.READING, clause, after.length > _length(before))
+        yield Difference(Topic.READING, clause, after.length > _length(before), weight=Weight.DELAY)
     elif before is not None:
         clause = f"consumers keep up instead of lagging for {_time(before)}"
-        yield Difference(Topic.READING, clause, is_worse=False)
+        yield Difference(Topic.READING, clause, is_worse=False, weight=Weight.DELAY)
 
 
 def _latency(old: Effect, new: Effect) -> Iterator[Difference]:
@@ -190,7 +211,8 @@ def _latency(old: Effect, new: Effect) -> Iterator[Difference]:
     after = new.figures.latency_p50
     if before and after and _differ(before, after, LEAST_LATENCY):
         clause = f"median latency is {lasting(after)} instead of {lasting(before)}"
-        yield Difference(Topic.LATENCY, clause, after > before, (f"{lasting(before)} each", f"{lasting(after)} each"))
+        amounts = f"{lasting(before)} each", f"{lasting(after)} each"
+        yield Difference(Topic.LATENCY, clause, after > before, amounts, Weight.DELAY)
 
 
 def _moved(old: Effect, new: Effect) -> Difference:
@@ -232,17 +254,17 @@ def _differ(one: int, other: int, least: int) -> bool:
     return abs(one - other) >= least and max(one, other) > LARGE * min(one, other)
 
 
-def _last_differently(one: Outage | Unread | None, other: Outage | Unread | None, least: int) -> bool:
+def _last_differently(one: Unread | None, other: Unread | None, least: int) -> bool:
     """What has not ended may go on for any time, so it cannot be the shorter one."""
     shorter, longer = sorted((one, other), key=_length)
     return not (shorter and shorter.is_open) and _differ(_length(shorter), _length(longer), least)
 
 
-def _length(time: Outage | Unread | None) -> int:
+def _length(time: Unread | None) -> int:
     return time.length if time else 0
 
 
-def _time(time: Outage | Unread) -> str:
+def _time(time: Unread) -> str:
     return f"at least {outage_time(time)}" if time.is_open else outage_time(time)
 
 
@@ -251,9 +273,21 @@ def _unserved(effect: Effect) -> int:
 
 
 def _down(effect: Effect) -> str:
-    """`down`, `4 of 6 partitions down`: the words of the tile."""
-    outage = effect.figures.peak
-    return what_is_down(outage, effect.figures.shard_noun) if outage else "down"
+    """Name everything that was down, as in `down` or `4 of 6 partitions down`."""
+    periods = [outage.period for outage in effect.outages]
+    shard_count = max(period.shard_count for period in periods)
+    shards = {interval.shard for outage in effect.outages for interval in outage.intervals}
+    kinds = {period.only for period in periods}
+    only = kinds.pop() if len(kinds) == 1 else ""
+    extent = Outage(0, 0, shards=named(sorted(shards), shard_count), shard_count=shard_count, only=only)
+    return what_is_down(extent, effect.figures.shard_noun)
+
+
+def _downtime(effect: Effect) -> str:
+    """Format for how long it was down, as the impact table does."""
+    from playground.runs.reports.cost_cells import downtime_text  # The first screen needs nothing of the reports.
+
+    return downtime_text([outage.period for outage in effect.outages])
 
 
 def _count_change(before: int, after: int, subject: str) -> str:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from typing import TYPE_CHECKING
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -23,6 +24,8 @@ from playground.figures.meter import ServiceMeter
 from playground.figures.record import LoadWindow, Outage, ServiceFigures
 from playground.figures.recovery import RecoveryWork
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
+from playground.runs.commands.fault_spans import fault_spans
+from playground.runs.incidents.ranking import Impact, total_impact
 from playground.runs.narration.story.outcome import Account
 from playground.session.failure import crash_handler
 from playground.session.plugin.system import Watcher
@@ -30,6 +33,9 @@ from playground.session.session import Session, play_again
 from playground.status.backlog import Unread
 from playground.status.holdings import MemberChange, Move
 from tui.systems.what_if import FULLEST, MOVED, STOPPED
+
+if TYPE_CHECKING:
+    from playground.runs.incidents.record import Incident
 
 LOOK = 100_000
 """How often a run is asked whether it has started."""
@@ -46,11 +52,32 @@ class Effect(Struct, frozen=True):
     load: LoadWindow | None = None
     all_moves: Sequence[Move] | None = None
     """The moves of the whole run, including those in progress. `figures` has only the finished ones `since`."""
+    incidents: Sequence[Incident] = ()
+    """Those that reach beyond `since`. Each has its whole length, as in the impact table."""
+
+    @property
+    def outages(self) -> list[Incident]:
+        """The outages of the service, without those of single clients."""
+        return [incident for incident in self.incidents if incident.is_outage and not incident.period.client]
 
     @property
     def outage(self) -> Outage | None:
-        """The longest one."""
-        return self.figures.outage
+        """The worst of the `outages`."""
+        worst = max(self.outages, key=lambda outage: outage.impact.severity, default=None)
+        if worst is None:
+            return None
+        period = worst.period
+        return Outage(period.since, period.until, period.is_open, period.shards, period.shard_count, period.only)
+
+    @property
+    def is_still_down(self) -> bool:
+        """Whether one of the `outages` has not ended."""
+        return any(outage.period.is_open for outage in self.outages)
+
+    @property
+    def outage_impact(self) -> Impact:
+        """The impact of all `outages`."""
+        return total_impact(outage.impact for outage in self.outages)
 
     @property
     def length(self) -> int:
@@ -94,6 +121,8 @@ class EffectMeter:
         balance: BalanceMeter | None = None,
     ) -> None:
         self.meter = measurement.meter
+        self._session = session
+        self._service = service
         self._measurement = measurement
         self._recovery = RecoveryWork(session, service)
         self._harm: Harm = getattr(watcher, "harm", None) or Harm(stale=self.meter.stale_reads)
@@ -142,7 +171,15 @@ class EffectMeter:
         log = self.meter.load_log(now)
         load = log.window(cost.since, now) if log else None
         all_moves = self._balance.fields()["moves"]
-        return Effect(cost.since, self._measurement.history(now), figures, unread, load, all_moves)
+        incidents = self._incidents(range(cost.since, now))
+        return Effect(cost.since, self._measurement.history(now), figures, unread, load, all_moves, incidents)
+
+    def _incidents(self, time: range) -> list[Incident]:
+        from playground.runs.reports.so_far import recent_incidents  # The first screen needs nothing of the reports.
+
+        spec = self._session.spec
+        faults = fault_spans(self._session.interventions, time.stop, (*spec.nodes, *spec.clients))
+        return recent_incidents(self._service, self._measurement, faults, time)
 
 
 class PostFaultRun:

@@ -10,6 +10,8 @@ from collections.abc import Sequence
 from playground.io.escaping import visible
 from playground.runs.commands.topology import voting
 from playground.session.plugin.followed import Tone
+from playground.status.cause_words import in_words
+from playground.status.causes import Reason
 from playground.status.words import in_tenths, lasting, listed
 from tui.capture.sent_requests import Reach
 from tui.live.responses import SLOW, Response, Responses, Verdict
@@ -26,6 +28,7 @@ TONES: dict[Verdict, Tone] = {
     Verdict.TIMED_OUT: "bad",
     Verdict.LOST: "bad",
 }
+_UNSUCCESSFUL = (Verdict.WAITING, Verdict.FAILED, Verdict.UNKNOWN, Verdict.TIMED_OUT)
 
 
 def cell_wordings(response: Response, now: int) -> tuple[str, ...]:
@@ -96,16 +99,26 @@ def voters_reached(responses: Responses, reach: Reach, services: Sequence[str]) 
 
 
 def explanation(responses: Responses, response: Response) -> str:
-    """Return one sentence that states what the client got, and why."""
+    """State what the client got, and why. The cause in the record of incidents outranks any other reason."""
     fact, reason = _fact_and_reason(responses, response)
+    if cause := _recorded_cause(responses, response):
+        if response.verdict is Verdict.OK:
+            fact = f"{_request(response)} succeeded{_after(response)}"
+        # A cause is worded in the present tense, and may be over by now.
+        label = "Cause" if response.verdict is Verdict.WAITING else "Cause at the time"
+        return visible(f"{fact}. {label}: {cause}.")
     return visible(f"{fact}: {reason}." if reason else f"{fact}.")
+
+
+def _request(response: Response) -> str:
+    what = "read" if response.is_read else f"write of {response.operation.written}"
+    return f"{response.client}'s {what}"
 
 
 def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str]:
     client = response.client
     column = responses.columns[response.service]
-    written = response.operation.written
-    request = f"{client}'s read" if response.is_read else f"{client}'s write of {written}"
+    request = _request(response)
     read = f"{client} read {listed(response.values) if response.values else 'nothing'}"
     match response.verdict:
         case Verdict.WAITING:
@@ -162,6 +175,19 @@ def _cause_of_failure(responses: Responses, response: Response) -> str:
     if reach is not None and side_of(responses, reach, (response.service,)) in ("minority", "half"):
         return f"{response.client} could reach only {listed(reach.servers)} ({response.detail})"
     return response.detail
+
+
+def _recorded_cause(responses: Responses, response: Response) -> str:
+    """Return the recorded cause of a request that failed or is slow, as a clause; "" if there is none."""
+    is_late = response.verdict is Verdict.OK and response.is_slow
+    cause = responses.cause_of(response) if is_late or response.verdict in _UNSUCCESSFUL else None
+    if cause is None:
+        return ""
+    reach = response.reach
+    if reach is None or cause.reason is Reason.NO_MAJORITY or not lacked_majority(responses, response):
+        return in_words(cause)
+    reached, total = voters_reached(responses, reach, (response.service,))
+    return f"{in_words(cause)} ({reached} of {total} reachable, not a majority)"
 
 
 def _obstacle(responses: Responses, response: Response) -> str:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import Failed, Record, Unknown
 from playground.checks.harm import Harm
@@ -16,8 +16,18 @@ from playground.session.plugin.client_panel import Operation, PanelColumn, colum
 from tui.capture.sent_requests import Reach
 from tui.live.live import LiveRun
 
+if TYPE_CHECKING:
+    from playground.figures.measure.requests import Request
+    from playground.runs.incidents.record import Incident
+    from playground.status.causes import Cause
+
 SLOW = 500_000
 """The panel shows the latency of a request only from this duration on (us)."""
+
+_CAUSE_STAYS = 250_000
+"""A cause is used again for this long (us), because the record is too costly to build for every frame."""
+_CAUSE_SETTLES = 2_000_000
+"""For this long after a response, later requests can still decide whether it met an outage (us)."""
 
 _TIMEOUT_TOLERANCE = 0.9
 """The fraction of its timeout after which a request counts as timed out. The client's clock may run fast."""
@@ -59,6 +69,8 @@ class Response(NamedTuple):
     """What a read returned."""
     detail: str = ""
     """The error of a failure, the cause of a loss, or the value that a stale or concurrent read does not show."""
+    started_at: int | None = None
+    """When the client started the request, which is later than `sent_at` if it was busy or paused."""
 
     @property
     def is_read(self) -> bool:
@@ -96,6 +108,8 @@ class Responses:
         self._operations: dict[int, Operation] = {}
         """The requests that were recognized, by id. A column may not recognize them again, as after a topic change."""
         self._classified = 0
+        self._causes: dict[int, tuple[object, Cause | None]] = {}
+        """By the number of a response: the moment for which its cause was looked up, and that cause."""
 
     def with_columns(self, services: Iterable[str]) -> list[str]:
         """Return those of the services that have a column."""
@@ -125,6 +139,16 @@ class Responses:
             responses += _with_verdicts(own, self.run.monitor.services[service].harm)
         return sorted(responses, key=lambda response: response.number)
 
+    def cause_of(self, response: Response) -> Cause | None:
+        """Return why a request failed or is slow, according to the record of incidents; None if that has no cause."""
+        run = self.run
+        at = run.now if response.ended_at is None else min(run.now, response.ended_at + _CAUSE_SETTLES)
+        moment = response.sent_at, response.ended_at, at // _CAUSE_STAYS
+        known = self._causes.get(response.number)
+        if known is None or known[0] != moment:
+            known = self._causes[response.number] = moment, _recorded_cause(run, response)
+        return known[1]
+
     def _as_received(self, services: Sequence[str]) -> Iterator[Response]:
         """Yield the responses as their clients saw them, without the checkers' verdicts."""
         session = self.run.session
@@ -146,6 +170,7 @@ class Responses:
                 ended_at=sent.ended_at.get(request_id),
                 reach=sent.reach.get(request_id),
                 verdict=Verdict.WAITING,
+                started_at=sent.started_at.get(request_id),
             )
             outcome = answers.outcome(request_id)
             yield response if outcome is None else _with_outcome(response, outcome, self.columns[ask.service])
@@ -157,6 +182,32 @@ class Responses:
             if column is not None and (operation := column.operation(ask)) is not None:
                 self._operations[request_id] = operation
         self._classified = len(requests)
+
+
+def _recorded_cause(run: LiveRun, response: Response) -> Cause | None:
+    """Find the request in the record of incidents, and return its cause."""
+    from playground.runs.reports.so_far import incidents_since  # The first screen needs nothing of the reports.
+
+    if response.started_at is None:
+        return None
+    wanted = response.client, response.started_at, response.is_read
+    incidents = incidents_since(run.session, run.monitor, response.service, response.started_at)
+    for incident in incidents:
+        for request in incident.requests:
+            if (request.client, request.began, request.is_read) == wanted:
+                # A request belongs to the first outage that it met, which its client's own outage may far outlast.
+                of_client = [other for other in incidents if other.is_outage and other.period.client == request.client]
+                return _longest_cause(request, [incident, *of_client])
+    return None
+
+
+def _longest_cause(request: Request, incidents: Sequence[Incident]) -> Cause | None:
+    """Return the cause of these incidents that held for longest while the request was pending."""
+    periods = [period for incident in incidents for period in incident.by_cause]
+    in_scope = [period for period in periods if not period.shards or {*period.shards} & {*request.shards}]
+    phases = [phase for period in in_scope or periods for phase in period.phases if phase.since <= request.ended]
+    longest = max(phases, key=lambda it: min(it.until, request.ended) - max(it.since, request.began), default=None)
+    return longest.cause if longest else None
 
 
 def _with_outcome(response: Response, outcome: Record, column: PanelColumn) -> Response:

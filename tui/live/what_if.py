@@ -124,6 +124,8 @@ def _questions(run: LiveRun, fault: LastFault, service: str) -> Iterator[Questio
 
 
 def _seen_episode(run: LiveRun, service: str, cost: Cost) -> SeenEpisode:
+    from playground.runs.reports.so_far import incidents_since  # The first screen needs nothing of the reports.
+
     watched = run.monitor.services[service]
     commands = run.session.interventions
     # An episode can begin with an action that is no fault, such as a change of the load.
@@ -131,7 +133,7 @@ def _seen_episode(run: LiveRun, service: str, cost: Cost) -> SeenEpisode:
     faults = (last_fault([command for command in commands if command.at <= at], run.session.spec) for at in instants)
     first = next((fault for fault in faults if fault.at >= cost.since), LastFault())
     history = replace(watched.measurement.history(run.now), until=run.monitor.episode.until or run.now)
-    return SeenEpisode(first, cost, history)
+    return SeenEpisode(first, cost, history, incidents_since(run.session, run.monitor, service, cost.since))
 
 
 def concerned(one: Spec, other: Spec, shown: Sequence[str]) -> list[str]:

@@ -75,10 +75,6 @@ class FullOutages:
         """The clients that use the service now."""
         return [client for client in self._clients() if client in self._unserved or not self._is_gone(client, now)]
 
-    def unserved_for(self, now: int) -> int:
-        """How long clients have asked without any success, whether or not that counts as an outage yet."""
-        return len(self._stretch(now)) if not self._is_forgotten(now) else 0
-
     def present(self, now: int) -> range:
         """The outage that is under way; empty if there is none."""
         return NO_OUTAGE if self._is_forgotten(now) else self.unfinished(now)

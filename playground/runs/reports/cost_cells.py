@@ -7,6 +7,7 @@ Each fact has a noun, and a tense that tells whether it is over. Times are micro
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from enum import Enum, auto
 from typing import NamedTuple
 
 from algorithms.machine import counted
@@ -35,6 +36,16 @@ MOVED_NOUNS = {
 }
 
 
+class Quantity(Enum):
+    """What the `size` of a fact measures, if the record of incidents has the same number."""
+
+    OTHER = auto()
+    DOWNTIME = auto()
+    CLIENT_OUTAGE = auto()
+    FAILED = auto()
+    STALE = auto()
+
+
 class Fact(NamedTuple):
     """One thing that followed an action."""
 
@@ -49,6 +60,7 @@ class Fact(NamedTuple):
     """Wordings without a noun, for a cell that has no room for any other."""
     is_overload: bool = False
     """Whether its `size` is the length of an overload that the step has caused."""
+    quantity: Quantity = Quantity.OTHER
 
 
 class Present(NamedTuple):
@@ -63,12 +75,15 @@ class Present(NamedTuple):
     """Whether one of them is asked for more than it can do."""
     is_repair: bool = True
     """Whether the step has ended a fault. Any other step gets no credit for a recovery."""
+    has_effect: bool = True
+    """False if the step only repairs what is not broken, or breaks what already is."""
 
 
 def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]:
     """Return the facts of a reaction, the worst first. There is always at least one."""
     if not reaction.is_touched:
-        return [Fact(Weight.NOTHING, ("not affected",), size=-1)]
+        words = "not affected" if present.has_effect else "no effect"
+        return [Fact(Weight.NOTHING, (words,), size=-1)]
 
     harms = sorted(_harms(reaction, shard_noun, present.now), key=lambda fact: -fact.weight)
     if overload := _overload(reaction, present):  # It stands before the failed and slow requests that it explains.
@@ -119,17 +134,19 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
     begun = figures.periods
     outages = [incident for incident in reaction.incidents if incident.is_outage and not incident.period.client]
     if outages:
-        yield _outages([outage.period for outage in outages], shard_noun)._replace(size=reaction.impact.downtime)
+        fact = _outages([outage.period for outage in outages], shard_noun)
+        yield fact._replace(size=sum(outage.downtime for outage in outages), quantity=Quantity.DOWNTIME)
     for unavailability in reaction.unavailabilities:
         words = f"no {unavailability.work} for {lasting(unavailability.length)}"
         yield Fact(Weight.OUTAGE, (words,), unavailability.length, is_open=unavailability.until >= now)
 
     if stale := figures.stale_reads:
-        yield Fact(Weight.ERRORS, (counted(stale, "stale read"),), stale)
+        yield Fact(Weight.ERRORS, (counted(stale, "stale read"),), stale, quantity=Quantity.STALE)
     if failed := figures.failed + len(reaction.failed_in_outages):
-        yield Fact(Weight.ERRORS, (f"{counted(failed, 'request')} failed", f"{failed:,} failed"), failed)
+        wordings = (f"{counted(failed, 'request')} failed", f"{failed:,} failed")
+        yield Fact(Weight.ERRORS, wordings, failed, quantity=Quantity.FAILED)
     if of_clients := [period for period in begun if period.client]:
-        yield _unserved(of_clients)
+        yield _unserved(of_clients)._replace(quantity=Quantity.CLIENT_OUTAGE)
 
     if backlogs := [*reaction.behind, *reaction.held_back]:
         yield _backlog(max(backlogs, key=lambda unread: unread.length))
@@ -218,15 +235,27 @@ def _ended_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
             wordings = (f"{subject.names[-1]}went down in {outages} total", f"{subject.names[-1]}in {outages}")
         return Fact(Weight.OUTAGE, wordings, is_open=is_open, terse=(outages,))
 
-    shortest = min(period.shortest for period in periods)
-    longest = max(period.longest for period in periods)
-    time = lasting(longest)
-    if in_tenths(shortest) != in_tenths(longest):
-        time = f"{shortest / SECOND:,.1f}–{in_tenths(longest)}"
+    time = downtime_text(periods)
     wordings = (f"{subject.names[0]}{subject.was} down for {time}",)
     wordings += tuple(f"{name}{subject.was} down {time}" for name in subject.names)
     terse = (f"{subject.number}{subject.was} down {time}", f"{subject.number}down {time}")
     return Fact(Weight.OUTAGE, wordings, is_open=is_open, terse=terse)
+
+
+def downtime_text(periods: Sequence[Period]) -> str:
+    """Format the duration of some outages. It is a range if it differs between shards, or a total if they are apart."""
+    is_open = any(period.is_open for period in periods)
+    times = _times_of(periods)
+    if len(times) > 1:
+        total = sum(map(len, times))
+        return f"at least {at_least(total)} in total" if is_open else f"{lasting(total)} in total"
+
+    shortest = min(period.shortest for period in periods)
+    longest = max(period.longest for period in periods)
+    upper = f"at least {at_least(longest)}" if is_open else lasting(longest)
+    if in_tenths(shortest) == in_tenths(longest):
+        return upper
+    return f"{lasting(shortest)} to {upper}" if is_open else f"{shortest / SECOND:,.1f}–{in_tenths(longest)}"
 
 
 def _times_of(periods: Sequence[Period]) -> Sequence[range]:

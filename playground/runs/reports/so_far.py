@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from playground.figures.end_state import end_state_of
-from playground.runs.commands.fault_spans import fault_spans, repair_spans, testing_times, with_events
+from playground.figures.experience import Measurement
+from playground.runs.commands.fault_spans import FaultSpan, fault_spans, repair_spans, testing_times, with_events
+from playground.runs.incidents.building import incidents_of
+from playground.runs.incidents.record import Incident
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Step, steps_of
@@ -18,17 +22,27 @@ from playground.session.session import Session
 from playground.status.slow_threshold import CLIENT_IDLE_TIME
 
 
+class RecentSteps(NamedTuple):
+    """The last steps of a run."""
+
+    steps: list[Step]
+    without_effect: set[int]
+    """The start times of the steps that only repair what is not broken, or break what already is."""
+
+
 def overview_so_far(session: Session, monitor: Monitor, services: Sequence[str]) -> Overview:
     """The overview of these services, without the losses and the recovery that show only after the healing."""
     overview = _with_experiences(_actions_so_far(session, monitor), session, monitor, services)
+    hidden = {*monitor.services} - {*services}
+    faults = tuple(span for span in overview.faults if span.setting.partition(".")[0] not in hidden)
     end_states = {}
     for name in services:
         end_states[name] = end_state_of(session, name, monitor.recovery[name], monitor.services[name].measurement.meter)
-    return replace(overview, end_states=end_states, products=product_names(session.spec))
+    return replace(overview, faults=faults, end_states=end_states, products=product_names(session.spec))
 
 
-def latest_steps(session: Session, monitor: Monitor, services: Sequence[str], most: int) -> list[Step]:
-    """The last steps of the `overview_so_far`, at a cost that hardly grows with the run.
+def recent_steps(session: Session, monitor: Monitor, services: Sequence[str], most: int) -> RecentSteps:
+    """Return the last steps of the `overview_so_far`, at a cost that hardly grows with the run.
 
     A lost write stands in the step in which it became known, since only the final checks can tell when it was written.
     """
@@ -40,7 +54,23 @@ def latest_steps(session: Session, monitor: Monitor, services: Sequence[str], mo
     else:
         since = boundaries[-most].at - CLIENT_IDLE_TIME  # Requests are in flight when a fault strikes.
         overview = _with_recent_experiences(overview, monitor, services, since)
-    return steps_of(overview, lost_at=_lost_at(monitor, services), latest=most)
+    steps = steps_of(overview, lost_at=_lost_at(monitor, services), latest=most)
+    return RecentSteps(steps, {boundary.at for boundary in boundaries if not boundary.has_effect})
+
+
+def incidents_since(session: Session, monitor: Monitor, service: str, since: int) -> list[Incident]:
+    """Return the incidents of a service that reach beyond the instant `since`."""
+    faults = _actions_so_far(session, monitor).faults
+    return recent_incidents(service, monitor.services[service].measurement, faults, range(since, session.world.now))
+
+
+def recent_incidents(
+    service: str, measurement: Measurement, faults: Sequence[FaultSpan], time: range
+) -> list[Incident]:
+    """Return the incidents that reach into a `time` that ends now, at a cost that hardly grows with the run."""
+    experience = measurement.recent_experience(time.stop, time.start - CLIENT_IDLE_TIME)
+    record = incidents_of(service, experience, faults)
+    return [incident for incident in record.all if incident.period.until >= time.start]
 
 
 def step_entry(session: Session, monitor: Monitor, services: Sequence[str], service: str, at: int) -> Entry | None:

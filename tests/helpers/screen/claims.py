@@ -37,7 +37,7 @@ COMMON = {
         f.runs(one) and f.runs(other) and not f.hears(one, other) for one in deaf for other in unheard
     ),
     "No (server|node|broker) is running|no (server|node|broker)s running": lambda f: not f.running,
-    "outage": lambda f: f.world.now - f.answered_at >= PATIENCE,
+    "outage|requests stalled": lambda f: f.world.now - f.answered_at >= PATIENCE,
     "errors or timeouts": lambda f: any(f.world.now - at < SECOND for at in f.failed_at.values()),
     "(<n> is|<#> clients are) waiting": lambda f, name, count: name in f.stuck if name else count <= len(f.stuck),
     "(<n> leads, but )?<ns> {has} not been served for <t>": lambda f, name, clients, time: (

@@ -3,6 +3,8 @@
 import re
 from typing import NamedTuple
 
+from playground.runs.incidents.ranking import Weight
+from playground.runs.reports.cost_cells import Quantity
 from tui.dashboard.cost_rows import count_rows
 from tui.dashboard.cost_table import columns_of
 from tui.dashboard.layout import COSTS, COSTS_FRAME
@@ -41,6 +43,31 @@ def _counts(cell):
 
 def latest_cell(board, service):
     return table_of(board).rows[-1][service]
+
+
+def false_cells(rows, steps):
+    """Yield the cells whose numbers are not those of the incidents that their step has triggered in a report."""
+    assert [row.time.start for row in rows] == [step.time.start for step in steps]
+    for row, step in zip(rows, steps, strict=True):
+        for service, facts in row.cells.items():
+            reaction = step.reactions[service]
+            outages = [incident for incident in reaction.incidents if incident.is_outage]
+            of_service = [outage for outage in outages if not outage.period.client]
+            recorded = {
+                Quantity.DOWNTIME: sum(outage.downtime for outage in of_service),
+                Quantity.CLIENT_OUTAGE: max((it.period.longest for it in outages if it.period.client), default=0),
+                Quantity.FAILED: sum(len(incident.failed) for incident in reaction.incidents),
+                Quantity.STALE: len(reaction.stale_at),
+            }
+            for quantity, expected in recorded.items():
+                shown = sum(fact.size for fact in facts if fact.quantity is quantity)
+                if shown != expected:
+                    yield row.names[0], service, quantity, shown, expected
+            is_still_down = any(fact.weight is Weight.STILL_DOWN for fact in facts)
+            if is_still_down != any(outage.period.lasts for outage in of_service):
+                yield row.names[0], service, "still down"
+            if reaction.impact.weight and not any(fact.weight for fact in facts):
+                yield row.names[0], service, "no impact"
 
 
 def count_in(text, pattern):

@@ -75,15 +75,6 @@ def test_the_last_success_and_the_newest_failure_are_known_by_their_beginnings()
     assert (found.succeeded, found.last_client, found.last_served, found.last_failed) == (2, "c2", 2 * MS, 4 * MS)
 
 
-def test_the_outage_that_a_batch_of_answers_has_ended_is_known_until_the_next_success():
-    found = observed([])
-    known = []
-    for ended, outage in ((300, 0), (300, 250), (300, 0), (301, 0)):
-        found.add(Request("c1", 0, ended, End.OK, ended_outage=outage))
-        known.append(found.last_outage)
-    assert known == [0, 250, 250, 0]
-
-
 def test_clients_are_unserved_while_they_wait_or_have_failed_since_the_last_success_began():
     requests = [("c1", 0, 9, FAILED), ("c2", 0, 10, FAILED), ("c1", 10, 20, OK), ("c3", 30, None, OK)]
     found = observed(requests)

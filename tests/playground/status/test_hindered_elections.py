@@ -197,7 +197,8 @@ def test_a_follower_that_lags_is_not_named_as_the_cause_of_an_outage():
         hunt.run(10 * MS)
         status = hunt.monitor.status("raft")
         seen.add((status.health.value, status.headline))
-    assert {headline for health, headline in seen if health == "down"} == {"outage"}
+    assert ("degraded", "requests stalled") in seen
+    assert {headline for health, headline in seen if health == "down"} <= {"outage"}
 
 
 def test_a_server_that_is_killed_after_it_has_stepped_down_is_not_the_leader():

@@ -4,6 +4,7 @@ import random
 from collections import Counter
 from contextlib import closing
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from helpers.screen.boards import Watched
@@ -12,18 +13,22 @@ from helpers.screen.started import at_work
 from helpers.tiers import cases
 from msgspec.structs import replace
 
+from algorithms.machine import Failed, Unknown
 from playground.checks.harm import Harm
 from playground.debug.travel.as_script import as_script
 from playground.runs.playing.run import Run, played
+from playground.runs.reports.so_far import overview_so_far
 from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import showcase, unlimited_showcase
+from playground.session.plugin.client_panel import Operation
 from playground.session.session import Session
+from playground.status.cause_words import in_words
 from playground.systems.broker import lookup
 from tui.dashboard.client_requests import read_commands, send, write_commands
 from tui.dashboard.client_rows import next_value, visible_rows
 from tui.live.pacer import FASTEST
 from tui.live.response_text import cell_wordings, explanation
-from tui.live.responses import Response, Row, Verdict
+from tui.live.responses import Response, Row, Verdict, _with_outcome, _with_verdicts
 
 MS, SECOND = 1_000, 1_000_000
 SPLIT = "partition n4 n5 app2 | *"
@@ -99,6 +104,37 @@ def test_every_screen_size_shows_the_sides_and_the_same_terms(healed, size):
     screen = healed.whole(size)
     for text in ("app2 (minority)", "app1 (majority)", "timed out", "lost (acks=1)", "(stale)", "(conflict)"):
         assert text in screen
+
+
+@pytest.mark.slow
+def test_the_reason_for_a_failure_is_a_cause_in_the_record():
+    with closing(Panel()) as panel:
+        panel.do("disk n1 full", "disk n2 full", "disk n3 full")
+        panel.write("app1", then=5 * SECOND)
+        panel.do("calm", then=SECOND)
+        (write,) = panel.column("raft")
+        record = overview_so_far(panel.run.session, panel.run.monitor, ["raft"]).incidents["raft"]
+        (incident,) = (incident for incident in record.all if incident.requests)
+        cause = panel.responses.cause_of(write)
+        assert cause in [phase.cause for phase in incident.period.phases]
+        assert {absentee.node for absentee in cause.missing} == {"n1", "n2", "n3"}
+        assert in_words(cause) in explanation(panel.responses, write)
+
+
+def sent_write(number, written, sent_at, verdict=Verdict.OK):
+    return Response(number, "broker", "app1", Operation(written), sent_at, sent_at + MS, None, verdict)
+
+
+@pytest.mark.parametrize(("outcome", "verdict"), [(Failed("no"), Verdict.FAILED), (Unknown("gone"), Verdict.UNKNOWN)])
+def test_only_a_write_that_may_have_taken_effect_has_an_unknown_outcome(outcome, verdict):
+    column = SimpleNamespace(timeout=lambda client: SECOND)
+    assert _with_outcome(sent_write(0, "apple", 0, Verdict.WAITING), outcome, column).verdict is verdict
+
+
+def test_of_several_writes_of_one_value_the_last_one_before_the_loss_is_lost():
+    writes = [sent_write(number, "apple", number * SECOND) for number in range(3)]
+    harm = SimpleNamespace(traced_losses={"apple": SimpleNamespace(at=1_500 * MS, cause="truncated")})
+    assert [write.verdict for write in _with_verdicts(writes, harm)] == [Verdict.OK, Verdict.LOST, Verdict.OK]
 
 
 def drawn_run(seed):

@@ -18,6 +18,7 @@ from nodes.observation import Injected
 from playground.checks.stale_reads import stale_reads
 from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.commands.standing_faults import StandingFaults
+from playground.runs.incidents.ranking import Weight
 from playground.runs.reports import cost_cells
 from playground.session.default_cluster import showcase
 from playground.status.slow_threshold import SLOW_THRESHOLD
@@ -152,5 +153,5 @@ def test_failures_that_an_outage_hides_are_noticed(monkeypatch):
 
 @pytest.mark.slow
 def test_an_outage_that_is_left_out_is_noticed(monkeypatch):
-    monkeypatch.setattr(cost_cells, "_outages", lambda periods, noun: ())
+    monkeypatch.setattr(cost_cells, "_outages", lambda periods, noun: cost_cells.Fact(Weight.NOTHING, ("no impact",)))
     assert is_noticed("raft", "down while all ask in vain")

@@ -9,7 +9,7 @@ import pytest
 from helpers.measured import scenario_of
 from helpers.play import random_play
 from helpers.screen.boards import LOOK, Watched, alone
-from helpers.screen.costs import count_in, latest_cell, read_table, table_of
+from helpers.screen.costs import count_in, false_cells, latest_cell, read_table, table_of
 from helpers.screen.hunting import MS, spec_of
 from helpers.screen.pictures import microseconds
 from helpers.tiers import cases
@@ -19,7 +19,8 @@ from algorithms.units import SECOND
 from playground.runs.commands.add_and_remove_nodes import behind_the_wall
 from playground.runs.playing.run import played
 from playground.runs.reports import cost_cells
-from playground.runs.reports.timeline import timeline_of_run
+from playground.runs.reports.cost_cells import Quantity
+from playground.runs.reports.results import results_of
 from playground.session.spec import Spec
 from tui.dashboard import cost_rows
 from tui.dashboard.board import Board
@@ -65,80 +66,39 @@ def drawn_sequence(seed):
     return "\n".join(lines)
 
 
-def said_by_service(entry):
-    said = dict.fromkeys(SYSTEMS, "")
-    service = ""
-    for label, sentence in entry.lines:
-        service = label or service
-        said[service] = f"{said.get(service, '')} {sentence}"
-    return said
-
-
 def disagreements(seed):
+    """Compare the facts in the cells with the reactions in the report of `playground run`."""
     scenario = scenario_of(drawn_sequence(seed))
     result = played(scenario).result()
-    entries = [entry for entry in timeline_of_run(result, verbose=True).entries if entry.heading != "start of the run"]
+    steps = [step for step in results_of(result.overview, result, verbose=True).steps if not step.is_start]
     with closing(Watched(run=scenario_run_for_viewer(scenario, seed, Pace(UNLIMITED)))) as board:
         board.run.run_to(result.overview.until)
-        table = table_of(board)
+        rows = cost_rows.rows_so_far(board.run, SYSTEMS)
+        totals = {service: board.run.monitor.services[service].totals() for service in SYSTEMS}
 
-    rows = {row["action"].partition(" s ")[0]: row for row in table.rows}
-    # A report leaves out a repair that has changed nothing, so its row must have no facts either.
-    told = {f"{repair.since / SECOND:.1f}": dict.fromkeys(SYSTEMS, "") for repair in result.overview.repairs}
-    told |= {f"{microseconds(entry.time) / SECOND:.1f}": said_by_service(entry) for entry in entries}
-    assert list(rows) == sorted(told, key=float)
-    wrong = []
-    for time, row in rows.items():
-        for service, said in told[time].items():
-            if service in SYSTEMS:
-                wrong += [(claim, service, row[service], said) for claim in _false_claims(row[service], said)]
-    for service, totals in table.totals.items():
+    wrong = list(false_cells(rows, steps))
+    for service, total in totals.items():
         figures = result.overview.figures[service]
-        reported = {"failed": figures.failed, "stale": figures.stale_reads, "lost": figures.lost_writes}
-        if totals != {label: count for label, count in reported.items() if count is not None}:
-            wrong.append(("totals", service, totals, reported))
+        if total != (figures.failed, figures.stale_reads, figures.lost_writes):
+            wrong.append(("totals", service, total))
     return wrong
 
 
-def _false_claims(cell, said):
-    if count_in(cell, "stale read") != count_in(said, r"reads? (?:is|are) stale"):
-        yield "stale"
-    if count_in(cell, "requests? failed") != count_in(said, r"requests? sent [^:]*? fails?\b"):
-        yield "failed"
-    if re.findall(r"(n\d) elected", cell) != re.findall(r"(n\d) is elected", said) and "leaders are" not in said:
-        yield "elected"
-
-    outages = re.findall(
-        r"(?:is|are) (?:down|unavailable) (for [^:]*?s\b|from [\d.]+ s to the end)", said, re.IGNORECASE
-    )
-    outages += re.findall(r"\bDown (for [^:]*?s\b|from [\d.]+ s to the end)", said)
-    if ("still down" in cell) != any("to the end" in time for time in outages):
-        yield "still down"
-    lengths = [microseconds(re.search(rf"{TIME}$", time)[0]) for time in outages if time.startswith("for")]
-    if found := re.search(rf"(?:was|were) down (?:for )?({TIME})", cell):
-        if not any(abs(length - microseconds(found[1])) <= 50 * MS for length in lengths):
-            yield "length"
-    elif lengths and not re.search("outages|went down", cell):
-        yield "length"
-    if found := re.search(r"(\d+) partitions went down", cell):
-        listed = re.findall(r"partitions \(([^)]*)\) (?:is|are) (?:down|unavailable)", said)
-        if int(found[1]) != len({name for names in listed for name in re.findall(r"orders/\d", names)}):
-            yield "total"
-    if re.match("no impact|not affected", cell) and re.search("slow|down|fail|stale|lags", said):
-        yield "no impact"
-
-
 @pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 41)))
-def test_each_cell_says_what_the_report_says_under_that_action(seed):
+def test_each_cell_has_the_numbers_that_the_report_has_under_that_action(seed):
     assert disagreements(seed) == []
 
 
 @pytest.mark.slow
 def test_an_outage_that_is_repeated_under_a_later_action_is_noticed(monkeypatch):
     harms = cost_cells._harms
+    outages = []
 
     def with_earlier_outages(reaction, noun, now):
-        return [*harms(reaction, noun, now), *cost_cells._outages(reaction.figures.periods, noun)]
+        own = list(harms(reaction, noun, now))
+        earlier = outages.copy()
+        outages.extend(fact for fact in own if fact.quantity is Quantity.DOWNTIME)
+        return [*own, *earlier]
 
     monkeypatch.setattr(cost_cells, "_harms", with_earlier_outages)
     assert any(disagreements(seed) for seed in range(1, 9))
@@ -197,6 +157,13 @@ def test_no_harm_is_said_only_once_that_is_known(board):
     assert latest_cell(board, "raft") == "no impact so far"
     board.do(f"restart {follower}", then=2 * SECOND)
     assert [row["raft"] for row in table_of(board).rows] == ["no impact", "no impact"]
+
+
+@pytest.mark.parametrize("command", ["heal", "load 1", "resume n1", "cut n1 -- n2"])
+def test_a_step_that_changes_nothing_has_no_effect(board, command):
+    board.do("cut n1 -- n2" if "cut" in command else "kill n5", then=200 * MS)
+    board.do(command, then=200 * MS)
+    assert latest_cell(board, "raft") == "no effect"
 
 
 def test_an_election_that_no_request_has_met_is_not_called_harmless(board):

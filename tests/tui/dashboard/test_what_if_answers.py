@@ -12,8 +12,10 @@ from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
 from playground.figures.measure.history import RequestHistory
-from playground.figures.record import Outage, ServiceFigures
+from playground.figures.measure.intervals import Interval
+from playground.figures.record import Period, ServiceFigures
 from playground.io.job import Job
+from playground.runs.incidents.record import Incident, IncidentKind
 from playground.runs.narration.story.outcome import Account
 from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import showcase, working
@@ -22,11 +24,12 @@ from playground.session.session import play_again
 from playground.session.spec import Spec
 from playground.session.variation import varied
 from playground.status.backlog import Unread
+from playground.status.state import WHOLE
 from tui.dialogs.progress import Progress
 from tui.dialogs.waiting import Waiting
 from tui.filming.replay import Replay
 from tui.live.answering import answer_to
-from tui.live.contrast import differences, sentence
+from tui.live.contrast import Topic, differences, sentence
 from tui.live.effects import Effect
 from tui.live.last_fault import last_fault
 from tui.live.pace import AUTOMATIC
@@ -68,17 +71,22 @@ def test_a_setting_of_one_service_concerns_no_other_and_the_size_concerns_all_ti
 # ---------------------------------------------------------------- the sentence
 
 
-def effect(outage=0, is_open=False, unread=(), served=100, latency=9 * MS, **figures):
-    down = Outage(0, outage * MS, is_open) if outage else None
-    figures = ServiceFigures(served, served, 100, outage * MS, latency, None, outage=down, peak=down, **figures)
-    return Effect(0, RequestHistory(6 * SECOND), figures, unread)
+def effect(outage=0, is_open=False, unread=(), served=100, latency=9 * MS, partitions=0, **figures):
+    """`outage` is in ms, and affects so many of six `partitions`, or else a service without shards."""
+    length = outage * MS
+    shards = tuple("abcdef"[:partitions])
+    period = Period(0, length, length, length, shards, 6 if shards else 0, is_open=is_open)
+    intervals = tuple(Interval(shard, False, 0, length, is_open) for shard in shards or [WHOLE])
+    incidents = [Incident("s", IncidentKind.OUTAGE, period, intervals=intervals)] if outage else []
+    figures = ServiceFigures(served, served, 100, length, latency, None, shard_noun="partition", **figures)
+    return Effect(0, RequestHistory(6 * SECOND), figures, unread, incidents=incidents)
 
 
 @pytest.mark.parametrize(
     ("old", "new", "words"),
     [
         (effect(200), effect(1200), "Down for 1.2 s instead of 200 ms."),
-        (effect(200), effect(6000, is_open=True), "Down for at least 6.0 s instead of 200 ms."),
+        (effect(200), effect(6000, is_open=True), "Down for at least 6 s instead of 200 ms."),
         (effect(900), effect(lost_writes=1), "Lost acknowledged writes rise from 0 to 1, but no outage"),
         (effect(), effect(latency=4 * MS), "Median latency is 4 ms instead of 9 ms."),
         (effect(unread=[Unread("g", "p0", 0, 800 * MS, False)]), effect(), "Consumers keep up instead of lagging"),
@@ -91,6 +99,16 @@ def effect(outage=0, is_open=False, unread=(), served=100, latency=9 * MS, **fig
 )
 def test_the_sentence_claims_only_what_the_figures_show(old, new, words):
     assert sentence(old, new, differences(old, new)).startswith(words)
+
+
+def test_a_longer_outage_of_one_partition_is_better_than_a_shorter_one_of_five():
+    (found,) = differences(effect(1000, partitions=5), effect(2000, partitions=1))
+    assert not found.is_worse
+
+
+def test_lost_writes_rank_above_an_outage_and_stale_reads_below_it():
+    assert [it.topic for it in differences(effect(), effect(900, lost_writes=1))] == [Topic.HARM, Topic.WAITING]
+    assert [it.topic for it in differences(effect(), effect(900, stale_reads=9))] == [Topic.WAITING, Topic.HARM]
 
 
 # ---------------------------------------------------------------- real runs

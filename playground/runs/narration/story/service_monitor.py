@@ -1,4 +1,8 @@
-"""Says how one service is doing, from its state and from what its clients get. `monitor` has one for each."""
+"""Says how one service is doing, from its state and from what its clients get. `monitor` has one for each.
+
+Only the meter's log, from which the record of incidents is built, decides what is an outage and how long it lasts. Any
+other time without a successful request is a *stall*.
+"""
 
 from __future__ import annotations
 
@@ -16,6 +20,7 @@ from playground.figures.balance import BalanceMeter
 from playground.figures.experience import Measurement
 from playground.figures.measure.load import PresentLoad
 from playground.figures.measure.requests import End
+from playground.figures.measure.summary import present_outage
 from playground.figures.meter import ServiceMeter
 from playground.figures.recent import RecentRequests
 from playground.figures.record import Outage, ServiceFigures
@@ -29,7 +34,7 @@ from playground.session.spec import LoadSpec
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
 from playground.status.response import Response, Stage, response_of
-from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG, VERY_LONG
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG
 from playground.status.state import WHOLE, ServiceState
 from playground.status.timeline import Timeline
 from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, Status
@@ -39,6 +44,7 @@ MAX_REQUESTS = 5_000
 """How many requests of a service are kept for the counts in its timeline. Its figures and its strip need none."""
 
 OUTAGE = "outage"
+STALLED = "requests stalled"
 
 TALLIED = 1_000_000
 """A tile that counts the latest requests goes back so far (us)."""
@@ -219,10 +225,17 @@ class ServiceMonitor:
             self._outage = requests.succeeded
             self.narrator.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
         elif self._outage is not None and requests.succeeded > self._outage:
-            after = f" after an outage of {lasting(requests.last_outage)}" if requests.last_outage else ""
+            length = self._length_of_ended_outage()
+            after = f" after an outage of {lasting(length)}" if length else ""
             # A first request may have waited for the service to be set up, which is no fault's outcome.
             self.narrator.say(f"A request from {requests.last_client} succeeds{after}.", is_outcome=self._outage > 0)
             self._outage = None
+
+    def _length_of_ended_outage(self) -> int:
+        """Return the length of the outage that has ended at this instant; 0 if none has."""
+        now = self._world.now
+        intervals = self.meter.outages.all(now, since=now - 1)
+        return max((interval.length for interval in intervals if not interval.is_open), default=0)
 
     def status(self, state: ServiceState | None = None) -> Status:
         """See `Monitor.status`. A caller that needs the present `state` too can share it, with all that it caches."""
@@ -294,12 +307,28 @@ class ServiceMonitor:
         return f"{shards} {verb} down", f"{shards} down", f"{count} of {total} {verb} down"
 
     def _who_waits(self) -> tuple[str, ...]:
+        """Describe the affected clients. A client is "not being served" only during an outage of all its requests."""
         now = self._world.now
+        log = self.meter.log(now, since=now - CLIENT_IDLE_TIME)
+        waiting = self.requests.waiting(now)
         # A client that is served promptly often has a request open too.
-        clients = sorted({*self.requests.waiting(now), *self.requests.failing(now)}) or self.requests.unserved(now)
-        if not clients:
-            return ("requests are failing",)
-        return f"{they(clients, 'is', 'are', 2)} not being served", "requests stall or fail"
+        clients = sorted({*waiting, *self.requests.failing(now)})
+
+        outage = present_outage(log.outages, log.kinds)
+        if outage and outage.only:
+            return (f"{outage.only} are not being served",)
+        if outage:
+            unserved = clients or self.requests.unserved(now)
+        else:
+            own = {client: present_outage(intervals, log.kinds) for client, intervals in log.of_clients.items()}
+            unserved = [client for client, outage in own.items() if outage and not outage.is_partial]
+        if unserved:
+            return f"{they(unserved, 'is', 'are', 2)} not being served", "requests stall or fail"
+
+        predicate = "are stalled" if waiting else "have failed"
+        affected = sorted(waiting) or clients
+        briefly = f"some requests {predicate}"
+        return (f"some of {affected[0]}'s requests {predicate}", briefly) if len(affected) == 1 else (briefly,)
 
     def totals(self) -> Totals | None:
         """The failed requests, stale reads and lost writes of the whole run; None if no client has ever asked."""
@@ -337,7 +366,7 @@ class ServiceMonitor:
         now = self._world.now
         if self._unserved_since is None and status.health is Health.OK:
             return
-        if not self.requests.are_suffering(now):
+        if not (status.stalled or self.requests.are_suffering(now)):
             self._unserved_since = None
         elif self._unserved_since is None:
             self._unserved_since = now - max(self.requests.waiting(now).values(), default=0)
@@ -414,33 +443,28 @@ class ServiceMonitor:
     def _with_clients(self, state: ServiceState, status: Status, now: int) -> Status:
         """A service is as well as what its clients get. The state's words stay if they name a cause."""
         requests = self.requests
-        outages = self.meter.outages.full
         slow_threshold = self.meter.slow_threshold
         if status.health is Health.DOWN and requests.last_served > max(self._last_fault, now - slow_threshold):
             return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
+        stall = len(self.meter.outages.full.present(now))
         if status.health is Health.DOWN or (status.health is not Health.OK and state.has_stuck_shards):
-            stalled = outages.unserved_for(now)
-            # If other shards have served since the fault, a short time without any success is only chance.
-            has_working_shards = self.meter.shard_noun and requests.last_served > self._last_fault
-            least = (VERY_LONG if has_working_shards else LONG) * slow_threshold
-            if status.health is Health.DOWN or len(outages.present(now)) >= least:
-                return replace(status, health=Health.DOWN, stalled=stalled)
-            return replace(status, stalled=stalled if stalled >= slow_threshold else 0)
+            down_for = self._wholly_down_for(now) if stall else 0
+            return replace(status, health=Health.DOWN, stalled=down_for) if down_for else status
         # Requests that were given up before the latest change say nothing about the service as it is now.
         # Nor does one that has only just begun.
         changed_at = max(self.narrator.last_outcome, self._last_fault)
-        is_tried = bool(requests.waiting(now)) or requests.last_failed >= changed_at
-        stalled = len(outages.present(now)) if is_tried else 0
+        is_tried = bool(stall) and (bool(requests.waiting(now)) or requests.last_failed >= changed_at)
         # Without a leader, a few requests can wait for one dead server while any other would answer at once.
-        if stalled and (
-            state.has_leaders or stalled >= CLIENT_IDLE_TIME or _are_cut_off(state, requests.unserved(now))
-        ):
+        if is_tried and (state.has_leaders or stall >= CLIENT_IDLE_TIME or _are_cut_off(state, requests.unserved(now))):
             if client := self._stray(state, now):
                 sentence = _cut_off(state, [client])
                 return replace(
                     status, health=Health.DEGRADED, headline=f"{client} is not served", sentence=sentence, offer=None
                 )
-            return replace(self._unserved(state, status, stalled), health=Health.DOWN, stalled=stalled)
+            if down_for := self._wholly_down_for(now):
+                described = self._unserved(state, status, min(stall, down_for), OUTAGE)
+                return replace(described, health=Health.DOWN, stalled=down_for)
+            return replace(self._unserved(state, status, stall, STALLED), health=Health.DEGRADED)
         if status.health is not Health.OK:
             return status
         if waiting := requests.waiting(now):
@@ -453,14 +477,19 @@ class ServiceMonitor:
             return replace(status, health=Health.DEGRADED, headline="errors or timeouts", sentence=sentence, offer=None)
         return status
 
+    def _wholly_down_for(self, now: int) -> int:
+        """Return the length of the present outage; 0 if there is none, or if it is partial."""
+        outage = self.meter.present_outage(now)
+        return outage.length if outage and not outage.is_partial else 0
+
     def _stray(self, state: ServiceState, now: int) -> str:
         """The only client that has asked, if it is cut off from servers that others reach. It speaks for one side."""
         unserved = self.requests.unserved(now)
         is_stray = len(unserved) == 1 and _are_cut_off(state, unserved) and not _are_cut_off(state, self._clients)
         return unserved[0] if is_stray else ""
 
-    def _unserved(self, state: ServiceState, status: Status, stalled: int) -> Status:
-        """The words for an outage of a service whose servers work. They admit a leader that the picture shows, and
+    def _unserved(self, state: ServiceState, status: Status, stalled: int, headline: str) -> Status:
+        """The words for a stall of a service whose servers work. They admit a leader that the picture shows, and
         name the clients, since others may be served by requests that do not count, such as a consumer's polls."""
         leads = f"{state.leader} leads" if state.leader and not state.has_shards else ""
         is_new = self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.meter.slow_threshold)
@@ -479,7 +508,7 @@ class ServiceMonitor:
         else:
             who = they(unserved, "has", "have", 3)
             sentence = f"{f'{leads}, but ' if leads else ''}{who} not been served for {lasting(stalled)}."
-        return replace(status, headline=OUTAGE, sentence=sentence, offer=None)
+        return replace(status, headline=headline, sentence=sentence, offer=None)
 
 
 def _with_outage(status: Status, outage: Outage, noun: str) -> Status:

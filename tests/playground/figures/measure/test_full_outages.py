@@ -127,7 +127,7 @@ def test_each_stretch_without_a_success_is_judged_by_itself():
     full.begin("c2", 300 * MS)
     assert full.end("c2", 300 * MS, 301 * MS, is_served=True) == range(301 * MS)
     full.begin("c1", 400 * MS)
-    assert (full.asked, full.unserved, full.unserved_for(600 * MS)) == (1, ["c1"], 200 * MS)
+    assert (full.asked, full.unserved) == (1, ["c1"])
     assert not full.present(600 * MS)
     full.confirm()
     assert full.present(600 * MS) == range(400 * MS, 600 * MS)
@@ -151,8 +151,8 @@ def test_an_outage_that_nobody_asks_about_is_no_longer_present_but_stays_unfinis
     full.begin("c1", 2_000 * MS)
     full.end("c1", 2_000 * MS, 2_200 * MS, is_served=False)
     outage = range(2_000 * MS, 2_200 * MS)
-    assert (full.present(3_200 * MS), full.unserved_for(3_200 * MS)) == (outage, 200 * MS)
-    assert (full.present(3_201 * MS), full.unserved_for(3_201 * MS)) == (range(0), 0)
+    assert full.present(3_200 * MS) == outage
+    assert full.present(3_201 * MS) == range(0)
     assert full.unfinished(9_000 * MS) == outage
     assert (full.users(1_000 * MS), full.users(9_000 * MS)) == (["c2", "c1"], ["c1"])
 

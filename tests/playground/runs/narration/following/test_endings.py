@@ -68,7 +68,7 @@ def report_of(script, folder):
 def test_a_walk_goes_on_through_the_repair_and_the_report_has_the_cost(tmp_path):
     report = report_of('set services=["raft"]\nwait 1s\nfollow kill leader for 2s\nwait 2s', tmp_path)
     assert re.search(r"n\d leads term 2\. The checks have found no lost writes\. No fault is in force\.", report)
-    assert re.search(r"[Dd]own for \d+ ms", report)
+    assert re.search(r"unavailable for \d+ ms", report)
 
 
 @pytest.mark.slow
