@@ -149,6 +149,14 @@ class Gaps:
         for gap in self._recent:
             yield from self.outages_in(gap, is_open=False)
 
+    def ended_at(self, at: int) -> Gap | None:
+        """Return the gap that has ended at this instant, if there is one."""
+        return next((gap for gap in reversed(self._recent) if gap.time.stop == at), None)
+
+    def is_provisional(self, gap: Gap) -> bool:
+        """Return whether later answers can still show that the service was only slow in this gap."""
+        return not gap.is_certain and len(gap.time) < VERY_LONG * self._slow_threshold
+
     def outages_in(self, gap: Gap, is_open: bool) -> Iterator[Interval]:
         if len(gap.time) >= max(gap.shortest, self._least_by_answers(gap) * self._slow_threshold):
             for part in gap.parts:

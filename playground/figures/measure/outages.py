@@ -143,6 +143,12 @@ class Outages:
         alongside, unasked = self._unmet([interval for interval in down if interval.is_read in self.sent], met)
         return Measured(sorted((*met, *alongside), key=_order), sorted(unasked, key=_order))
 
+    def is_provisional(self, now: int) -> bool:
+        """Return whether later answers can still remove the gap that lasts or ends `now` from the outages."""
+        time = self.full.unfinished(now)
+        gap = self._gap(time, self.full.asked) if time else self._gaps.ended_at(now)
+        return gap is not None and self._gaps.is_provisional(gap)
+
     def not_shared_with(self, service: Outages, client: str, now: int, since: int = 0) -> list[Interval]:
         """The outages of this one client that those of the `service` do not explain."""
         long = [outage for outage in self._met(now, since) if outage.length >= LONG * self._slow_threshold]

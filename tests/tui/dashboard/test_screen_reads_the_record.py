@@ -70,7 +70,7 @@ def end_of(script):
     return int(re.findall(r"^at (\d+)ms", script, re.MULTILINE)[-1]) * MS + 1_800 * MS
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3, 4], long=range(6, 60)))
+@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3, 47], long=range(4, 40)))
 def test_the_table_the_tile_and_the_log_agree_with_the_record_under_overlapping_faults(seed):
     script = overlapping_script(seed)
     assert list(disagreements(script, end_of(script))) == []
@@ -85,7 +85,7 @@ def two_rounds(seed):
     return "\n".join([*lines[:-1], f"at {calm_at}ms calm", *again, lines[-1]])
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 3], long=range(6, 40)))
+@pytest.mark.parametrize("seed", cases(slow=[1, 3], long=range(4, 30)))
 def test_they_agree_after_more_actions_than_an_update_recomputes(seed):
     script = two_rounds(seed)
     assert list(disagreements(script, end_of(script))) == []

@@ -232,8 +232,10 @@ class ServiceMonitor:
             self._outage = None
 
     def _length_of_ended_outage(self) -> int:
-        """Return the length of the outage that has ended at this instant; 0 if none has."""
+        """Return the length of the outage that has ended at this instant; 0 if no confirmed one has."""
         now = self._world.now
+        if self.meter.outages.is_provisional(now):
+            return 0
         intervals = self.meter.outages.all(now, since=now - 1)
         return max((interval.length for interval in intervals if not interval.is_open), default=0)
 
@@ -478,7 +480,9 @@ class ServiceMonitor:
         return status
 
     def _wholly_down_for(self, now: int) -> int:
-        """Return the length of the present outage; 0 if there is none, or if it is partial."""
+        """Return the length of the present outage; 0 if there is none, or if it is partial or not yet confirmed."""
+        if self.meter.outages.is_provisional(now):
+            return 0
         outage = self.meter.present_outage(now)
         return outage.length if outage and not outage.is_partial else 0
 
