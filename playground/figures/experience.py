@@ -296,7 +296,7 @@ class Measurement:
 
     def history(self, now: int) -> RequestHistory:
         """Return the service's strip alone. Unlike the whole `experience`, it is cheap enough for every frame."""
-        return self._service_history(self.meter.log(now))
+        return self._service_history(self.meter.log(now, with_clients=False))
 
     def _service_history(self, log: OutageLog) -> RequestHistory:
         """Return the service's strip, with the periods in which consumers lagged or some work had stopped."""

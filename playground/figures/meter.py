@@ -492,15 +492,18 @@ class ServiceMeter:
         # Imported lazily, so that the dashboard starts without loading these modules.
         from playground.figures.explain.periods import lasting_shards
 
-        return lasting_shards(self.final_log(now, since=now - CLIENT_IDLE_TIME))
+        return lasting_shards(self.final_log(now, since=now - CLIENT_IDLE_TIME, with_clients=False))
 
-    def log(self, now: int, since: int = 0) -> OutageLog:
-        """Return the outages of the service and of individual clients that extend past the time `since`."""
+    def log(self, now: int, since: int = 0, *, with_clients: bool = True) -> OutageLog:
+        """Return the outages of the service and of individual clients that extend past the time `since`.
+
+        The outages of the clients take most of the time, so a caller that does not read them can omit them.
+        """
         outages, down_without_traffic = self.outages.measured(now, since)
 
         clients = sorted(self.client_outages)
         client_only_outages = {}
-        for client in clients:
+        for client in clients if with_clients else ():
             unshared = self.client_outages[client].not_shared_with(self.outages, client, now, since)
             if unshared:
                 client_only_outages[client] = unshared
@@ -521,13 +524,13 @@ class ServiceMeter:
             last_failed=self._tally.last_failed,
         )
 
-    def final_log(self, now: int, since: int = 0) -> OutageLog:
+    def final_log(self, now: int, since: int = 0, *, with_clients: bool = True) -> OutageLog:
         """Return the `log` for a report, checked against a fresh diagnosis of the servers.
 
         This closes the intervals in `OutageLog.unasked` (downtime that no request encountered) that are in fact over.
         A script often ends just as a leader is elected, before the next periodic diagnosis has detected the recovery.
         """
-        log = self.log(now, since)
+        log = self.log(now, since, with_clients=with_clients)
         if not any(interval.is_open for interval in log.unasked):
             return log
 

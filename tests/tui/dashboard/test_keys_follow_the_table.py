@@ -78,7 +78,7 @@ async def test_why_begins_with_the_last_action_that_affected_the_node():
             assert rows > 1
 
 
-async def test_the_overview_names_the_longest_outage_also_if_its_tile_is_hidden():
+async def test_the_overview_omits_a_system_whose_tile_is_hidden():
     app = without_frames(newcomer())
     async with app.run_test(size=(200, 60)) as pilot:
         await press(pilot, "escape")
@@ -87,5 +87,6 @@ async def test_the_overview_names_the_longest_outage_also_if_its_tile_is_hidden(
         await press(pilot, "v", "v")
         assert "broker" not in app.main.view.viewpoint.tiles
         await press(pilot, "o")
-        headline = shown(app).partition("the run so far")[2].splitlines()[1]
-        assert "broker" in headline
+        report = shown(app).partition("the run so far")[2].partition("what happened")[0]
+        assert all(service in report for service in app.main.view.viewpoint.tiles)
+        assert "broker" not in report

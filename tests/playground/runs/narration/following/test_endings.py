@@ -74,7 +74,7 @@ def test_a_walk_goes_on_through_the_repair_and_the_report_has_the_cost(tmp_path)
 @pytest.mark.slow
 def test_a_walk_does_not_end_well_while_requests_hang_after_a_new_leader_serves(tmp_path):
     report = report_of('use production\nset services=["raft"]\nwait 1s\nfollow kill leader\nwait 4s', tmp_path)
-    assert re.search(r"leads term \d.*, but .* not being served\. The checks", report)
+    assert re.search(r"leads term \d.*, but some .*requests are stalled\. The checks", report)
 
 
 @pytest.mark.slow
