@@ -53,7 +53,7 @@ class Effect(Struct, frozen=True):
     all_moves: Sequence[Move] | None = None
     """The moves of the whole run, including those in progress. `figures` has only the finished ones `since`."""
     incidents: Sequence[Incident] = ()
-    """Those that reach beyond `since`. Each has its whole length, as in the impact table."""
+    """The incidents that reach beyond `since`. Each has its whole length, as in the impact table."""
 
     @property
     def outages(self) -> list[Incident]:
