@@ -43,8 +43,8 @@ class LaterFields:
         """Gives the fields that do not count as later ones; by default, each record's first."""
         self._kinds: dict[tuple[Any, ...], tuple[type[Record], tuple[str, ...]]] = {}
         """By a record's tag and all its keys: its kind, and the keys that it was first released with."""
-        self._tags = b""
-        """The pattern that finds those records. `re` compiles it at the first search, and so not for each kind."""
+        self._patterns: dict[int, re.Pattern[bytes]] = {}
+        """By the number of `_kinds`: the pattern that finds those records. It is made at the first search."""
         self.kinds_seen = 0
 
     def learn(self, kind: type[Record]) -> None:
@@ -53,19 +53,24 @@ class LaterFields:
         keys = kind.__struct_encode_fields__
         # Records of several systems may have the same name.
         table = self._table() if self._table else _first_fields()
-        released = [names for names in table.get(str(tag), ()) if set(names) <= set(keys)]
+        known = table.get(str(tag), ())
+        if not known or list(keys) in known:
+            return
+        released = [names for names in known if set(names) <= set(keys)]
         first = max(released, key=len, default=keys)
         if len(first) == len(keys) or kind.__struct_config__.omit_defaults or not kind.__module__.startswith(PACKAGES):
             return
         self._kinds[tag, "type", *keys] = kind, tuple(first)
+
+    def _make_pattern(self) -> re.Pattern[bytes]:
         # With the first key, since a frequent message may have the same tag, and would be decoded for nothing.
-        tags = sorted({encode(name) + encode(key) for name, _, key, *_ in self._kinds})
+        tags = sorted({encode(name) + encode(key) for name, _, key, *_ in list(self._kinds)})
         # `re` tries alternatives one by one. Grouped by the byte with their length, they take less than half the time.
         groups = (
             re.escape(length) + b"(?:%b)" % b"|".join(re.escape(encoded_tag[1:]) for encoded_tag in alike)
             for length, alike in groupby(tags, key=lambda encoded_tag: encoded_tag[:1])
         )
-        self._tags = re.escape(encode("type")) + b"(?:%b)" % b"|".join(groups)
+        return re.compile(re.escape(encode("type")) + b"(?:%b)" % b"|".join(groups))
 
     def learn_new_kinds(self) -> None:
         """Learn the records that were defined since the last call. Systems are imported only when they are needed."""
@@ -78,7 +83,12 @@ class LaterFields:
 
     def occur_in(self, encoded: bytes | bytearray) -> bool:
         """Whether some record in here may have a later field. Most runs have none, and this is all that they pay."""
-        return bool(self._tags and re.search(self._tags, encoded))
+        count = len(self._kinds)
+        if not count:
+            return False
+        if count not in self._patterns:
+            self._patterns[count] = self._make_pattern()
+        return self._patterns[count].search(encoded) is not None
 
     def left_out(self, encoded: bytes) -> bytes:
         """One value, as it was encoded before its records had the later fields that are at their defaults."""

@@ -125,12 +125,13 @@ def is_slower(
     requests: Sequence[Request], reference: Sequence[Request], slow_threshold: int, min_gap: int = MIN_LATENCY_GAP
 ) -> bool:
     """Return whether the median latency of the `requests` is clearly higher than that of the `reference`."""
-    latencies = _sorted_latencies(requests, slow_threshold)
+    latencies = _sorted_latencies(requests, slow_threshold) if reference else []
+    if not latencies or (median := percentile(latencies, 50)) < min_gap:
+        return False
     usual_latencies = _sorted_latencies(reference, slow_threshold)
-    if not latencies or not usual_latencies:
+    if not usual_latencies:
         return False
 
-    median = percentile(latencies, 50)
     usual_median = percentile(usual_latencies, 50)
     if median < MIN_LATENCY_RATIO * usual_median or median - usual_median < min_gap:
         return False

@@ -36,7 +36,6 @@ from playground.cli.handlers.run_options import (
 )
 from playground.cli.handlers.run_progress import RunProgress
 from playground.cli.handlers.run_recorders import Recorders, verify_determinism, write_events, write_unchecked_events
-from playground.debug.reports.cases import Suite, annotate, junit, suite_of
 from playground.io.console import Report
 from playground.io.errors import BUG, BadInput
 from playground.io.escaping import as_argument, visible
@@ -77,6 +76,7 @@ from playground.session.variation import as_options, values_by_key
 
 if TYPE_CHECKING:
     from playground.cli.handlers.compare import Comparison, Request
+    from playground.debug.reports.cases import Suite
     from playground.debug.reports.page import Chapter
 
 INTERRUPTED = 130
@@ -100,14 +100,17 @@ class JointReports:
 
     def add(self, running: Run, result: RunResult, wall_seconds: float) -> None:
         """Add a finished run, and rewrite the files so that they exist even if the next run crashes."""
-        suite = suite_of(result, wall_seconds)
-        self._suites.append(suite)
-        for case in suite.cases:
-            annotate(running.scenario, case, self._print_line)
-
         junit_file = self._outputs.get("--junit")
-        if junit_file:
-            junit_file.write(junit(self._suites))
+        if junit_file or result.outcome != "pass":
+            # Imported lazily, because a run that passes has no annotations.
+            from playground.debug.reports.cases import annotate, junit, suite_of
+
+            suite = suite_of(result, wall_seconds)
+            self._suites.append(suite)
+            for case in suite.cases:
+                annotate(running.scenario, case, self._print_line)
+            if junit_file:
+                junit_file.write(junit(self._suites))
 
         markdown_file = self._outputs.get("--markdown")
         if markdown_file:

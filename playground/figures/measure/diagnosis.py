@@ -239,8 +239,10 @@ class DiagnosisCache:
             return None
         world = timeline.servers.world
         service = timeline.servers.service
-        inputs: list[object] = [world.transport is not None and world.transport.is_backing_off(service)]
-        inputs += (_disconnected(world, client, service) for client in timeline.servers.clients)
+        inputs: list[object] = []
+        if world.transport is not None:
+            inputs.append(world.transport.is_backing_off(service))
+            inputs += (_disconnected(world, client, service) for client in timeline.servers.clients)
         for node in world.nodes.values():
             if service not in node.machines:
                 continue

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
+from itertools import tee
 from typing import Protocol
 from weakref import WeakValueDictionary
 
@@ -246,7 +247,9 @@ class CheckedSession:
 
     def experiences(self, *services: str) -> dict[str, Experience]:
         """What the clients of these services, or of all, have got. This asks no checker, so it costs little."""
-        return {name: self._experience(name) for name in services or self.measurements}
+        names = services or tuple(self.measurements)
+        times_by_service = tee(self._first_and_all_fault_times(), len(names))
+        return {name: self._experience(name, times) for name, times in zip(names, times_by_service, strict=True)}
 
     def end_states(self) -> dict[str, EndState]:
         """Return the state of each service at the last step, or its present state if the steps have not ended."""
@@ -283,9 +286,9 @@ class CheckedSession:
             yield fault_times(first, commands[FIRST_COMMANDS].at)
         yield fault_times(self.given_commands(), self._healed_at)
 
-    def _experience(self, name: str) -> Experience:
+    def _experience(self, name: str, first_and_all_times: Iterator[list[range]]) -> Experience:
         experience = self.measurements[name].experience(self._now)
-        for all_times in self._first_and_all_fault_times():
+        for all_times in first_and_all_times:
             times = long_enough_to_test(all_times, has_workload=bool(self.session.spec.work(name)))
             if experience.was_asked_in(times):
                 return experience

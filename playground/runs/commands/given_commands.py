@@ -45,6 +45,11 @@ class GivenCommand:
         """The recorded command as a value."""
         return parse(self.recorded.text) if self.standing is None else self.standing.command
 
+    @cached_property
+    def resized_service(self) -> str:
+        """The service whose members it changes; empty if there is none."""
+        return resized_service(self.recorded)
+
     def until(self, end: int) -> int:
         """When it has stopped being in force, in a run that goes up to the instant `end`."""
         if self.taken_back is not None:
@@ -144,9 +149,10 @@ class _Reader:
             return False
         if not command.is_request:
             return self._extends_partition(command, added_node(first))
-        if not resized_service(command):
+        service = resized_service(command)
+        if not service:
             return False
-        if resized_service(command) != resized_service(first):
+        if service != change.resized_service:
             return True
         return _adds_or_removes(first) and not _adds_or_removes(command)
 

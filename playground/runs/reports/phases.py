@@ -372,7 +372,8 @@ def _rows(service: str, part: _Slice) -> Iterator[PhaseRow]:
 
     cut_off = {outage.client for outage in (*part.outages, *part.earlier_outages) if outage.client}
     clients = sorted({request.client for request in part.requests} | cut_off)
-    clients_differ = bool(cut_off) or any(_stands_out(client, part) for client in clients)
+    candidates = clients[:1] if len(clients) == 2 else clients  # Each of two clients is the other's reference.
+    clients_differ = bool(cut_off) or any(_stands_out(client, part) for client in candidates)
     if len(clients) > 1 or cut_off:
         for client in clients:
             yield _row(service, _Group(client), part, differs=clients_differ)
