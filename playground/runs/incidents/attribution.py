@@ -4,16 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
 from typing import NamedTuple
-
-from msgspec.structs import replace
 
 from playground.figures.explain.causes import LEAST_SHARE
 from playground.figures.record import CausePhase
 from playground.runs.commands.fault_spans import FaultSpan
-from playground.runs.incidents.fault_index import FaultIndex
+from playground.runs.incidents.fault_index import DIRECT_STATES, FaultIndex, oldest_first
 from playground.status.causes import OF_MISSING_ALONE, Cause, Reason
+from playground.status.slow_threshold import CLIENT_IDLE_TIME
 
 _PERSISTENT = (*OF_MISSING_ALONE, Reason.NO_MAJORITY, Reason.NO_QUORUM, Reason.TOO_FEW_NODES, Reason.NO_CONTROLLER)
 """The reasons that no timeout and no election can end."""
@@ -30,14 +28,14 @@ class Attribution(NamedTuple):
         """The `decisive` fault and those that were needed for a good part of the time, oldest first."""
         decisive = self.decisive
         needed = [it for it, time in self.needed_for.items() if time >= LEAST_SHARE * self.length or it is decisive]
-        return tuple(sorted(needed, key=lambda fault: (fault.since, fault.place)))
+        return oldest_first(needed)
 
     @property
     def decisive(self) -> FaultSpan | None:
         """The last of the faults that were needed for most of the time, or else the one that was needed longest."""
         essential = [fault for fault, time in self.needed_for.items() if 2 * time > self.length]
         if essential:
-            return max(essential, key=lambda fault: (fault.since, fault.place))
+            return oldest_first(essential)[-1]
         return max(self.needed_for, key=self.needed_for.__getitem__, default=None)
 
 
@@ -56,7 +54,9 @@ def attribute(phases: Sequence[CausePhase], since: int, until: int, index: Fault
     """
     needed_for: Counter[FaultSpan] = Counter()
     changes = list(_changes(phases, index))
-    starts = [since, *(at for at, _ in changes[1:])]
+    starts = [at for at, _ in changes]
+    if starts and starts[0] - since <= CLIENT_IDLE_TIME:  # The outage's first request may have been in flight.
+        starts[0] = since
     for (_, faults), start, end in zip(changes, starts, [*starts[1:], until], strict=False):
         for fault in faults:
             needed_for[fault] += max(0, end - start)
@@ -70,21 +70,30 @@ def first_fault_at(phases: Sequence[CausePhase], index: FaultIndex) -> int | Non
 
 def _changes(phases: Sequence[CausePhase], index: FaultIndex) -> Iterator[tuple[int, tuple[FaultSpan, ...]]]:
     """Yield each instant from which the outage needed some faults, with these faults."""
-    persistent: Cause | None = None
-    """The earlier cause that would suffice by itself."""
+    persistent: tuple[FaultSpan, ...] = ()
+    """The faults of an earlier cause that would keep the outage going by themselves."""
+    persistent_since = 0
     for phase in phases:
-        missing = {absentee.node for absentee in phase.cause.missing}
-        stays_down = phase.cause.reason in (*_PERSISTENT, Reason.NO_SERVER, Reason.NO_COORDINATOR)
-        if persistent is not None and not (stays_down and all(it.node in missing for it in persistent.missing)):
-            persistent = None
-        cause = phase.cause
-        if persistent is not None:
-            names = {absentee.node for absentee in persistent.missing}
-            cause = replace(persistent, missing=tuple(it for it in cause.missing if it.node in names))
-        elif cause.reason in _PERSISTENT and cause.missing:
-            persistent = cause
-
-        instants = [phase.since, *index.changes_in(phase.since, phase.until), phase.until]
-        for start, _ in pairwise(instants):
-            if faults := index.behind(cause, start):
+        for start in (phase.since, *index.changes_in(phase.since, phase.until)):
+            if persistent and _are_unchanged(persistent, persistent_since, start):
+                yield start, persistent
+                continue
+            faults = index.behind(phase.cause, start)
+            persistent = faults if _is_persistent(phase.cause) else ()
+            persistent_since = start
+            if faults:
                 yield start, faults
+
+
+def _is_persistent(cause: Cause) -> bool:
+    """Return whether a cause holds for as long as its faults do. A node that is only out of sync can catch up."""
+    return cause.reason in _PERSISTENT and all(absentee.state in DIRECT_STATES for absentee in cause.missing)
+
+
+def _are_unchanged(faults: Sequence[FaultSpan], since: int, until: int) -> bool:
+    """Return whether no part of these faults has ended in this time, and each fault still has one."""
+    for fault in faults:
+        ends = [part.until for part in fault.parts if part.until > since]
+        if not ends or min(ends) <= until:
+            return False
+    return True

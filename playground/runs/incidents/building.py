@@ -1,7 +1,8 @@
 """Builds the record of one service's incidents. Times are microseconds of true time.
 
 A request that failed, is pending or was slow belongs to the first outage that it met, whether it was sent during that
-outage or was in flight when it started. Any other such request belongs to a degradation.
+outage or was in flight when it started. Any other such request belongs to a degradation, and so does one that had
+already waited long before the outage started.
 """
 
 from __future__ import annotations
@@ -20,10 +21,10 @@ from playground.figures.record import CausePhase, Period
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.incidents.attribution import Attribution, attribute, combined, first_fault_at
 from playground.runs.incidents.degradations import adjoining_outage, degradations_of
-from playground.runs.incidents.fault_index import FaultIndex
+from playground.runs.incidents.fault_index import FaultIndex, oldest_first
 from playground.runs.incidents.record import Incident, IncidentKind, Incidents, StaleRead, Trigger
 from playground.status.causes import Cause, Reason
-from playground.status.slow_threshold import LONG_WAIT_FACTOR
+from playground.status.slow_threshold import LONG, LONG_WAIT_FACTOR
 from playground.status.state import WHOLE
 from playground.status.unavailability import Unavailability
 
@@ -33,7 +34,7 @@ _SIDE_EFFECTS = (Reason.BEHIND_STUCK_WRITE, Reason.LEADER_UNKNOWN, Reason.RECONN
 
 def incidents_of(service: str, experience: Experience, spans: Sequence[FaultSpan]) -> Incidents:
     """Build the record of a service from what its clients experienced, and from all fault spans of the run."""
-    builder = _Builder(service, experience, FaultIndex(spans, service, experience.log.context.timeouts))
+    builder = _Builder(service, experience, FaultIndex(spans, service, experience.log.context))
     return builder.build()
 
 
@@ -52,11 +53,11 @@ class _Builder:
         log = experience.log._replace(outages=sorted(intervals, key=lambda interval: interval.since))
         outages = [self._outage(group) for group in groups_in(log, self._decisive_fault)]
         outages.sort(key=lambda outage: outage.period.since)
-        explained = [outage for outage in outages if outage.faults]
-        outages = [outage if outage.faults else _as_side_effect(outage, explained) for outage in outages]
+        primary = [outage for outage in outages if outage.faults and not _is_side_effect(outage)]
+        outages = [_as_side_effect(outage, primary) if _is_side_effect(outage) else outage for outage in outages]
 
         troubled = [request for request in experience.requests if request.is_troubled(self._threshold)]
-        by_outage, others = _divide(troubled, outages)
+        by_outage, others = _divide(troubled, outages, longest_wait=LONG * self._threshold)
         outages = [outage._replace(requests=tuple(own)) for outage, own in zip(outages, by_outage, strict=True)]
 
         incidents = [*outages, *degradations_of(self._service, others, experience, outages, self._index)]
@@ -139,17 +140,28 @@ class _Builder:
         return at <= max(first_request + self._threshold, self._experience.log.ready_at)
 
 
+def _is_side_effect(outage: Incident) -> bool:
+    """Return whether the cause of an outage is how clients react to another one."""
+    reasons = [phase.cause.reason for phase in outage.period.phases]
+    if outage.faults:
+        return reasons[:1] == [Reason.BEHIND_STUCK_WRITE]
+    return any(reason in _SIDE_EFFECTS for reason in reasons)
+
+
 def _as_side_effect(outage: Incident, others: Sequence[Incident]) -> Incident:
-    """Give an outage the faults of another one, if its cause is how clients react to that."""
-    period = outage.period
-    other = adjoining_outage(range(period.since, period.since + 1), others)
-    if other is None or not any(phase.cause.reason in _SIDE_EFFECTS for phase in period.phases):
+    """Give an outage the trigger and the faults of the one that it follows from, if there is such."""
+    since = outage.period.since
+    other = adjoining_outage(range(since, since + 1), others)
+    if other is None:
         return outage
-    return outage._replace(faults=other.faults, trigger=other.trigger)
+    faults = oldest_first({*other.faults, *outage.faults})
+    return outage._replace(faults=faults, trigger=other.trigger)
 
 
-def _divide(requests: Sequence[Request], outages: Sequence[Incident]) -> tuple[list[list[Request]], list[Request]]:
-    """Return the requests that belong to each outage, and those that met none."""
+def _divide(
+    requests: Sequence[Request], outages: Sequence[Incident], longest_wait: int
+) -> tuple[list[list[Request]], list[Request]]:
+    """Return the requests that belong to each outage, and those that met none within their first `longest_wait`."""
     by_scope: dict[tuple[str, bool], dict[str, list[tuple[Interval, int]]]] = {}
     for number, outage in enumerate(outages):
         for interval in outage.intervals if outage.period.is_asked else ():
@@ -165,6 +177,7 @@ def _divide(requests: Sequence[Request], outages: Sequence[Incident]) -> tuple[l
         met: list[tuple[int, int]] = []
         for client in ("", request.client):
             met += _outages_met(request, by_scope.get((client, request.is_read), {}))
+        met = [(at, number) for at, number in met if at - request.began <= longest_wait]
         if met:
             _, number = min(met, key=lambda item: item[0])
             by_outage[number].append(request)

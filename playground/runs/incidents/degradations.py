@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from algorithms.units import MS, SECOND
 from playground.figures.experience import Experience
+from playground.figures.explain.causes import LEAST_SHARE
 from playground.figures.explain.request_causes import waiting_phase
 from playground.figures.measure.requests import End, Request
 from playground.figures.measure.service_context import MANY, SEVERAL
@@ -16,7 +17,7 @@ from playground.runs.incidents.attribution import attribute
 from playground.runs.incidents.fault_index import FaultIndex
 from playground.runs.incidents.record import Incident, IncidentKind
 from playground.status.causes import OVERLOADED, QUEUEING, Cause, Missing, Reason, common_cause
-from playground.status.slow_threshold import CLIENT_IDLE_TIME
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG
 from playground.status.state import WHOLE
 
 BATCH = 250 * MS
@@ -65,9 +66,7 @@ def _batches(
 
     for (client, _, _), own in grouped.items():
         time = range(own[0].began, max(request.ended for request in own) + 1)
-        shards = {shard for request in own for shard in request.shards}
-        shard = shards.pop() if len(shards) == 1 else WHOLE
-        phase = waiting_phase(experience.log.context, [client], shard, [time])
+        phase = _waiting_phase(own, client, time, experience)
         if phase is None or {absentee.state for absentee in phase.cause.missing} == {QUEUEING}:
             phase = _overload_in(time, experience) or phase  # Only the load meter tells a queue from an overload.
 
@@ -77,6 +76,18 @@ def _batches(
         if not faults and (outage := adjoining_outage(time, outages)):
             faults = outage.faults
         yield _Batch(own, phase, faults)
+
+
+def _waiting_phase(requests: Sequence[Request], client: str, time: range, experience: Experience) -> CausePhase | None:
+    """Return what delayed these requests at first. A later obstacle counts only if no earlier one is known."""
+    shards = {shard for request in requests for shard in request.shards}
+    shard = shards.pop() if len(shards) == 1 else WHOLE
+    context = experience.log.context
+    beginning = range(time.start, min(time.stop, requests[-1].began + LONG * experience.slow_threshold))
+    phase = waiting_phase(context, [client], shard, [beginning])
+    if phase is None and beginning != time:
+        return waiting_phase(context, [client], shard, [time])
+    return phase
 
 
 def _overload_in(time: range, experience: Experience) -> CausePhase | None:
@@ -113,7 +124,6 @@ def _period_of(requests: Sequence[Request], series: Sequence[_Batch], experience
     clients = {request.client for request in requests}
     is_of_one_client = len(clients) == 1 and len(experience.log.clients) > 1
     has_pending = any(request.end is End.WAITING and request.ended >= experience.log.until for request in requests)
-    cause = _main_cause(series)
     return Period(
         since=since,
         until=until,
@@ -121,15 +131,26 @@ def _period_of(requests: Sequence[Request], series: Sequence[_Batch], experience
         longest=until - since,
         client=clients.pop() if is_of_one_client else "",
         lasts=has_pending,
-        phases=(CausePhase(cause, since, until),) if cause else (),
+        phases=_main_causes(series),
     )
 
 
-def _main_cause(series: Sequence[_Batch]) -> Cause | None:
-    """Return the cause of most requests. If some were not served, only those count."""
+def _main_causes(series: Sequence[_Batch]) -> tuple[CausePhase, ...]:
+    """Return the causes of many requests, each with their send times. If some were not served, only those count."""
     unserved = [batch for batch in series if not batch.requests[0].is_served]
-    causes = [batch.phase.cause for batch in unserved or series if batch.phase for _ in batch.requests]
-    return common_cause(causes) if causes else None
+    by_reason: dict[Reason, list[tuple[Cause, int]]] = {}
+    for batch in unserved or series:
+        if batch.phase is not None:
+            cause = batch.phase.cause
+            by_reason.setdefault(cause.reason, []).extend((cause, request.began) for request in batch.requests)
+
+    most = max(map(len, by_reason.values()), default=0)
+    phases = []
+    for own in by_reason.values():
+        if len(own) == most or len(own) >= max(SEVERAL, LEAST_SHARE * most):
+            causes, times = zip(*own, strict=True)
+            phases.append(CausePhase(common_cause(causes), min(times), max(times)))
+    return tuple(sorted(phases, key=lambda phase: phase.since))
 
 
 def _is_minor(degradation: Incident, outages: Sequence[Incident]) -> bool:

@@ -7,17 +7,32 @@ rest` names n3 too, and `kill n1 n2` still names n1 after its restart.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from algorithms.units import SECOND
 from nodes.touches import Harm, Target
+from playground.figures.measure.service_context import ServiceContext
 from playground.runs.commands.fault_parts import FaultPart
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.commands.standing_faults import Place
 from playground.runs.incidents.record import Trigger
 from playground.session.language.values import OnPoint, SetLoad
-from playground.status.causes import NEW_REPLICA, NO_SPACE, OVERLOADED, QUEUEING, REMOVED, Cause, Missing, Reason
+from playground.status.causes import (
+    DEGRADED,
+    NEW_REPLICA,
+    NO_SPACE,
+    OVERLOADED,
+    QUEUEING,
+    REMOVED,
+    Cause,
+    Missing,
+    Reason,
+)
 from playground.status.servers import CUT_OFF, PARTLY_CUT_OFF
+
+HANDOVER_TIME = 2 * SECOND
+"""A change of leader that follows a fault within this time is its result."""
 
 _Kind = tuple[Target, Harm]
 
@@ -33,6 +48,8 @@ _FULL_DISK: tuple[_Kind, ...] = ((Target.DISK, Harm.HOLDS),)
 
 _UNREACHABLE = ("down", "stopped", "paused")
 """The states of a node whose process does not run, as `Servers.trouble` names them."""
+DIRECT_STATES = (*_UNREACHABLE, CUT_OFF, PARTLY_CUT_OFF, NO_SPACE)
+"""The states that last exactly as long as the fault behind them."""
 _BY_STATE: dict[str, tuple[tuple[_Kind, ...], ...]] = {
     **dict.fromkeys(_UNREACHABLE, (_STOPPED + _PAUSED,)),
     CUT_OFF: (_CUT, _LOSSY),
@@ -100,8 +117,9 @@ def _repeats(span: FaultSpan, earlier: FaultSpan) -> bool:
 class FaultIndex:
     """The faults of a run that can affect one service, by node."""
 
-    def __init__(self, spans: Sequence[FaultSpan], service: str, clients: Collection[str]) -> None:
-        self._clients = clients
+    def __init__(self, spans: Sequence[FaultSpan], service: str, context: ServiceContext) -> None:
+        self._clients = context.timeouts.keys()
+        self._is_sharded = context.is_sharded
         self._repeats = repeated_faults(spans)
         self._commands = [
             span for span in spans if span.is_command and span.touches(service) and span not in self._repeats
@@ -155,8 +173,17 @@ class FaultIndex:
                 nodes_held.setdefault(fault, set()).add(absentee.node)
         if cause.reason in (Reason.OVERLOAD, Reason.RETRY_OVERLOAD, Reason.FULL_QUEUES):
             nodes_held |= {fault: set() for fault in self._raised_loads(at)}
+        if cause.reason is Reason.FIRST_FETCH:
+            nodes_held |= {fault: set() for fault in self._behind_leader_change(at)}
+        if cause.reason is Reason.CLIENT_CUT_OFF and self._is_sharded:
+            nodes_held |= {fault: set() for client in cause.missing for fault in self._stops_within_reach(client, at)}
 
         faults = sorted(nodes_held, key=_age)
+        for fault in list(faults):
+            # `kill n1 n2 n3` does not need an earlier `pause n1`.
+            stopped = self._stopped_by([other for other in faults if other is not fault], at)
+            if nodes_held[fault] and nodes_held[fault] <= stopped:
+                faults.remove(fault)
         if cause.reason in _COUNTING and cause.total:
             # A quorum that is lost does not need a further fault that takes away one more node.
             available = max(cause.present, cause.total - len(cause.missing))
@@ -166,6 +193,12 @@ class FaultIndex:
                     spare -= len(nodes_held[fault])
                     faults.remove(fault)
         return tuple(faults)
+
+    def _stopped_by(self, faults: Collection[FaultSpan], at: int) -> set[str]:
+        """Return the nodes whose processes these faults keep stopped at this instant."""
+        parts = [part for fault, part in self._entries if fault in faults and part.since <= at < part.until]
+        stops = [part for part in parts if (part.target, part.harm) == (Target.PROCESS, Harm.STOPS)]
+        return {place[0] for part in stops for place in part.places}
 
     def _holding(self, absentee: Missing, reason: Reason, at: int) -> list[FaultSpan]:
         """Return the faults that have put a node into its state."""
@@ -180,11 +213,15 @@ class FaultIndex:
             # Stopping a node that is already isolated changes nothing for the others.
             isolations = [entry for entry in _of_kinds(active, _CUT) if entry.fault.targets == (absentee.node,)]
             return [min((*isolations, first), key=lambda entry: entry.part.since).fault]
+        # A server that is shutting down still counts as partitioned, although its own side has lost it too.
+        stopping = _of_kinds(active, _STOPPED) if absentee.state in (CUT_OFF, PARTLY_CUT_OFF) else []
         for kinds in known or _BY_LIKELIHOOD[:-1]:
             if found := _of_kinds(active, kinds):
-                return _covering(found)
+                return _covering(found) + _covering(stopping)
         if absentee.state in (OVERLOADED, QUEUEING):
             return []
+        if absentee.state == DEGRADED and not known:  # A bottleneck in the protocol says nothing about earlier faults.
+            return _covering(_of_kinds(active, _BY_LIKELIHOOD[-1]))
 
         # The state has outlasted its fault, as when a restarted broker is still fenced, or follows from a milder one.
         kinds = sum(known or _BY_LIKELIHOOD, ())
@@ -213,6 +250,21 @@ class FaultIndex:
             if other in absentee.peers if absentee.peers else other not in self._clients:
                 links.append(link)
         return entry._replace(places=links)
+
+    def _behind_leader_change(self, at: int) -> list[FaultSpan]:
+        """Return the last fault that stopped or cut off a node, if it is recent enough to have moved a leader."""
+        recent = [fault for fault, part in self._entries if part.is_blocking and 0 <= at - part.since <= HANDOVER_TIME]
+        return sorted(recent, key=_age)[-1:]
+
+    def _stops_within_reach(self, client: Missing, at: int) -> Iterator[FaultSpan]:
+        """Yield the faults that have stopped the servers on a client's own side, which would serve some shards."""
+        active = [entry for entry in self._by_node.get(client.node, ()) if entry.part.since <= at < entry.part.until]
+        beyond = {node for entry in _of_kinds(active, _CUT) for link in entry.places for node in link[:2]}
+        for node, entries in self._by_node.items():
+            if node in beyond or node in self._clients:
+                continue
+            if first := _first_to_stop([entry for entry in entries if entry.part.since <= at], at):
+                yield first.fault
 
     def _raised_loads(self, at: int) -> Iterator[FaultSpan]:
         """Yield the last command that raised the load. Its queues can outlast it."""
@@ -262,6 +314,11 @@ class FaultIndex:
             return self.preceding(at)
         _, fault = max(disruptions, key=lambda disruption: disruption[0])
         return Trigger(fault, fault.since)
+
+
+def oldest_first(faults: Iterable[FaultSpan]) -> tuple[FaultSpan, ...]:
+    """Sort faults by their starts, and simultaneous ones as the script lists them."""
+    return tuple(sorted(faults, key=_age))
 
 
 def _age(fault: FaultSpan) -> tuple[int, int]:

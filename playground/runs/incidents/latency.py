@@ -14,7 +14,7 @@ from playground.figures.measure.latencies import percentile
 from playground.figures.measure.requests import Kind, Request
 from playground.figures.measure.service_context import MANY, SEVERAL
 from playground.figures.measure.summary import kind_of
-from playground.figures.request_stats import MIN_LATENCY_GAP, is_slower
+from playground.figures.request_stats import MIN_LATENCY_GAP, MIN_LATENCY_RATIO, is_slower
 from playground.runs.incidents.record import Incidents
 
 MIN_REQUESTS_FOR_MEDIAN = 20
@@ -33,6 +33,7 @@ class LatencyRise(NamedTuple):
     until: int
     """The send times of its first and last request."""
     median: int
+    """The median of all successful requests of the group in this time, including those that an outage delayed."""
     usual_median: int | None
     """The median before the rise; None if there were too few requests for one."""
     lasts: bool
@@ -53,9 +54,13 @@ def latency_rises(experience: Experience, incidents: Incidents) -> list[LatencyR
         if not found:
             break
         _, rise, group = max(found, key=lambda item: item[0])
-        rises.append(rise._replace(group=group))
+        rises.append(rise._replace(group=group, median=_median_in(rise, dict(_groups(successes))[group])))
         remaining = [request for request in remaining if not rise.since <= request.began <= rise.until]
     return rises
+
+
+def _median_in(rise: LatencyRise, requests: Sequence[Request]) -> int:
+    return _median([request.took for request in requests if rise.since <= request.began <= rise.until])
 
 
 def _groups(requests: Sequence[Request]) -> Iterator[tuple[str, Sequence[Request]]]:
@@ -97,7 +102,9 @@ def _rise_in(requests: Sequence[Request], experience: Experience) -> tuple[int, 
 
     median = _median(latencies[stretch.start : stretch.stop])
     earlier_median = _median(latencies[: stretch.start])
-    if median < MIN_RISE * earlier_median:
+    # A few requests of mixed kinds have an arbitrary median, so the rise must also exceed most of them.
+    earlier_quartile = percentile(sorted(latencies[: stretch.start]), 75)
+    if median < max(MIN_RISE * earlier_median, MIN_LATENCY_RATIO * earlier_quartile):
         return None
 
     usual = earlier_median if len(before) >= MIN_REQUESTS_FOR_MEDIAN else None

@@ -282,10 +282,12 @@ def _figures_of(
     ends = Counter(request.end for request in requests)
     slow = sum(request.is_served and request.is_troubled(experience.slow_threshold) for request in requests)
     errors = Counter(request.error for request in requests if request.error and not request.is_served)
+    longest_wait = max((request.took for request in requests if request.kind is Kind.PLAIN), default=None)
+    figures = summary(log, 0, log.until, ends, slow)
     return replace(
-        summary(log, 0, log.until, ends, slow),
+        figures,
         periods=tuple(outage.period for outage in outages),
-        longest_wait=max((request.took for request in requests if request.kind is Kind.PLAIN), default=None),
+        longest_wait=longest_wait,
         error=max(errors, key=errors.__getitem__, default=""),
         stale_reads=stale_reads if experience.has_read else None,
         title=experience.figures.title,
@@ -331,25 +333,31 @@ class _Summaries:
         stale_at = self._stale_at.get(place, [])
         faults = self._boundaries[place].faults
         inherited = [incident for incident in others if incident.period.since < time.start < incident.period.until]
-        older_waits = (request for incident in others for request in incident.requests)
+        of_others = (request for incident in others for request in incident.requests)
+        has_older_waits = any(request.began < time.start < request.ended - slow_threshold for request in of_others)
+        contributed = [it for it in others if it.is_outage and any(fault in it.faults for fault in faults)]
+
+        # A command follows the turns of its instant.
+        lost = [at for at in lost_at if time.start < at <= time.stop]
+        elected = [leadership for leadership in experience.elected if time.start < leadership.since <= time.stop]
+        behind = [unread for unread in self._behind if _onset(unread, self._times, slow_threshold) in time]
         return Reaction(
             figures=_figures_of(experience, requests, outages, len(stale_at)),
             failed_in_outages=[request for outage in outages for request in outage.failed],
-            # A command follows the turns of its instant.
-            lost=[at for at in lost_at if time.start < at <= time.stop],
-            elected=[leadership for leadership in experience.elected if time.start < leadership.since <= time.stop],
+            lost=lost,
+            elected=elected,
             unavailabilities=[incident.work for incident in own if incident.work is not None],
-            behind=[unread for unread in self._behind if _onset(unread, self._times, slow_threshold) in time],
+            behind=behind,
             held_back=[unread for unread in self._held_back if unread.since in time],
             has_requests=time.start >= experience.forgotten_until,
             is_harmed_already=self._is_harmed_by(others, time),
-            has_older_waits=any(request.began < time.start < request.ended - slow_threshold for request in older_waits),
+            has_older_waits=has_older_waits,
             time=time,
             back_at=_back_at(inherited, time),
             load=load_in(experience.load, time) if experience.load else StepLoad(),
             incidents=own,
             stale_at=stale_at,
-            contributed=[it for it in others if it.is_outage and any(fault in it.faults for fault in faults)],
+            contributed=contributed,
         )
 
     def _prompt_requests(self, time: range) -> list[Request]:

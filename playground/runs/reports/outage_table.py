@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
+from playground.figures.explain.causes import main_cause
 from playground.figures.measure.service_context import MANY
 from playground.figures.record import CausePhase, Period
 from playground.figures.words.labels import AT_LEAST
@@ -31,6 +32,7 @@ MOST_FAULTS = 3
 MOST_PARTITIONS = 3
 """The most faults, and the most partitions, that a row names."""
 LONGEST_FAULT = 30
+LONGEST_PARTITION = 90
 OUTAGE_LEGEND = (
     "A failed request counts under the first outage that it met. A duration that is a range differs between shards. "
     '"Some requests" marks a time in which requests failed or were slow although others were served.'
@@ -195,7 +197,8 @@ def faults_text(incident: Incident) -> str:
 
 
 def _label(fault: FaultSpan) -> str:
-    label = fault.label(LONGEST_FAULT)
+    # "partition 3 nodes | 4 nodes" would count clients as nodes, and hide who is on which side.
+    label = fault.label(LONGEST_PARTITION if fault.verb == "partition" else LONGEST_FAULT)
     for name in fault.services:
         label = label.removeprefix(f"{name}: ")
     return visible(label)
@@ -223,15 +226,22 @@ def _causes(incident: Incident, noun: str, most: int | None) -> Iterator[str]:
         if whole.until - phase.until >= NOTICEABLE or any(other.since >= phase.until for other in shown):
             conditions.append(f"{'to' if conditions else 'until'} {instant(phase.until)}")
         if widths[phase] < width:
-            conditions.append(f"on {counted(widths[phase], noun)}")
+            conditions.append(f"on {_some_shards(shards_by_phase[phase], noun)}")
 
         clause = visible(in_words(phase.cause))
-        if conditions and incident.kind is not IncidentKind.DEGRADATION:
+        if conditions and (len(shown) > 1 or incident.kind is not IncidentKind.DEGRADATION):
             yield f"{capitalized(' '.join(conditions))}, {clause}."
         elif any(clause.startswith(absentee.node) for absentee in phase.cause.missing):
             yield f"{clause}."  # A node's name keeps its spelling.
         else:
             yield f"{capitalized(clause)}."
+
+
+def _some_shards(shards: Collection[str], noun: str) -> str:
+    """Name a few partitions. Count any other shards."""
+    if noun == "partition" and len(shards) <= MOST_PARTITIONS:
+        return visible(listed(sorted(shards)))
+    return counted(len(shards), noun)
 
 
 def _is_same(one: CausePhase, other: CausePhase) -> bool:
@@ -273,7 +283,8 @@ def incident_sentences(incident: Incident, overview: Overview) -> Iterator[str]:
         yield sentence if period.client else capitalized(sentence)  # A client's name keeps its spelling.
     else:
         subject = f"Some requests from {period.client}" if period.client else "Some requests"
-        cause = f": {in_words(period.phases[0].cause)}" if period.phases else f"; {NO_CAUSE}"
+        main = main_cause(period.phases, length=0)
+        cause = f": {in_words(main)}" if main else f"; {NO_CAUSE}"
         yield visible(f"{subject} {_predicate(incident)}{cause}.")
 
     if len(incident.faults) > 1:

@@ -78,7 +78,7 @@ class Conclusion:
         for note in self.notes:
             yield from _paragraphs([note.text], width, STYLES[note.tone])
         report = self.report or _report(result)
-        yield from _paragraphs(list(assumption_lines(report.assumptions, width)), width, "dim")
+        yield from _paragraphs(list(assumption_lines(report.decisive_assumptions, width)), width, "dim")
         if report.results is not None:
             yield from summary_lines(report.summary_table(is_narrow=True), width)
             yield Text()
@@ -96,6 +96,7 @@ class Conclusion:
             is_table = bool(block.columns) and not result.is_summed_up(block)
             if is_table or result.account is None:  # The timeline has single values.
                 yield from _shown(block, width)
+        yield from _paragraphs(list(assumption_lines(report.minor_assumptions, width)), width, "dim")
 
 
 def conclude(ending: Ending) -> Conclusion:

@@ -13,8 +13,9 @@ from helpers.true_incidents import (
 )
 
 from playground.figures.measure.shard_outages import ShardOutages
-from playground.runs.incidents import building
+from playground.runs.incidents import attribution, building
 from playground.runs.incidents.fault_index import FaultIndex
+from playground.runs.incidents.record import worst_first
 from playground.runs.playing.run import Run
 from playground.runs.reports import incident, step_times
 from playground.runs.scenarios.scenario import load
@@ -68,7 +69,11 @@ def test_nine_of_ten_outages_go_without_their_faults(seeds):
 
 def test_a_request_that_two_incidents_claim_is_caught(monkeypatch):
     divide = building._divide
-    monkeypatch.setattr(building, "_divide", lambda requests, outages: (divide(requests, outages)[0], requests))
+
+    def divide_and_keep_all(requests, outages, longest_wait):
+        return divide(requests, outages, longest_wait)[0], requests
+
+    monkeypatch.setattr(building, "_divide", divide_and_keep_all)
     assert list(miscounted_requests(uncached(QUORUM_LOST, RAFT)[1]))
 
 
@@ -90,6 +95,7 @@ def test_a_needless_step_that_takes_over_an_election_is_caught(monkeypatch):
 
 
 def test_blaming_the_latest_step_is_caught(monkeypatch):
+    monkeypatch.setattr(attribution, "_is_persistent", lambda cause: False)
     monkeypatch.setattr(FaultIndex, "behind", lambda index, cause, at: (index.preceding(at).fault,))
     assert [needs_each for _, _, needs_each in agreement_with_reruns(*uncached(QUORUM_LOST, RAFT))] == [False]
 
@@ -110,6 +116,21 @@ def test_an_outage_that_needs_two_kills_has_both_and_belongs_to_the_second():
 def test_a_lost_quorum_does_not_need_a_later_fault(later):
     _, result = script(f"at 1s kill n1 n2 n3\nat 1300ms {later}\nwait 1s", RAFT)
     assert [commands(outage) for outage in outages_of(result, "raft")] == [["kill n1 n2 n3"]]
+
+
+def test_a_quorum_lost_to_a_partition_and_a_pause_does_not_need_a_later_shutdown():
+    """The pause leaves two voters on each side."""
+    _, result = script("at 1s partition n1 n2 | *\nat 1100ms pause n3\nat 2s shut down n4\nwait 2s", RAFT)
+    worst = worst_first(outages_of(result, "raft"))[0]
+    assert [fault.verb for fault in worst.faults] == ["partition", "pause"]
+
+
+def test_a_partition_alone_leaves_no_range_without_a_quorum():
+    """Of three replicas, one side always has two."""
+    steps = "use production\nat 1s partition n4 n1 app1 | *\nat 1900ms shut down n3\nwait 8s"
+    _, result = script(steps, 'services=["ring"]')
+    for_all_clients = [outage for outage in outages_of(result, "ring") if not outage.period.client]
+    assert {tuple(fault.verb for fault in outage.faults) for outage in for_all_clients} == {("partition", "shut down")}
 
 
 def test_a_node_that_has_restarted_no_longer_ties_its_kill_to_an_outage():
@@ -163,6 +184,16 @@ def test_a_request_belongs_to_the_first_outage_that_it_met():
     assert all(request.began <= first.period.until for request in first.failed)
     assert all(request.began > first.period.until for request in second.failed)
     assert second.failed
+
+
+def test_a_request_that_was_stuck_before_an_outage_is_not_charged_to_it():
+    """With four of five voters left, etcd still serves, and only the requests to the paused member hang."""
+    _, result = script("use production\nat 1s pause follower\nat 3s kill n1 n2 n3 n4 n5\nwait 8s", RAFT)
+    (outage,) = outages_of(result, "raft")
+    earlier = [it for it in result.overview.incidents["raft"].all if not it.is_outage and it.failed]
+    assert [fault.verb for incident in earlier for fault in incident.faults] == ["pause"]
+    assert min(request.began for request in outage.failed) > 2 * SECOND
+    assert [fault.verb for fault in outage.faults] == ["kill"]
 
 
 def test_packet_loss_is_one_degradation_and_no_outage():
