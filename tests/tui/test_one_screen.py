@@ -183,13 +183,13 @@ async def test_a_tile_that_is_painted_between_frames_knows_a_consumer_that_has_j
         assert "c3 outside the group" in tile.plain
 
 
-async def test_the_overview_opens_with_the_headline_and_scrolls_to_the_bars_on_a_small_screen():
+async def test_the_overview_opens_with_the_strips_and_scrolls_to_the_bars_on_a_small_screen():
     async with opened((80, 24), spec=working()) as (app, pilot):
         app.main.playback.act("kill n1 n2 n3")
         await let_pass(app, pilot, 1_000_000)
         await press(pilot, "o")
         charts = app.main.view.parts[layout.CHARTS]
-        assert ("still down" in charts.plain, "keeper" in charts.plain) == (True, True)
+        assert 0 < charts.plain.index("faults") < charts.plain.index("still down")
         assert "ring replicas" not in charts.plain
         await press(pilot, "end")
         assert "ring replicas" in charts.plain
