@@ -212,7 +212,7 @@ class FaultIndex:
         if absentee.state in _UNREACHABLE and (first := _first_to_stop(started, at)):
             # Stopping a node that is already isolated changes nothing for the others.
             isolations = [entry for entry in _of_kinds(active, _CUT) if entry.fault.targets == (absentee.node,)]
-            return [min((*isolations, first), key=lambda entry: entry.part.since).fault]
+            return [min((*isolations, first), key=lambda entry: entry.fault.since).fault]
         # A server that is shutting down still counts as partitioned, although its own side has lost it too.
         stopping = _of_kinds(active, _STOPPED) if absentee.state in (CUT_OFF, PARTLY_CUT_OFF) else []
         for kinds in known or _BY_LIKELIHOOD[:-1]:
