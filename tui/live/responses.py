@@ -191,19 +191,16 @@ def _recorded_cause(run: LiveRun, response: Response) -> Cause | None:
     if response.started_at is None:
         return None
     wanted = response.client, response.started_at, response.is_read
-    incidents = incidents_since(run.session, run.monitor, response.service, response.started_at)
-    for incident in incidents:
+    for incident in incidents_since(run.session, run.monitor, response.service, response.started_at):
         for request in incident.requests:
             if (request.client, request.began, request.is_read) == wanted:
-                # A request belongs to the first outage that it met, which its client's own outage may far outlast.
-                of_client = [other for other in incidents if other.is_outage and other.period.client == request.client]
-                return _longest_cause(request, [incident, *of_client])
+                return _longest_cause(request, incident)
     return None
 
 
-def _longest_cause(request: Request, incidents: Sequence[Incident]) -> Cause | None:
-    """Return the cause of these incidents that held for longest while the request was pending."""
-    periods = [period for incident in incidents for period in incident.by_cause]
+def _longest_cause(request: Request, incident: Incident) -> Cause | None:
+    """Return the cause of an incident that held for longest while the request was pending."""
+    periods = incident.by_cause
     in_scope = [period for period in periods if not period.shards or {*period.shards} & {*request.shards}]
     phases = [phase for period in in_scope or periods for phase in period.phases if phase.since <= request.ended]
     longest = max(phases, key=lambda it: min(it.until, request.ended) - max(it.since, request.began), default=None)

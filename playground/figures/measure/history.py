@@ -90,9 +90,10 @@ def _without_pauses(slices: Sequence[Quality], most: int) -> list[Quality]:
     filled: list[Quality] = []
     for quality, run in groupby(slices):
         length = len(list(run))
-        is_inner = bool(filled) and len(filled) + length < len(slices)
-        is_pause = quality is Quality.NOT_ASKED and is_inner and length <= most
-        follows_trouble = is_pause and filled[-1] in (Quality.SLOW, Quality.FAILED)
+        is_pause = quality is Quality.NOT_ASKED and bool(filled) and length <= most
+        is_last = len(filled) + length == len(slices)
+        # At the end, only a slow request can still be pending.
+        follows_trouble = is_pause and (filled[-1] is Quality.SLOW or (filled[-1] is Quality.FAILED and not is_last))
         filled += [filled[-1] if follows_trouble else quality] * length
     return filled
 

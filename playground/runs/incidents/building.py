@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Hashable, Iterator, Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -30,6 +31,14 @@ from playground.status.unavailability import Unavailability
 
 _SIDE_EFFECTS = (Reason.BEHIND_STUCK_WRITE, Reason.LEADER_UNKNOWN, Reason.RECONNECTING, Reason.TCP_BACKOFF)
 """The reasons that name no node, and that hold only during or just after another outage."""
+
+
+class _Encounter(NamedTuple):
+    """The time for which a request waited in the outage with this number."""
+
+    outage: int
+    at: int
+    until: int
 
 
 def incidents_of(service: str, experience: Experience, spans: Sequence[FaultSpan]) -> Incidents:
@@ -174,24 +183,25 @@ def _divide(
     by_outage: list[list[Request]] = [[] for _ in outages]
     others = []
     for request in requests:
-        met: list[tuple[int, int]] = []
+        met: list[_Encounter] = []
         for client in ("", request.client):
             met += _outages_met(request, by_scope.get((client, request.is_read), {}))
-        met = [(at, number) for at, number in met if at - request.began <= longest_wait]
+        met = [encounter for encounter in met if encounter.at - request.began <= longest_wait]
         if met:
-            _, number = min(met, key=lambda item: item[0])
-            by_outage[number].append(request)
+            # Of two outages that it met at once, the longer one kept it waiting.
+            first = min(met, key=lambda encounter: (encounter.at, -encounter.until))
+            by_outage[first.outage].append(request)
         else:
             others.append(request)
     return by_outage, others
 
 
-def _outages_met(request: Request, by_shard: dict[str, list[tuple[Interval, int]]]) -> Iterator[tuple[int, int]]:
-    """Yield, for each shard that the request needs, when it first met an outage there, and that outage's number."""
+def _outages_met(request: Request, by_shard: dict[str, list[tuple[Interval, int]]]) -> Iterator[_Encounter]:
+    """Yield the first outage that the request met on each shard that it needs."""
     for shard in (*request.shards, WHOLE) if request.shards else by_shard:
         intervals = by_shard.get(shard, ())
         place = bisect_left(intervals, request.began, key=lambda item: item[0].until)
         if place < len(intervals):
             interval, number = intervals[place]
             if interval.since <= request.ended:
-                yield max(interval.since, request.began), number
+                yield _Encounter(number, max(interval.since, request.began), min(interval.until, request.ended))

@@ -47,3 +47,8 @@ def test_the_legend_has_the_threshold_of_the_run():
 
 def test_the_legend_of_all_signs_fits_in_a_report_of_80_columns():
     assert legend_width(legend_of(list(Quality), [RequestHistory()], width=78)) <= 78
+
+
+def test_a_strip_does_not_end_without_traffic_while_a_request_is_pending():
+    pending = RequestHistory(until=1_000_000, served=((0, 500_000),), troubled=((700_000, 700_000),))
+    assert pending.slices(10, 0, 1_000_000)[-1] is Quality.SLOW
