@@ -71,7 +71,7 @@ STATE_LABELS = {
     PARTLY_CUT_OFF: "partially partitioned",
     RESTARTED: "recovering from a restart",
     CLOSED: "not accepting clients",
-    TAKEN_FOR_DEAD: "still marked as down",
+    TAKEN_FOR_DEAD: "marked as down",
     DISCONNECTED: "not yet reconnected to the clients",
 }
 """The displayed form of `Missing.state`, where it differs. The values appear in JSON and must not change."""
@@ -100,6 +100,8 @@ def in_words(cause: Cause | None) -> str:
     )
     if cause.split_votes:
         clause += f", after {counted(cause.split_votes, 'split vote')}"
+    if cause.unavailable:
+        clause += f", and there is no faster quorum because {together(_states(cause.unavailable))}"
     if cause.lacks_controller:
         clause += ", and the controller quorum is also lost"
     return f"{clause} ({cause.timeout})" if cause.timeout else clause

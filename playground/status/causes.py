@@ -7,7 +7,7 @@ The others name a slow disk, node or link, and only one that pending requests mu
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from enum import StrEnum
 
 from msgspec.structs import replace
@@ -129,6 +129,8 @@ class Cause(Record, frozen=True):
     """Whether the controllers lack their majority too, although one would not help."""
     split_votes: int = 0
     """For an election: the number of its terms in which the votes were split."""
+    unavailable: tuple[Missing, ...] = ()
+    """For a slow replica: the replicas that would otherwise form a quorum without it."""
 
     def is_like(self, other: Cause) -> bool:
         """Whether both have one reason, and miss the same nodes in the same way."""
@@ -163,20 +165,30 @@ def common_cause(causes: Iterable[Cause]) -> Cause:
     counts = Counter(causes)
     rules: Counter[Cause] = Counter()
     for cause, count in counts.items():
-        rules[_rule_of(cause)] += count
+        rules[rule_of(cause)] += count
     rule = max(rules, key=rules.__getitem__)
-    alike = [cause for cause in counts if _rule_of(cause) == rule]
+    alike = [cause for cause in counts if rule_of(cause) == rule]
 
     by_node: dict[str, Counter[Missing]] = {}
     for cause in alike:
         for absentee in cause.missing:
             by_node.setdefault(absentee.node, Counter())[absentee] += counts[cause]
     missing = sorted(map(_common_absence, by_node.values()))
-    return replace(rule, missing=tuple(missing), split_votes=max(cause.split_votes for cause in alike))
+    split_votes = max(cause.split_votes for cause in alike)
+    unavailable = max(alike, key=counts.__getitem__).unavailable
+    gone = {absentee.node for absentee in unavailable}
+    missing = [replace(absentee, peers=_without(absentee.peers, gone)) for absentee in missing]
+    return replace(rule, missing=tuple(missing), split_votes=split_votes, unavailable=unavailable)
 
 
-def _rule_of(cause: Cause) -> Cause:
-    return replace(cause, missing=(), split_votes=0)
+def _without(peers: tuple[str, ...], gone: Collection[str]) -> tuple[str, ...]:
+    """Omit the peers that are gone, whose links delay nothing any more, unless no others remain."""
+    return tuple(peer for peer in peers if peer not in gone) or peers
+
+
+def rule_of(cause: Cause) -> Cause:
+    """Return a cause without the nodes that it names, and without what it counts."""
+    return replace(cause, missing=(), split_votes=0, unavailable=())
 
 
 def _common_absence(counts: Counter[Missing]) -> Missing:

@@ -23,10 +23,22 @@ class Obstacle(NamedTuple):
 
     cause: Cause
     delay: int
+    shared: Obstacle | None = None
+    """If it blocks only the requests to some servers: the bottleneck of the quorum, which delays all others."""
 
 
 Obstacles = Mapping[str, Mapping[str, Obstacle]]
 """The worst obstacle by client and shard. `WHOLE` stands for all shards."""
+
+
+class _Quorum(NamedTuple):
+    """What delays a quorum, and the replicas that are `unavailable` but would avoid that."""
+
+    bottlenecks: Sequence[Bottleneck] = ()
+    unavailable: tuple[Missing, ...] = ()
+
+    def has_like(self, other: Bottleneck) -> bool:
+        return any((own.reason, own.detail) == (other.reason, other.detail) for own in self.bottlenecks)
 
 
 class RequestPaths:
@@ -85,8 +97,8 @@ class RequestPaths:
                 )
 
         on_path = [*self._by_nodes.get((client,), ()), *self._on_hop(client, coordinator)]
-        on_path += self._on_replicas(route.replicas, len(route.replicas) - route.needed, coordinator)
-        return self._worst(on_path, "") if on_path else None
+        quorum = self._quorum(route.replicas, len(route.replicas) - route.needed, coordinator)
+        return self._worst(on_path, [quorum], "")
 
     def _with_head_of_line_blocking(self, obstacles: dict[str, Obstacle]) -> dict[str, Obstacle]:
         """Extend each obstacle to the other shards of its leader, whose requests share one TCP connection with it."""
@@ -102,16 +114,17 @@ class RequestPaths:
         if self._has_shards:
             hops = [(client, leader)]
         forwarded = [(target, leader) for _, target in hops if leader not in ("", target)]
+        coordinators = [leader] if leader else [target for _, target in hops]
+        quorums = [self._quorum(self._replicas[shard], self._spare_replicas, name) for name in coordinators]
         if blockage := self._blockage(client, hops, forwarded):
-            return blockage
+            is_partial = blockage.cause.reason is Reason.OWN_SERVER_LOST and not self._has_shards and bool(leader)
+            of_leader = self._by_nodes.get((leader,), ())
+            return blockage._replace(shared=self._worst(of_leader, quorums, leader)) if is_partial else blockage
 
         on_path = list(self._by_nodes.get((client,), ()))
         for source, target in (*hops, *forwarded):
             on_path += self._on_hop(source, target)
-        coordinators = [leader] if leader else [target for _, target in hops]
-        for coordinator in coordinators:
-            on_path += self._on_replicas(self._replicas[shard], self._spare_replicas, coordinator)
-        return self._worst(on_path, leader) if on_path else None
+        return self._worst(on_path, quorums, leader)
 
     def _blockage(self, client: str, hops: Sequence[Hop], forwarded: Sequence[Hop]) -> Obstacle | None:
         """Return the obstacle of requests that cannot reach their servers at all; None if they can."""
@@ -140,22 +153,27 @@ class RequestPaths:
         found = self._by_nodes.get
         return [*found((source, target), ()), *found((target, source), ()), *found((target,), ())]
 
-    def _on_replicas(self, replicas: Sequence[str], spare: int, coordinator: str) -> list[Bottleneck]:
-        """Return the bottlenecks between a coordinator and the replicas, unless at most `spare` are unusable."""
-        bottlenecks = []
-        unusable = 0
-        for name in replicas:
-            if name == coordinator:
-                continue
-            if not self._servers.talk(coordinator, name):
-                unusable += 1
-            elif found := self._on_hop(coordinator, name):
-                unusable += 1
-                bottlenecks += found
-        return bottlenecks if unusable > spare else []
+    def _quorum(self, replicas: Sequence[str], spare: int, coordinator: str) -> _Quorum:
+        """Return what delays the fastest quorum of these replicas, which can do without `spare` of them."""
+        others = [name for name in replicas if name != coordinator]
+        unreached = [name for name in others if not self._servers.talk(coordinator, name)]
+        by_replica = [self._on_hop(coordinator, name) for name in others if name not in unreached]
+        delays = sorted(max(bottleneck.delay for bottleneck in own) for own in by_replica if own)
+        skipped = max(0, spare - len(unreached))
+        if len(delays) <= skipped:
+            return _Quorum()
 
-    def _worst(self, on_path: Sequence[Bottleneck], leader: str) -> Obstacle:
-        """Describe the bottleneck with the longest delay, together with the others of its kind on the path."""
+        longest_delay = delays[-1 - skipped]
+        bottlenecks = [bottleneck for own in by_replica for bottleneck in own if bottleneck.delay <= longest_delay]
+        is_for_lack_of_others = len(delays) <= spare
+        unavailable = missing_among(self._servers, unreached, [coordinator]) if is_for_lack_of_others else ()
+        return _Quorum(bottlenecks, unavailable)
+
+    def _worst(self, on_hops: Sequence[Bottleneck], quorums: Sequence[_Quorum], leader: str) -> Obstacle | None:
+        """Describe the bottleneck with the longest delay, and the others of its kind; None if the path has none."""
+        on_path = [*on_hops, *(bottleneck for quorum in quorums for bottleneck in quorum.bottlenecks)]
+        if not on_path:
+            return None
         worst = max(on_path, key=lambda bottleneck: bottleneck.delay)
         reason = worst.reason
         places = sorted({other.nodes for other in on_path if other.reason is reason and other.detail == worst.detail})
@@ -169,7 +187,8 @@ class RequestPaths:
 
         if reason is Reason.SLOW_DISK and places == [(leader,)] and self._disk_blocks_heartbeats:
             reason = Reason.SLOW_LEADER_DISK
-        return Obstacle(Cause(reason, missing, subject=worst.detail), worst.delay)
+        unavailable = next((quorum.unavailable for quorum in quorums if quorum.has_like(worst)), ())
+        return Obstacle(Cause(reason, missing, subject=worst.detail, unavailable=unavailable), worst.delay)
 
     def _by_common_end(self, links: Sequence[tuple[str, ...]], like: Bottleneck) -> tuple[Missing, ...]:
         """Group links under the end that has more such bottlenecks, so that a fault of a node's links names it."""

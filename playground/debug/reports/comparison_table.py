@@ -38,7 +38,7 @@ from playground.status.backlog import NEVER_READ, READ_TWICE
 CHANCE = "~"
 DURING_FAULTS = "Success rates and latencies cover the requests sent during the faults."
 DURING_REBALANCE = (
-    "Success rates and latencies cover the requests sent during the faults, at least until the slowest rebalance ended."
+    "Success rates and latencies cover the requests sent during the faults, or during the quickest rebalance."
 )
 BY_FAULT = "The medians of the faults need not add up to those of the whole run."
 MOST_FAULTS = 4

@@ -5,13 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import TypeVar
 
-from msgspec.structs import replace
-
 from playground.figures.measure.intervals import Interval, joined, times_of
 from playground.figures.measure.service_context import ServiceContext
 from playground.figures.measure.summary import OutageLog
 from playground.figures.record import CausePhase
-from playground.status.causes import Cause, Reason, common_cause
+from playground.status.causes import Cause, Reason, common_cause, rule_of
 from playground.status.slow_threshold import CLIENT_IDLE_TIME, HOPS, LONG, VERY_LONG
 from playground.status.state import WHOLE
 
@@ -34,12 +32,12 @@ def request_cause(log: OutageLog, client: str, since: int, until: int) -> Cause 
 
 
 def waiting_phase(
-    context: ServiceContext, clients: Collection[str], shard: str, times: Sequence[range]
+    context: ServiceContext, clients: Collection[str], shard: str, times: Sequence[range], *, are_served: bool = False
 ) -> CausePhase | None:
     """Return the main cause for which the clients' requests to a shard failed or waited in these times, if any."""
     phases: list[CausePhase] = []
     for time in times:
-        phases += _obstacle_phases(context, clients, shard, time, wait=context.slow_threshold)
+        phases += _obstacle_phases(context, clients, shard, time, context.slow_threshold, prefers_shared=are_served)
     for time in () if phases else times:
         phases += _diagnosed_phases(context, clients, shard, time)
     return _longest_phase(phases) if phases else None
@@ -60,7 +58,10 @@ def with_obstacles(
         if len(gap) < shortest_gap:
             continue
         is_exact = context.has_routes and bool(found)
-        samples = list(_obstacle_phases(context, clients, outage.shard, gap, wait, is_exact=is_exact))
+        is_of_all = len(clients) > 1
+        samples = list(
+            _obstacle_phases(context, clients, outage.shard, gap, wait, is_exact=is_exact, prefers_shared=is_of_all)
+        )
         samples = samples or list(_diagnosed_phases(context, clients, outage.shard, gap))
         if samples:
             phase = _longest_phase(samples)
@@ -71,18 +72,28 @@ def with_obstacles(
 
 
 def _obstacle_phases(
-    context: ServiceContext, clients: Collection[str], shard: str, time: range, wait: int, *, is_exact: bool = False
+    context: ServiceContext,
+    clients: Collection[str],
+    shard: str,
+    time: range,
+    wait: int,
+    *,
+    is_exact: bool = False,
+    prefers_shared: bool,
 ) -> Iterator[CausePhase]:
     """Yield the obstacles of these clients that are severe enough to make a request `wait` for this long.
 
     An obstacle of the whole service may be on links that the shard does not use. It counts only if the shard has none
-    of its own, and never with `is_exact`.
+    of its own, and never with `is_exact`. With `prefers_shared`, a slow quorum outranks an unreachable server, which
+    explains neither an outage of all clients nor the many requests that other servers answer late.
     """
     of_shard: list[CausePhase] = []
     of_service: list[CausePhase] = []
     for part, obstacles in context.obstacles.between(time.start, time.stop):
         for client in clients:
-            for key, obstacle in obstacles.get(client, {}).items():
+            for key, worst in obstacles.get(client, {}).items():
+                shared = worst.shared if prefers_shared else None
+                obstacle = shared if shared and HOPS * shared.delay >= wait else worst
                 if HOPS * obstacle.delay < wait:
                     continue
                 if shard in (key, WHOLE):
@@ -92,8 +103,8 @@ def _obstacle_phases(
 
     phases = of_shard or of_service
     # One client's isolation does not explain why the others were not served.
-    shared = [phase for phase in phases if phase.cause.reason is not Reason.CLIENT_CUT_OFF]
-    yield from shared if shared and len(clients) > 1 else phases
+    common = [phase for phase in phases if phase.cause.reason is not Reason.CLIENT_CUT_OFF]
+    yield from common if common and len(clients) > 1 else phases
 
 
 def _diagnosed_phases(
@@ -117,7 +128,7 @@ def _longest_mechanism(phases: Iterable[CausePhase]) -> list[CausePhase]:
     """Return the phases of the cause that held for longest, whichever nodes it names."""
     by_mechanism: dict[Cause, list[CausePhase]] = {}
     for phase in phases:
-        by_mechanism.setdefault(replace(phase.cause, missing=()), []).append(phase)
+        by_mechanism.setdefault(rule_of(phase.cause), []).append(phase)
     return max(by_mechanism.values(), key=lambda alike: sum(phase.length for phase in alike))
 
 

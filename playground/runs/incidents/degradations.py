@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 
 from algorithms.units import MS, SECOND
@@ -60,11 +60,14 @@ def degradations_of(
 def _batches(
     requests: Sequence[Request], experience: Experience, outages: Sequence[Incident], index: FaultIndex
 ) -> Iterator[_Batch]:
-    grouped: dict[tuple[str, bool, int], list[Request]] = {}
+    # An overload delays all shards alike, and has too many requests to ask for each shard.
+    is_by_shard = experience.load is None
+    grouped: dict[tuple[str, bool, int, Hashable], list[Request]] = {}
     for request in requests:
-        grouped.setdefault((request.client, request.is_served, request.began // BATCH), []).append(request)
+        shards = request.shards if is_by_shard else ()
+        grouped.setdefault((request.client, request.is_served, request.began // BATCH, shards), []).append(request)
 
-    for (client, _, _), own in grouped.items():
+    for (client, *_), own in grouped.items():
         time = range(own[0].began, max(request.ended for request in own) + 1)
         phase = _waiting_phase(own, client, time, experience)
         if phase is None or {absentee.state for absentee in phase.cause.missing} == {QUEUEING}:
@@ -83,10 +86,11 @@ def _waiting_phase(requests: Sequence[Request], client: str, time: range, experi
     shards = {shard for request in requests for shard in request.shards}
     shard = shards.pop() if len(shards) == 1 else WHOLE
     context = experience.log.context
+    are_served = requests[0].is_served
     beginning = range(time.start, min(time.stop, requests[-1].began + LONG * experience.slow_threshold))
-    phase = waiting_phase(context, [client], shard, [beginning])
+    phase = waiting_phase(context, [client], shard, [beginning], are_served=are_served)
     if phase is None and beginning != time:
-        return waiting_phase(context, [client], shard, [time])
+        return waiting_phase(context, [client], shard, [time], are_served=are_served)
     return phase
 
 

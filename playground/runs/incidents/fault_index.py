@@ -168,7 +168,7 @@ class FaultIndex:
 
     def _behind(self, cause: Cause, at: int) -> tuple[FaultSpan, ...]:
         nodes_held: dict[FaultSpan, set[str]] = {}
-        for absentee in cause.missing:
+        for absentee in (*cause.missing, *cause.unavailable):
             for fault in self._holding(absentee, cause.reason, at):
                 nodes_held.setdefault(fault, set()).add(absentee.node)
         if cause.reason in (Reason.OVERLOAD, Reason.RETRY_OVERLOAD, Reason.FULL_QUEUES):
@@ -213,6 +213,10 @@ class FaultIndex:
             # Stopping a node that is already isolated changes nothing for the others.
             isolations = [entry for entry in _of_kinds(active, _CUT) if entry.fault.targets == (absentee.node,)]
             return [min((*isolations, first), key=lambda entry: entry.fault.since).fault]
+        if reason is Reason.LEADER_LOST:
+            # The side that replaces the leader does not include a third node that is isolated.
+            own = [entry for entry in active if len(entry.fault.targets) != 1 or absentee.node in entry.fault.targets]
+            active = own or active
         # A server that is shutting down still counts as partitioned, although its own side has lost it too.
         stopping = _of_kinds(active, _STOPPED) if absentee.state in (CUT_OFF, PARTLY_CUT_OFF) else []
         for kinds in known or _BY_LIKELIHOOD[:-1]:

@@ -127,13 +127,15 @@ class ServiceImpact:
         else:
             clause = f"{subject} {verb} unavailable {_time_of(period, verb)}"
 
-        further = {interval.shard for outage in others for interval in outage.intervals}
+        alongside = [it for it in others if it.period.since < period.until and period.since < it.period.until]
+        further = {interval.shard for outage in alongside for interval in outage.intervals}
         further -= {interval.shard for interval in worst.intervals}
         if further:
-            longest = max(it.length for outage in others for it in outage.intervals if it.shard in further)
+            longest = max(it.length for outage in alongside for it in outage.intervals if it.shard in further)
             more = counted(len(further), f"more {self._figures.shard_noun}")
-            return f"{clause}; {more} {'was' if len(further) == 1 else 'were'} down for up to {lasting(longest)}"
-        if others and (self._figures.total_outage or 0) > MIN_TOTAL_RATIO * (period.until - period.since):
+            clause += f"; {more} {'was' if len(further) == 1 else 'were'} down for up to {lasting(longest)}"
+        has_unnamed = len(others) > (len(alongside) if further else 0)
+        if has_unnamed and (self._figures.total_outage or 0) > MIN_TOTAL_RATIO * (period.until - period.since):
             # The metric counts outages that nearly touch as one, whereas each has a row in the table.
             count = self._figures.outage_count
             outages = f"{count:,} outages, " if count == len(self._of_service) else ""

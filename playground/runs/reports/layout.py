@@ -77,7 +77,8 @@ def outage_lines(table: OutageTable, width: int) -> Iterator[Text]:
     """Lay out the outages. Each has a line of cells, with its causes below."""
     if table.rows:
         heading, *lines = _outage_cells(table)
-        yield from (Text(line, "bold") for line in wrap(f"{heading}{INDENT}{HEADINGS.faults}", width))
+        with_faults = f"{heading}{INDENT}{HEADINGS.faults}"
+        yield from (Text(line, "bold") for line in wrap(with_faults if len(with_faults) <= width else heading, width))
         for row, line in zip(table.rows, lines, strict=True):
             beside = f"{line}{INDENT}{row.faults}"
             if len(beside) <= width:

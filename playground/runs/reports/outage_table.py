@@ -11,7 +11,7 @@ from playground.figures.explain.causes import main_cause
 from playground.figures.measure.service_context import MANY
 from playground.figures.record import CausePhase, Period
 from playground.figures.words.labels import AT_LEAST
-from playground.figures.words.outages import NO_CAUSE, NOTICEABLE, instant, main_phases, of_period
+from playground.figures.words.outages import NO_CAUSE, NOTICEABLE, instant, main_phases, of_divided_period
 from playground.figures.words.sentences import format_unavailability
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
@@ -104,7 +104,7 @@ def outage_table(overview: Overview, *, verbose: bool) -> OutageTable:
         place = "" if has_one_service else f" in {overview.title_of(service)}"
         if omitted:
             failed = counted(sum(len(incident.failed) for incident in omitted), "failed request")
-            notes.append(f"Use -v to see {counted(len(omitted), 'smaller incident')}{place}, with {failed}.")
+            notes.append(f"Not shown without -v: {counted(len(omitted), 'smaller incident')}{place}, with {failed}.")
         failures = [request for incident in incidents for request in incident.failed]
         if failures and overview.has_load:
             errors = join_with_and(error_counts(failures, _servers(service, overview)))
@@ -279,7 +279,7 @@ def incident_sentences(incident: Incident, overview: Overview) -> Iterator[str]:
     if incident.work is not None:
         yield capitalized(format_unavailability(incident.work, figures))
     elif incident.is_outage:
-        sentence = of_period(period, figures.shard_noun)
+        sentence = of_divided_period(period, incident.by_cause, figures.shard_noun)
         yield sentence if period.client else capitalized(sentence)  # A client's name keeps its spelling.
     else:
         subject = f"Some requests from {period.client}" if period.client else "Some requests"

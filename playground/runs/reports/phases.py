@@ -238,10 +238,19 @@ def fault_windows(overview: Overview, steps: Sequence[Step]) -> dict[str, list[r
         times = _start_ups(overview)
         for step in steps:
             if step.faults or step.earlier:
-                end = _end_of_change(step, figures)
-                times.append(step.time if end is None else range(step.time.start, min(step.time.stop, end + 1)))
+                times.append(_rebalance_in(step, figures) or step.time)
         windows[service] = joined(times, pause=1)
     return windows
+
+
+def rebalance_windows(steps: Sequence[Step], figures: ServiceFigures) -> list[range]:
+    """Return the times in which a change was moving data, and no fault was active."""
+    return [time for step in steps if step.faults and (time := _rebalance_in(step, figures))]
+
+
+def _rebalance_in(step: Step, figures: ServiceFigures) -> range:
+    end = _end_of_change(step, figures)
+    return range(0) if end is None else range(step.time.start, min(step.time.stop, end + 1))
 
 
 def phase_during(

@@ -15,7 +15,7 @@ from playground.systems.broker.state.lag_causes import LagCause, LagReason
         ("down", (), "n1 is down"),
         ("cut off", (), "n1 is partitioned"),
         ("cut off", ("n2", "n3"), "n1 is partitioned from n2 and n3"),
-        ("still taken for dead", (), "n1 is still marked as down"),
+        ("still taken for dead", (), "n1 is marked as down"),
     ],
 )
 def test_outages_and_consumer_lag_describe_a_node_in_the_same_terms(state, peers, clause):

@@ -26,7 +26,7 @@ from tui.live.runs import go_to_result, new_cluster_run, scenario_run_for_viewer
 from tui.screens.comparison import Side
 
 COUNTED = ("requests", "served", "failed", "waiting", "slow", "longest_outage", "total_outage", "peak")
-BEFORE_HEALING = ("availability", "longest outage", "latency p50/p99")
+BEFORE_HEALING = ("requests succeeded", "longest outage", "latency p50/p99")
 """The other rows of a report include its settle phase."""
 
 

@@ -148,6 +148,26 @@ def test_a_node_is_starting_from_its_restart_until_it_has_booted():
     assert times == [(False, SECOND, 1_500 * MS), (True, 1_500 * MS, 1_800 * MS)]
 
 
+def test_a_slow_follower_delays_requests_only_because_two_others_are_gone():
+    """A leader and two of its four followers form a quorum, so each of the three faults is necessary."""
+    leader = script("wait 1s", RAFT)[1].overview.end_states["raft"].leader_at(SECOND)
+    slow, killed, paused, _ = (name for name in ("n1", "n2", "n3", "n4", "n5") if name != leader)
+    faults = [f"kill {killed}", f"disk {slow} slow 120ms", f"pause {paused}"]
+    _, result = script("wait 1s\n" + "\nwait 100ms\n".join(faults) + "\nwait 3s", RAFT)
+    largest = max(result.overview.incidents["raft"].all, key=lambda incident: len(incident.slow))
+    assert commands(largest) == faults
+    (phase,) = largest.period.phases
+    assert [absentee.node for absentee in phase.cause.missing] == [slow]
+    assert {absentee.node for absentee in phase.cause.unavailable} == {killed, paused}
+
+
+def test_a_partitioned_leader_does_not_need_the_isolation_of_a_follower():
+    leader = script("wait 1s", RAFT)[1].overview.end_states["raft"].leader_at(SECOND)
+    follower = "n2" if leader == "n1" else "n1"
+    _, result = script(f"at 1s isolate {follower}\nat 1400ms partition {follower} {leader} | *\nwait 2s", RAFT)
+    assert [fault.verb for fault in worst_first(outages_of(result, "raft"))[0].faults] == ["partition"]
+
+
 def test_a_crash_belongs_to_the_disk_fault_behind_it():
     _, result = script("at 1s disk n1 n2 n3 fail\nat 1001ms skew n5 +1ms\nwait 2s", RAFT)
     assert commands(outages_of(result, "raft")[-1]) == ["disk n1 n2 n3 fail"]
