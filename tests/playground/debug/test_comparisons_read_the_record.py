@@ -75,6 +75,17 @@ def test_all_columns_cover_the_same_requests():
     assert [column.runs[0].fault_phase.row("raft").requests.sent for column in table.columns] == [slow, slow]
 
 
+@pytest.mark.slow
+def test_a_throttle_lowers_the_latency_during_a_join():
+    """An unthrottled transfer takes half of each server from the clients, and this throttle allows far less."""
+    cluster = 'use production\nset services=["cassandra"]\nset nodes=4\nset capacity=60\nset traffic=60\n'
+    steps = f"{cluster}set ring.preloaded_keys=1000\nwait 2s\nadd node\nwait 20s"
+    table = ComparisonTable([Column("", [compared(steps, f"transfer_throttle={limit}")]) for limit in (0, 30)])
+    unthrottled, throttled = (column.runs[0].fault_phase.row("ring").requests for column in table.columns)
+    assert unthrottled.sent == pytest.approx(throttled.sent, rel=0.05)
+    assert throttled.latency_p50 < unthrottled.latency_p50
+
+
 @pytest.mark.parametrize(
     ("one", "other", "is_noise"),
     [

@@ -3,7 +3,7 @@
 import pytest
 from helpers.measured import SECOND, script
 
-from playground.status.causes import NEW_REPLICA, REMOVED, Cause, Missing, Reason, common_cause
+from playground.status.causes import DEGRADED, NEW_REPLICA, REMOVED, Cause, Missing, Reason, common_cause
 from playground.status.servers import CUT_OFF
 from playground.systems.ring.lookup import table
 from playground.systems.ring.shards import placement, range_names
@@ -41,8 +41,9 @@ def test_an_isolated_client_does_not_make_the_servers_missing():
         'seed 18; set services=["ring"]; set nodes=3; at 1500ms isolate app1 for 1500ms; '
         "at 1922ms slow n1 -- * 200ms for 1500ms; at 2217ms kill n2 for 1500ms; wait 2s"
     )
-    lost = [cause for incident in found for cause in causes(incident) if cause.reason is Reason.OWN_SERVER_LOST]
-    assert {cause.missing for cause in lost} == {(Missing("n2", "down"),)}
+    named = [it for incident in found for cause in causes(incident) for it in (*cause.missing, *cause.unavailable)]
+    states = {(absentee.node, absentee.state) for absentee in named}
+    assert states == {("app1", CUT_OFF), ("n1", DEGRADED), ("n2", "down")}
 
 
 @slow
