@@ -212,10 +212,13 @@ def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) ->
 
 
 def _cells(run: LiveRun, step: Step, *, has_effect: bool) -> dict[str, list[Fact]]:
+    from playground.runs.commands.fault_parts import stopped_nodes
     from playground.runs.reports.cost_cells import Fact, Present, Weight, cell_of
 
     has_faults = any(span.since < run.now <= span.until for span in (*step.faults, *step.earlier))
-    is_repair = bool(step.ended) or any(repair.targets for repair in step.repairs)
+    # A kill ends a pause of its node, but repairs nothing.
+    is_stop = any(stopped_nodes(fault.parts, fault.since) for fault in step.faults)
+    is_repair = (bool(step.ended) and not is_stop) or any(repair.targets for repair in step.repairs)
     rejecting = _rejecting_services(run, step)
     cells = {}
     for service, reaction in step.reactions.items():

@@ -181,7 +181,13 @@ def _draw_label(label: Canvas, pending: int, has_focus: bool) -> None:
     colors = label.colors
     if pending:
         count = f"{pending}" if pending < 100 else "99+"
-        label.text(0, 0, first_fit((f" {count} pending ", f"{count} pending "), label.width), colors.gold, bold=True)
+        label.text(
+            0,
+            0,
+            first_fit((f" {count} pending ", f"{count} pending ", f"{count} pending"), label.width),
+            colors.gold,
+            bold=True,
+        )
         label.explain("pending", colors.gold, "requests in flight that are already slow, and may still fail")
     else:
         label.text(0, 0, " requests ".ljust(label.width), colors.bright if has_focus else "", bold=has_focus)

@@ -187,8 +187,9 @@ def _throughput(old: LoadWindow, new: LoadWindow) -> Difference:
         is_worse = new.served < old.served
         rates = f"{new.served:,.0f} req/s instead of {old.served:,.0f}"
         served = f"throughput is {'lower' if is_worse else 'higher'}: {rates}"
-    clause = f"{served}. The highest utilization is {new.peak:,.0f}% instead of {old.peak:,.0f}%"
-    before, after = (f"{load.served:,.0f} of {load.asked:,.0f} served" for load in (old, new))
+    contrast = "in both runs" if round(new.peak) == round(old.peak) else f"instead of {old.peak:,.0f}%"
+    clause = f"{served}. The highest utilization is {new.peak:,.0f}% {contrast}"
+    before, after = (f"{load.served:,.0f} of {load.asked:,.0f} req/s" for load in (old, new))
     return Difference(Topic.WAITING, clause, is_worse, (before, after))
 
 

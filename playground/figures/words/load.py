@@ -28,8 +28,8 @@ FAR_FEWER = 0.8
 # ---------------------------------------------------------------- a whole run
 
 
-def overload_sentence(figures: ServiceFigures) -> str:
-    """Say how long a service was overloaded, whether it still is, and what that cost."""
+def overload_sentence(figures: ServiceFigures, *, with_requests: bool = True) -> str:
+    """Say how long a service was overloaded and whether it still is, and `with_requests`, what that cost."""
     last = figures.overloads[-1]
     total = lasting(figures.overloaded_for or 0)
     if len(figures.overloads) > 1:
@@ -42,6 +42,8 @@ def overload_sentence(figures: ServiceFigures) -> str:
     text = f"{figures.title} was overloaded {when}"
     if all(overload.is_backlog for overload in figures.overloads):
         text += " by the backlog from an outage"
+    if not with_requests:
+        return f"{with_capital_article(text)}."
 
     requests = counted(figures.requests, "request")
     if figures.failed:

@@ -86,6 +86,11 @@ class FaultSpan(Record, frozen=True):
     def touches(self, service: str) -> bool:
         return not self.services or service in self.services
 
+    @property
+    def is_replaced(self) -> bool:
+        """Whether it ended only because a later command injected the same fault again."""
+        return bool(self.parts) and all(part.is_repeated for part in self.parts)
+
     def label(self, width: int) -> str:
         """Return the most informative text that fits in `width` columns. A list of nodes is whole, or is counted."""
         texts = [text for text in (self.description, self.short_description, self.command) if text]

@@ -70,7 +70,7 @@ class _Builder:
         outages = [outage._replace(requests=tuple(own)) for outage, own in zip(outages, by_outage, strict=True)]
 
         incidents = [*outages, *degradations_of(self._service, others, experience, outages, self._index)]
-        incidents += map(self._blocked_work, experience.figures.further_stoppages)
+        incidents += map(self._blocked_work, _by_start(experience.figures.further_stoppages))
         incidents = [incident._replace(is_startup=self._is_startup(incident)) for incident in incidents]
         # Requests to different shards are sent at slightly different times, which must not decide the order.
         incidents.sort(key=lambda incident: (incident.period.since // self._threshold, incident.period.until))
@@ -106,9 +106,9 @@ class _Builder:
             by_cause=tuple(split_by_reason(group)),
         )
 
-    def _blocked_work(self, work: Unavailability) -> Incident:
-        cause = work.why or Cause(Reason.STATED, subject=work.cause)
-        phase = CausePhase(cause, max(work.since, work.cause_since), work.cause_until or work.until)
+    def _blocked_work(self, causes: Sequence[Unavailability]) -> Incident:
+        work = max(causes, key=lambda cause: cause.until)
+        phases = tuple(sorted(map(_phase_of, causes), key=lambda phase: phase.since))
         lasts = work.until >= self._experience.log.until
         period = Period(
             since=work.since,
@@ -119,10 +119,10 @@ class _Builder:
             shard_count=work.shard_count,
             is_open=lasts,
             lasts=lasts,
-            phases=(phase,),
+            phases=phases,
             is_asked=False,
         )
-        attribution = attribute([phase], work.since, work.until, self._index)
+        attribution = attribute(phases, work.since, work.until, self._index)
         faults, trigger = self._faults_and_trigger(attribution, period)
         kind = IncidentKind.BLOCKED_WORK
         return Incident(self._service, kind, period, faults, trigger, by_cause=(period,), work=work)
@@ -147,6 +147,19 @@ class _Builder:
         requests = self._experience.requests
         first_request = requests[0].began if requests else 0
         return at <= max(first_request + self._threshold, self._experience.log.ready_at)
+
+
+def _by_start(works: Sequence[Unavailability]) -> list[list[Unavailability]]:
+    """Group the entries of one stoppage. It has several if its servers could merely wait for a timeout in between."""
+    groups: dict[Hashable, list[Unavailability]] = {}
+    for work in works:
+        groups.setdefault((work.work, work.group, work.shards, work.since), []).append(work)
+    return list(groups.values())
+
+
+def _phase_of(work: Unavailability) -> CausePhase:
+    cause = work.why or Cause(Reason.STATED, subject=work.cause)
+    return CausePhase(cause, max(work.since, work.cause_since), work.cause_until or work.until)
 
 
 def _is_side_effect(outage: Incident) -> bool:

@@ -169,7 +169,7 @@ class FaultIndex:
     def _behind(self, cause: Cause, at: int) -> tuple[FaultSpan, ...]:
         nodes_held: dict[FaultSpan, set[str]] = {}
         for absentee in (*cause.missing, *cause.unavailable):
-            for fault in self._holding(absentee, cause.reason, at):
+            for fault in self._holding(absentee, cause, at):
                 nodes_held.setdefault(fault, set()).add(absentee.node)
         if cause.reason in (Reason.OVERLOAD, Reason.RETRY_OVERLOAD, Reason.FULL_QUEUES):
             nodes_held |= {fault: set() for fault in self._raised_loads(at)}
@@ -200,11 +200,11 @@ class FaultIndex:
         stops = [part for part in parts if (part.target, part.harm) == (Target.PROCESS, Harm.STOPS)]
         return {place[0] for part in stops for place in part.places}
 
-    def _holding(self, absentee: Missing, reason: Reason, at: int) -> list[FaultSpan]:
+    def _holding(self, absentee: Missing, cause: Cause, at: int) -> list[FaultSpan]:
         """Return the faults that have put a node into its state."""
         if absentee.state in _CHANGES_BY_STATE:
             return self._member_change(absentee, at)
-        known = _BY_STATE.get(absentee.state) or _BY_REASON.get(reason)
+        known = _BY_STATE.get(absentee.state) or _BY_REASON.get(cause.reason)
         started = [entry for entry in self._by_node.get(absentee.node, ()) if entry.part.since <= at]
         started = [narrowed for entry in started if (narrowed := self._towards_peers(entry, absentee)).places]
         active = [entry for entry in started if at < entry.part.until]
@@ -213,10 +213,7 @@ class FaultIndex:
             # Stopping a node that is already isolated changes nothing for the others.
             isolations = [entry for entry in _of_kinds(active, _CUT) if entry.fault.targets == (absentee.node,)]
             return [min((*isolations, first), key=lambda entry: entry.fault.since).fault]
-        if reason is Reason.LEADER_LOST:
-            # The side that replaces the leader does not include a third node that is isolated.
-            own = [entry for entry in active if len(entry.fault.targets) != 1 or absentee.node in entry.fault.targets]
-            active = own or active
+        active = _needed_by(cause, absentee, active) or active
         # A server that is shutting down still counts as partitioned, although its own side has lost it too.
         stopping = _of_kinds(active, _STOPPED) if absentee.state in (CUT_OFF, PARTLY_CUT_OFF) else []
         for kinds in known or _BY_LIKELIHOOD[:-1]:
@@ -331,6 +328,25 @@ def _age(fault: FaultSpan) -> tuple[int, int]:
 
 def _of_kinds(entries: Sequence[_Entry], kinds: Collection[_Kind]) -> list[_Entry]:
     return [entry for entry in entries if (entry.part.target, entry.part.harm) in kinds]
+
+
+def _needed_by(cause: Cause, absentee: Missing, entries: Sequence[_Entry]) -> list[_Entry]:
+    """Omit the faults of a node's links on which the cause does not depend."""
+    if cause.reason is Reason.LEADER_LOST:
+        # The side that replaces the leader does not include a third node that is isolated.
+        return [entry for entry in entries if len(entry.fault.targets) != 1 or absentee.node in entry.fault.targets]
+    if cause.reason in _COUNTING:
+        # The links between two missing nodes are of no use to a quorum.
+        missing = {other.node for other in cause.missing}
+        narrowed = (_without_links_among(missing, entry) for entry in entries)
+        return [entry for entry in narrowed if entry.places]
+    return list(entries)
+
+
+def _without_links_among(nodes: Collection[str], entry: _Entry) -> _Entry:
+    if entry.part.target is not Target.LINKS:
+        return entry
+    return entry._replace(places=[link for link in entry.places if link[0] not in nodes or link[1] not in nodes])
 
 
 def _first_to_stop(entries: Sequence[_Entry], at: int) -> _Entry | None:

@@ -180,7 +180,7 @@ def _overload(reaction: Reaction, present: Present) -> Fact | None:
         return Fact(Weight.DELAY, ("overload is easing", "easing"), length, is_open=True)
     if last.ends and not last.overload.is_open:
         if not is_earlier:
-            time = lasting(length)
+            time = lasting(sum(part.overload.until - part.overload.since for part in parts))
             return Fact(Weight.ERRORS, (f"was overloaded for {time}", f"{time} overload"), length, is_overload=True)
         after = lasting(last.overload.until - reaction.time.start)
         return Fact(Weight.CHANGE, (f"overload ended after {after}", "overload ended"), length)
@@ -250,12 +250,18 @@ def downtime_text(periods: Sequence[Period]) -> str:
         total = sum(map(len, times))
         return f"at least {at_least(total)} in total" if is_open else f"{lasting(total)} in total"
 
-    shortest = min(period.shortest for period in periods)
+    shortest = min(period.shortest for period in periods if not _is_within_another(period, periods))
     longest = max(period.longest for period in periods)
     upper = f"at least {at_least(longest)}" if is_open else lasting(longest)
     if in_tenths(shortest) == in_tenths(longest):
         return upper
     return f"{lasting(shortest)} to {upper}" if is_open else f"{shortest / SECOND:,.1f}–{in_tenths(longest)}"
+
+
+def _is_within_another(period: Period, periods: Sequence[Period]) -> bool:
+    """Return whether its shards were down for longer anyway, as when reads fail briefly during an outage of writes."""
+    longer = [it for it in periods if it.longest > period.longest and it.since <= period.since < it.until]
+    return any(not other.shards or (period.shards and {*period.shards} <= {*other.shards}) for other in longer)
 
 
 def _times_of(periods: Sequence[Period]) -> Sequence[range]:

@@ -117,10 +117,13 @@ def _paragraph(service: str, figures: ServiceFigures, impact: ServiceImpact, res
         remaining = [*_down([figures]), *_unserved([figures]), *remaining]
 
     sentences = [_sentence("; ".join(losses)) if losses else ""]
-    if figures.overloads:
+    is_overload_first = impact.is_due_to_overload or not has_incidents
+    if figures.overloads and is_overload_first:
         sentences.append(overload_sentence(figures))
     if has_incidents:
         sentences.append(impact.text())
+    if figures.overloads and not is_overload_first:
+        sentences.append(overload_sentence(figures, with_requests=False))
     if remaining:
         sentences.append(f"At the end, {together(remaining)}.")
     sentences += [_stale_reads([figures]), _consumers([figures])]

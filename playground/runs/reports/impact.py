@@ -75,6 +75,15 @@ class ServiceImpact:
         ongoing = [outage for outage in (*self._of_service, *self._of_clients) if outage.period.lasts]
         return bool(ongoing) and ongoing == self._of_service[:1]
 
+    @property
+    def is_due_to_overload(self) -> bool:
+        """Whether it had an overload, and most of its failed requests, if any, were pending during one."""
+        overloads = self._figures.overloads
+        failed = [request for incident in self._incidents for request in incident.failed]
+        times = (range(request.began, request.ended + 1) for request in failed)
+        during = sum(any(overload.within(time) for overload in overloads) for time in times)
+        return bool(overloads) and 2 * during >= len(failed)
+
     def usual_latency(self) -> str:
         """Format the latency of the whole run, as a parenthesis."""
         figures = self._figures
@@ -193,9 +202,10 @@ class ServiceImpact:
             return f"{pending:,} of {requests} {still_pending}" if pending else ""
 
         # The sentence on an overload has the total.
-        clause = "The failed requests" if figures.overloads else f"{figures.failed:,} of {requests} failed"
+        has_total = self.is_due_to_overload
+        clause = "The failed requests" if has_total else f"{figures.failed:,} of {requests} failed"
         count, window = self._failure_window(failed)
-        if figures.overloads:
+        if has_total:
             clause = f"{clause} were {window}" if count == len(failed) else f"{count:,} of those were {window}"
         elif count == len(failed):
             clause += f", {'all ' if count > 1 else ''}{window}"

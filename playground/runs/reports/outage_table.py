@@ -143,7 +143,7 @@ def _shares_cause_of_outage(incident: Incident, overview: Overview) -> bool:
     """Return whether it is blocked work whose faults and cause the row of an outage states already."""
     if incident.work is None:
         return False
-    (phase,) = incident.period.phases
+    phase = incident.period.phases[0]
     alike = (outage for outage in overview.incidents[incident.service].outages if outage.faults == incident.faults)
     return any(other.cause.is_like(phase.cause) for outage in alike for other in main_phases(outage.period))
 
@@ -211,7 +211,7 @@ def _causes(incident: Incident, noun: str, most: int | None) -> Iterator[str]:
     for period in incident.by_cause:
         for phase in main_phases(period):
             known = next((other for other in shards_by_phase if _is_same(other, phase)), phase)
-            shards_by_phase.setdefault(known, set()).update(period.shards)
+            shards_by_phase.setdefault(known, set()).update(_shards_down_in(phase, period, incident))
     if not shards_by_phase:
         yield f"{capitalized(NO_CAUSE)}."
 
@@ -235,6 +235,13 @@ def _causes(incident: Incident, noun: str, most: int | None) -> Iterator[str]:
             yield f"{clause}."  # A node's name keeps its spelling.
         else:
             yield f"{capitalized(clause)}."
+
+
+def _shards_down_in(phase: CausePhase, period: Period, incident: Incident) -> Collection[str]:
+    """Return the shards of a period, without those that had recovered when one of its causes started."""
+    recovered_at = phase.since + min(NOTICEABLE, phase.length // 2)
+    still_down = {interval.shard for interval in incident.intervals if interval.until > recovered_at}
+    return [shard for shard in period.shards if shard in still_down] or period.shards
 
 
 def _some_shards(shards: Collection[str], noun: str) -> str:

@@ -63,12 +63,12 @@ def _actions(step: Step, run_end: int) -> list[_Action]:
     repaired_at = {repair.since for repair in step.repairs}
     actions = []
     for fault in step.ended:
-        if fault.until not in repaired_at:
+        if fault.until not in repaired_at and not fault.is_replaced:
             actions.append(_Action(fault.until, fault.place, _ending(fault, step)))
     for repair in step.repairs:
         actions.append(_Action(repair.since, repair.place, visible(repair.in_words)))
     for fault in step.faults:
-        duration = fault.until - fault.since if fault.until < run_end else 0
+        duration = fault.until - fault.since if fault.until < run_end and not fault.is_replaced else 0
         actions.append(_Action(fault.since, fault.place, _as_typed(fault, step), duration))
     return sorted(actions)
 

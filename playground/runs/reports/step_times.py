@@ -62,10 +62,8 @@ def boundaries_of(overview: Overview, apart: Collection[FaultSpan] = ()) -> list
 def _has_effect(boundary: Boundary, repeats: Collection[FaultSpan], part_ends: Collection[int]) -> bool:
     if any(fault not in repeats for fault in boundary.faults):
         return True
-    for fault in boundary.ended:
-        is_replaced = bool(fault.parts) and all(part.is_repeated for part in fault.parts)
-        if fault not in repeats and not is_replaced:
-            return True
+    if any(fault not in repeats and not fault.is_replaced for fault in boundary.ended):
+        return True
     # A node that has crashed is down until it has booted, which can be later than its restart.
     return any(repair.since in part_ends or repair.verb == "restart" for repair in boundary.repairs)
 

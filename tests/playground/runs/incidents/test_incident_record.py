@@ -18,6 +18,8 @@ from playground.runs.incidents.fault_index import FaultIndex
 from playground.runs.incidents.record import worst_first
 from playground.runs.playing.run import Run
 from playground.runs.reports import incident, step_times
+from playground.runs.reports.impact import ServiceImpact
+from playground.runs.reports.step_labels import step_heading
 from playground.runs.scenarios.scenario import load
 
 pytestmark = pytest.mark.slow
@@ -168,6 +170,21 @@ def test_a_partitioned_leader_does_not_need_the_isolation_of_a_follower():
     assert [fault.verb for fault in worst_first(outages_of(result, "raft"))[0].faults] == ["partition"]
 
 
+def test_a_cut_between_two_missing_nodes_takes_nothing_from_a_quorum():
+    steps = "at 1s partition n1 n4 | *\nat 1400ms pause n2\nat 1500ms cut n4 -- n1 n2 n3 n5\nwait 3s"
+    _, result = script(steps, BROKER, "broker.controllers=5")
+    record = result.overview.incidents["broker"].all
+    assert any(incident.work for incident in record)
+    assert "cut" not in {fault.verb for incident in record for fault in incident.faults}
+
+
+def test_blocked_commits_are_one_incident_whatever_their_causes():
+    steps = "use production\nat 1050ms pause n1\nat 1100ms kill n2\nat 1550ms kill n5\nat 12890ms calm\nwait 12s"
+    _, result = script(steps, BROKER, seed=20)
+    assert len(result.figures["broker"].further_stoppages) > 1
+    assert len([incident for incident in result.overview.incidents["broker"].all if incident.work]) == 1
+
+
 def test_a_crash_belongs_to_the_disk_fault_behind_it():
     _, result = script("at 1s disk n1 n2 n3 fail\nat 1001ms skew n5 +1ms\nwait 2s", RAFT)
     assert commands(outages_of(result, "raft")[-1]) == ["disk n1 n2 n3 fail"]
@@ -221,3 +238,16 @@ def test_packet_loss_is_one_degradation_and_no_outage():
     (degradation,) = (it for it in result.overview.incidents["raft"].all if it.failed)
     assert not degradation.is_outage
     assert [fault.verb for fault in degradation.faults] == ["lose"]
+
+
+def test_a_headline_does_not_charge_an_overload_with_the_failures_of_an_earlier_outage():
+    _, result = script("at 1s kill n1 n2 n3 for 6s\nwait 3s\nload 20\nwait 300ms", RAFT, "capacity=60")
+    assert result.figures["raft"].overloads
+    assert result.figures["raft"].failed
+    assert not ServiceImpact(result.overview, "raft", rises=()).is_due_to_overload
+
+
+def test_killing_a_dead_node_does_not_end_its_first_kill():
+    _, result = script("at 1s kill n1\nat 1500ms kill n1\nwait 1s", RAFT)
+    headings = [step_heading(step, result.overview.until) for step in incident.steps_of(result.overview)]
+    assert headings[1:] == ["kill n1", "kill n1"]
