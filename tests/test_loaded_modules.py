@@ -9,7 +9,8 @@ from helpers.contracts import is_extra
 
 ROOT = Path(__file__).parents[1]
 COMMAND_LINE = {"playground.cli", "playground.io", "playground.session"}
-RUN = COMMAND_LINE | {f"playground.{name}" for name in ("checks", "debug", "figures", "runs", "status", "systems")}
+RUN = COMMAND_LINE | {f"playground.{name}" for name in ("checks", "figures", "runs", "status", "systems")}
+SCREEN = RUN | {"playground.debug", "asyncio", "textual"}
 OF_A_RUN = {"lark", "msgspec", "rich"}
 SLOW_LIBRARIES = OF_A_RUN | {"asyncio", "markdown_it", "multiprocessing", "pygments", "sqlite3", "textual", "trio"}
 OF_LATER_KEYS = {f"tui.screens.{name}" for name in ("causes", "comparison", "help", "lesson", "library", "palette")}
@@ -31,7 +32,7 @@ def modules_of(program: str) -> set[str]:
         ("import playground", set()),
         ("import playground.cli.main", COMMAND_LINE),
         ("from playground.cli.main import _main; assert not _main(['run', 'raft-leader-crash'])", RUN | OF_A_RUN),
-        ("import playground.cli.handlers.screen, tui.app; tui.app.showcase()", RUN | OF_A_RUN | {"asyncio", "textual"}),
+        ("import playground.cli.handlers.screen, tui.app; tui.app.showcase()", SCREEN | OF_A_RUN),
     ],
     ids=["the API", "the command line", "run", "the screen"],
 )

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -26,6 +25,7 @@ from playground.figures.recovery import RecoveryWork
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.commands.fault_spans import fault_spans
 from playground.runs.incidents.ranking import Impact, total_impact
+from playground.runs.incidents.record import Incident
 from playground.runs.narration.story.outcome import Account
 from playground.session.failure import crash_handler
 from playground.session.plugin.system import Watcher
@@ -33,9 +33,6 @@ from playground.session.session import Session, play_again
 from playground.status.backlog import Unread
 from playground.status.holdings import MemberChange, Move
 from tui.systems.what_if import FULLEST, MOVED, STOPPED
-
-if TYPE_CHECKING:
-    from playground.runs.incidents.record import Incident
 
 LOOK = 100_000
 """How often a run is asked whether it has started."""

@@ -4,16 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from enum import Enum, auto
-from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
 from playground.figures.measure.history import RequestHistory
 from playground.figures.record import Cost
+from playground.runs.incidents.record import Incident
 from playground.session.spec import ServiceSpec
-
-if TYPE_CHECKING:
-    from playground.runs.incidents.record import Incident
 
 # The counts that come from moves: the copies that moved, the imbalance after them, and the partitions left unread.
 MOVED = "moved"

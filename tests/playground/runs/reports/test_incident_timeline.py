@@ -75,7 +75,7 @@ def test_without_the_faults_that_a_cause_names_half_of_its_outage_goes(seed):
 
 
 def test_an_outage_without_a_sentence_is_caught(monkeypatch):
-    monkeypatch.setattr(outage_table, "of_period", lambda *_: "all is well.")
+    monkeypatch.setattr(outage_table, "of_divided_period", lambda *_: "all is well.")
     assert {name for name, _ in untold_outages(script(TWO_FAULTS)[1])} == {"raft", "broker"}
 
 
