@@ -36,6 +36,7 @@ CLAUSES = {
     Reason.NO_REPLICA_IN_SYNC: "{so}no in-sync replica is available to become leader",
     Reason.TOO_FEW_IN_SYNC: "{so}fewer than {needed} replicas are in sync{error}",
     Reason.NOT_FENCED: "the controller has not yet fenced {awaited}",
+    Reason.CONTROLLER_ELECTION: "{missing}, and no new controller has been elected yet",
     Reason.NOT_REPLACED: "{missing} and no new leader has been assigned yet",
     Reason.STILL_IN_SYNC: "{missing}, and the ISR has not shrunk yet",
     Reason.OVERLOAD: "{missing}",

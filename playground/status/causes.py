@@ -40,6 +40,8 @@ class Reason(StrEnum):
     NO_REPLICA_IN_SYNC = "no-replica-in-sync"
     TOO_FEW_IN_SYNC = "too-few-in-sync"
     NOT_FENCED = "not-fenced"
+    CONTROLLER_ELECTION = "controller-election"
+    """A broker cannot be fenced yet, because the controllers have a quorum but no leader."""
     NOT_REPLACED = "not-replaced"
     """A leader has restarted, and the metadata still name it."""
     STILL_IN_SYNC = "still-in-sync"

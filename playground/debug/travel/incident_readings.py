@@ -87,10 +87,8 @@ def _fault_keys(faults: Sequence[FaultSpan], commands: Sequence[Intervention]) -
 
 
 def _impact_of(fault: FaultSpan, incidents: Sequence[Incident]) -> FaultImpact:
-    return FaultImpact(
-        at=fault.since,
-        impact=total_impact(incident.impact for incident in incidents),
-        outage=longest_outage([incident.period for incident in incidents if incident.is_outage]),
-        failed=sum(len(incident.failed) for incident in incidents),
-        slow=sum(len(incident.slow) for incident in incidents),
-    )
+    impact = total_impact(incident.impact for incident in incidents)
+    outage = longest_outage(incident.period for incident in incidents if incident.is_outage)
+    failed = sum(len(incident.failed) for incident in incidents)
+    slow = sum(len(incident.slow) for incident in incidents)
+    return FaultImpact(fault.since, impact, outage, failed, slow)

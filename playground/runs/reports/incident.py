@@ -272,12 +272,9 @@ def _figures_of(
     for outage in outages:
         if outage.period.client:
             of_clients.setdefault(outage.period.client, []).extend(outage.intervals)
-    log = experience.log._replace(
-        outages=[interval for outage in of_service for interval in outage.intervals],
-        unasked=[interval for outage in outages if not outage.period.is_asked for interval in outage.intervals],
-        of_clients=of_clients,
-        forgotten=(),
-    )
+    asked = [interval for outage in of_service for interval in outage.intervals]
+    unasked = [interval for outage in outages if not outage.period.is_asked for interval in outage.intervals]
+    log = experience.log._replace(outages=asked, unasked=unasked, of_clients=of_clients, forgotten=())
 
     ends = Counter(request.end for request in requests)
     slow = sum(request.is_served and request.is_troubled(experience.slow_threshold) for request in requests)

@@ -120,6 +120,8 @@ def _span(span: FaultSpan) -> dict[str, Any]:
 def _incident(incident: Incident, overview: Overview) -> dict[str, Any]:
     period = incident.period
     trigger = incident.trigger
+    causes = [{"since": it.since, "until": it.until, "text": in_words(it.cause)} for it in period.phases]
+    errors = Counter(request.error for request in incident.failed)
     return {
         "service": incident.service,
         "kind": incident.kind.value,
@@ -129,13 +131,13 @@ def _incident(incident: Incident, overview: Overview) -> dict[str, Any]:
         "scope": scope_text(incident, overview.figures[incident.service].shard_noun),
         "client": period.client,
         "intervals": plain(incident.intervals),
-        "causes": [{"since": it.since, "until": it.until, "text": in_words(it.cause)} for it in period.phases],
+        "causes": causes,
         "faults": [overview.faults.index(fault) for fault in incident.faults],
         "trigger": overview.faults.index(trigger.fault) if trigger else None,
         "failed": len(incident.failed),
         "pending": len(incident.pending),
         "slow": len(incident.slow),
-        "errors": dict(Counter(request.error for request in incident.failed)),
+        "errors": dict(errors),
     }
 
 

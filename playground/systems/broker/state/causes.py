@@ -104,10 +104,18 @@ def _fail_over(state: PartitionState, record: PartitionRecord) -> Cause:
     if leader in state.restarting:
         return Cause(Reason.NOT_REPLACED, (Missing(leader, RESTARTED),), timeout=session)
     if leader in state.gone or not state.servers.runs(leader):
-        return Cause(Reason.NOT_FENCED, _gone(state, [leader]), timeout=session)
+        return _not_fenced(state, [leader], session)
     awaited = state.awaited(record)
     if {*awaited} <= {*state.gone}:
-        return Cause(Reason.NOT_FENCED, _gone(state, awaited), timeout=session)
+        return _not_fenced(state, awaited, session)
     # The controller reaches a follower that the leader cannot, so no fencing will end the wait.
     missing = missing_among(state.servers, awaited, [leader])
     return Cause(Reason.STILL_IN_SYNC, missing, timeout=state.timeline.timeout("replica_lag_time_max"))
+
+
+def _not_fenced(state: PartitionState, brokers: Iterable[str], session_timeout: str) -> Cause:
+    """Return why these brokers are not fenced. Their sessions expire only at an active controller."""
+    missing = _gone(state, brokers)
+    if not state.leader:
+        return Cause(Reason.CONTROLLER_ELECTION, missing)
+    return Cause(Reason.NOT_FENCED, missing, timeout=session_timeout)

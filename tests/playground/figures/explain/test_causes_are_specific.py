@@ -115,3 +115,12 @@ def test_a_throttled_reassignment_causes_the_stall_of_its_partitions():
     )
     assert [fault.verb for fault in outage.faults] == ["remove node"]
     assert {absentee.state for cause in causes(outage) for absentee in cause.missing} == {NEW_REPLICA}
+
+
+@slow
+def test_the_session_of_a_dead_controller_starts_to_expire_only_after_the_election():
+    """A new KRaft controller starts every broker's session of 9 s anew."""
+    outage = incidents('use production; set services=["kafka"]; wait 2s; kill leader; wait 16s')[0]
+    lengths = {phase.cause.reason: phase.length for phase in outage.period.phases}
+    assert causes(outage)[0].reason is Reason.CONTROLLER_ELECTION
+    assert lengths[Reason.NOT_FENCED] == pytest.approx(9 * SECOND, rel=0.15)
