@@ -170,11 +170,15 @@ class ElectionState(ServiceState):
     @cached_property
     def eligible(self) -> list[str]:
         """The voters that reach enough others to be elected, and then to commit."""
-        return [
-            name
-            for name, server in self.everyone.items()
-            if name in server.voters and quorum_margin(server.to_work, self.reached(name)) >= 0
-        ]
+        candidates = [name for name, server in self.everyone.items() if name in server.voters]
+        with_quorum = [it for it in candidates if quorum_margin(self.everyone[it].to_work, self.reached(it)) >= 0]
+        return [name for name in with_quorum if not self._has_missed_its_removal(name)]
+
+    def _has_missed_its_removal(self, name: str) -> bool:
+        """Return whether a server counts itself as a voter only because its log is stale, so that none votes for it."""
+        server = self.everyone[name]
+        newest = max(self.everyone.values(), key=lambda other: other.committed)
+        return name not in newest.voters and (server.stored or 0) < newest.committed
 
     @cached_property
     def quorums(self) -> Quorums:

@@ -143,12 +143,14 @@ class ServiceImpact:
             longest = max(it.length for outage in alongside for it in outage.intervals if it.shard in further)
             more = counted(len(further), f"more {self._figures.shard_noun}")
             clause += f"; {more} {'was' if len(further) == 1 else 'were'} down for up to {lasting(longest)}"
+        times = joined(range(outage.period.since, outage.period.until) for outage in self._of_service)
+        total = sum(map(len, times))
         has_unnamed = len(others) > (len(alongside) if further else 0)
-        if has_unnamed and (self._figures.total_outage or 0) > MIN_TOTAL_RATIO * (period.until - period.since):
-            # The metric counts outages that nearly touch as one, whereas each has a row in the table.
-            count = self._figures.outage_count
-            outages = f"{count:,} outages, " if count == len(self._of_service) else ""
-            clause += f" ({outages}{value_of(self._figures, 'total_outage')} in total)"
+        if has_unnamed and total > MIN_TOTAL_RATIO * (period.until - period.since):
+            outages = f"{len(times):,} outages, " if len(times) > 1 else ""
+            is_open = any(outage.period.is_open for outage in self._of_service)
+            length = f"at least {at_least(total)}" if is_open else lasting(total)
+            clause += f" ({outages}{length} in total)"
         return clause
 
     def _subject(self, period: Period) -> tuple[str, str]:

@@ -124,3 +124,12 @@ def test_the_session_of_a_dead_controller_starts_to_expire_only_after_the_electi
     lengths = {phase.cause.reason: phase.length for phase in outage.period.phases}
     assert causes(outage)[0].reason is Reason.CONTROLLER_ELECTION
     assert lengths[Reason.NOT_FENCED] == pytest.approx(9 * SECOND, rel=0.15)
+
+
+@slow
+def test_a_removed_member_does_not_make_up_a_quorum():
+    """It still counts five voters, three of which run. But the others have four, and reject its stale log."""
+    steps = "wait 3s; remove node n5; wait 1s; kill n1; pause n3; wait 5s"
+    outage = incidents(f'use production; set services=["raft"]; {steps}')[-1]
+    cause = causes(outage)[-1]
+    assert (cause.reason, cause.present, cause.total) == (Reason.NO_MAJORITY, 2, 4)

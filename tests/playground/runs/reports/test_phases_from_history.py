@@ -8,6 +8,7 @@ from typing import NamedTuple
 import pytest
 
 from nodes.observation import Turn
+from playground.runs.incidents.fault_index import repeated_faults
 from playground.runs.playing.run import Run
 from playground.runs.reports.client_recovery import RecoveryState
 from playground.runs.reports.report import report_of
@@ -107,6 +108,7 @@ def test_every_count_and_latency_of_the_phase_table_follows_from_the_history(see
     phases = results.phases
     for service, requests, threshold in services_of(seed, is_production):
         commands = [fault for fault in results.overview.faults if fault.is_command and fault.touches(service)]
+        commands = [fault for fault in commands if fault not in repeated_faults(results.overview.faults)]
         fault_times = {
             phase.since for phase in phases if any(0 <= it.since - phase.since < 100 * MS for it in commands)
         }
