@@ -207,7 +207,7 @@ def _append(state: State, fetcher: Fetcher, replica: Replica, found: FetchedPart
     begin_at(state, replica, min(found.log_start_offset, replica.high_watermark))
     if found.batches:
         fetcher.partitions[replica.partition] = fetcher.partitions.pop(replica.partition)
-    if state.settings.catch_up_records and log.end_offset < found.high_watermark:
+    if state.settings.catch_up_records and catch_up.is_behind(state, log.end_offset, found):
         fetcher.behind[replica.partition] = None
     else:
         fetcher.behind.pop(replica.partition, None)
