@@ -15,7 +15,7 @@ from playground.figures.measure.requests import DEADLINE, Kind, Request
 from playground.figures.measure.service_context import MANY
 from playground.figures.record import WHOLLY, Period
 from playground.figures.request_stats import fail_differently
-from playground.figures.words.labels import value_of
+from playground.figures.words.labels import AT_LEAST, value_of
 from playground.figures.words.outages import instant
 from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
@@ -149,7 +149,7 @@ class ServiceImpact:
         if has_unnamed and total > MIN_TOTAL_RATIO * (period.until - period.since):
             outages = f"{len(times):,} outages, " if len(times) > 1 else ""
             is_open = any(outage.period.is_open for outage in self._of_service)
-            length = f"at least {at_least(total)}" if is_open else lasting(total)
+            length = f"{AT_LEAST}{at_least(total)}" if is_open else lasting(total)
             clause += f" ({outages}{length} in total)"
         return clause
 

@@ -113,7 +113,7 @@ def test_offset_commits_are_no_requests_of_the_workload():
 def test_an_outage_is_not_blamed_on_a_fault_that_came_later():
     outage = figures_after(scenario_of("wait 1s\nkill n1\nwait 300ms\nkill n2 n3\nwait 3s\n", BROKER))["broker"].outage
     assert outage.since < 1.3 * SECOND
-    assert outage.first_cause.startswith("the controller has not yet fenced n1, which is down")
+    assert outage.first_cause == "n1 is down, and no new controller has been elected yet"
 
 
 @pytest.mark.slow
