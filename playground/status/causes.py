@@ -201,6 +201,9 @@ def _common_absence(counts: Counter[Missing]) -> Missing:
     state = max(states, key=states.__getitem__)
     alike = [absentee for absentee in counts if absentee.state == state]
 
+    node = alike[0].node
     is_cut_off_from_all = state == CUT_OFF and not all(absentee.peers for absentee in alike)
-    peers = set() if is_cut_off_from_all else {peer for absentee in alike for peer in absentee.peers}
-    return Missing(alike[0].node, state, tuple(sorted(peers)))
+    if is_cut_off_from_all:
+        return Missing(node, state)
+    peers = {peer for absentee in alike for peer in absentee.peers}
+    return Missing(node, state, tuple(sorted(peers)))

@@ -57,10 +57,10 @@ def common_windows(logs: Sequence[RequestLog]) -> Windows:
     """Return the times in which a fault was active in any of these runs, or data was moving in all of them."""
     common = {}
     for service in dict.fromkeys(service for log in logs for service in log.windows):
-        times = []
+        rebalances_by_run = [log.rebalances.get(service, ()) for log in logs]
+        times: list[range] = []
         for log in logs:
-            for time in log.windows.get(service, ()):
-                times.append(_while_all_rebalance(time, [other.rebalances.get(service, ()) for other in logs]))
+            times += (_while_all_rebalance(time, rebalances_by_run) for time in log.windows.get(service, ()))
         common[service] = joined(times, pause=1)
     return common
 

@@ -45,7 +45,8 @@ def rows_by_fault(columns: Sequence[Column]) -> list[FaultRows]:
 
     found = []
     for fault, by_service in by_fault.items():
-        impacts_in_runs = [impact for impacts in by_service.values() for column in impacts for impact in column]
+        by_column = [column for impacts in by_service.values() for column in impacts]
+        impacts_in_runs = [impact for column in by_column for impact in column]
         at = median_low(own.at for own in impacts_in_runs)
         impact = total_impact(own.impact for own in impacts_in_runs)
         rows = [row for service, impacts in by_service.items() for row in _rows(service, impacts)]

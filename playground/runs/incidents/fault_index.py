@@ -7,7 +7,7 @@ rest` names n3 too, and `kill n1 n2` still names n1 after its restart.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from algorithms.units import SECOND
@@ -178,21 +178,20 @@ class FaultIndex:
         if cause.reason is Reason.CLIENT_CUT_OFF and self._is_sharded:
             nodes_held |= {fault: set() for client in cause.missing for fault in self._stops_within_reach(client, at)}
 
+        needed = self._without_superseded(nodes_held, at)
+        return tuple(_without_surplus(needed, nodes_held, cause))
+
+    def _without_superseded(self, nodes_held: Mapping[FaultSpan, set[str]], at: int) -> list[FaultSpan]:
+        """Return the faults, oldest first, except those whose nodes the others keep stopped anyway.
+
+        `kill n1 n2 n3` does not need an earlier `pause n1`.
+        """
         faults = sorted(nodes_held, key=_age)
         for fault in list(faults):
-            # `kill n1 n2 n3` does not need an earlier `pause n1`.
             stopped = self._stopped_by([other for other in faults if other is not fault], at)
             if nodes_held[fault] and nodes_held[fault] <= stopped:
                 faults.remove(fault)
-        if cause.reason in _COUNTING and cause.total:
-            # A quorum that is lost does not need a further fault that takes away one more node.
-            available = max(cause.present, cause.total - len(cause.missing))
-            spare = cause.needed - available - 1
-            for fault in faults[::-1]:
-                if len(faults) > 1 and len(nodes_held[fault]) <= spare:
-                    spare -= len(nodes_held[fault])
-                    faults.remove(fault)
-        return tuple(faults)
+        return faults
 
     def _stopped_by(self, faults: Collection[FaultSpan], at: int) -> set[str]:
         """Return the nodes whose processes these faults keep stopped at this instant."""
@@ -260,7 +259,8 @@ class FaultIndex:
     def _stops_within_reach(self, client: Missing, at: int) -> Iterator[FaultSpan]:
         """Yield the faults that have stopped the servers on a client's own side, which would serve some shards."""
         active = [entry for entry in self._by_node.get(client.node, ()) if entry.part.since <= at < entry.part.until]
-        beyond = {node for entry in _of_kinds(active, _CUT) for link in entry.places for node in link[:2]}
+        cut_links = [link for entry in _of_kinds(active, _CUT) for link in entry.places]
+        beyond = {node for link in cut_links for node in link[:2]}
         for node, entries in self._by_node.items():
             if node in beyond or node in self._clients:
                 continue
@@ -328,6 +328,23 @@ def _age(fault: FaultSpan) -> tuple[int, int]:
 
 def _of_kinds(entries: Sequence[_Entry], kinds: Collection[_Kind]) -> list[_Entry]:
     return [entry for entry in entries if (entry.part.target, entry.part.harm) in kinds]
+
+
+def _without_surplus(
+    faults: Sequence[FaultSpan], nodes_held: Mapping[FaultSpan, set[str]], cause: Cause
+) -> list[FaultSpan]:
+    """Omit the latest faults that only take further nodes from a quorum that is lost already."""
+    needed = list(faults)
+    if cause.reason not in _COUNTING or not cause.total:
+        return needed
+
+    available = max(cause.present, cause.total - len(cause.missing))
+    spare = cause.needed - available - 1
+    for fault in reversed(faults):
+        if len(needed) > 1 and len(nodes_held[fault]) <= spare:
+            spare -= len(nodes_held[fault])
+            needed.remove(fault)
+    return needed
 
 
 def _needed_by(cause: Cause, absentee: Missing, entries: Sequence[_Entry]) -> list[_Entry]:
