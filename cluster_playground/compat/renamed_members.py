@@ -135,9 +135,13 @@ MEMBERS = {
     "tui.drawing.glyphs:Glyphs": "otherwise=format_failure_counts",
     "tui.live.lesson:LessonRun": "look_at_walk=discard_finished_walk relax=restore_pace",
     "tui.live.live:LiveRun": (
-        "judges=watchers patience=max_blocking_time is_keeping=is_saving_keyframe keep=save_keyframe "
-        "is_lively=needs_every_frame answers=pop_completed_requests note_branch=update_branch "
-        "standing=is_time_stopped"
+        "judges=watchers patience=max_blocking_time keep=save_keyframe is_lively=needs_every_frame "
+        "note_branch=update_branch standing=is_time_stopped clock=runner.clock pump=runner.pump "
+        "is_keeping=keyframe_saver.is_saving is_saving_keyframe=keyframe_saver.is_saving "
+        "put_off_keyframes=keyframe_saver.postpone allows_slow_motion=pacing.allows_slow_motion "
+        "real_speed=pacing.real_speed waiting=pacing.is_waiting awaited=requests.awaited "
+        "panel_requests=requests.from_panel answers=requests.pop_completed "
+        "pop_completed_requests=requests.pop_completed"
     ),
     "tui.live.served:ServedRun": "patience=max_blocking_time",
     "tui.screens.comparison:Side": "glimpse=frame_at",
@@ -145,7 +149,7 @@ MEMBERS = {
     "tui.systems.ring.spread:Spread": "is_named=has_few_keys",
     "tui.views.lesson:LessonView": "later=slides_left",
 }
-"""By today's module and class: each `old=new`."""
+"""By today's module and class: each `old=new`, or `old=part.new` for a member that has moved into a part."""
 OVERRIDABLE = (
     "ElectionState.missing_quorum",
     "RingState.missing_quorum",
@@ -168,6 +172,8 @@ def add_old_members(module: ModuleType, classes: Mapping[str, str]) -> None:
         for old, new in names.items():
             if f"{name}.{new}" in OVERRIDABLE:
                 _keep_overrides(kind, old, new)
+            elif "." in new:
+                setattr(kind, old, _AliasInPart(new))
             else:
                 setattr(kind, old, _Alias(new))
         if issubclass(kind, tuple):
@@ -215,6 +221,23 @@ class _Alias(property):
         if instance is None:
             return getattr(owner, self._new, self)  # The class lacks an attribute that only `__init__` assigns.
         return super().__get__(instance, owner)
+
+
+class _AliasInPart:
+    """The old name of a member that has moved into a part of its object. `path` is `part.member`."""
+
+    def __init__(self, path: str) -> None:
+        self._part, self._member = path.split(".")
+
+    def __get__(self, instance: Any, owner: type | None = None) -> Any:
+        return self if instance is None else getattr(getattr(instance, self._part), self._member)
+
+    def __set__(self, instance: Any, value: Any) -> None:
+        setattr(getattr(instance, self._part), self._member, value)
+
+    def __call__(self, instance: Any, *args: Any, **kwargs: Any) -> Any:
+        """Call the method through its class, as in `LiveRun.answers(run)`."""
+        return self.__get__(instance)(*args, **kwargs)
 
 
 def actions_method(faults: Any) -> Any:

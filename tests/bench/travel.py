@@ -31,14 +31,14 @@ FRAMES = 30
 def played(turns: int) -> tuple[LiveRun, float]:
     """A run of this length, and the time spent on keyframes as a share of the rest."""
     run, spent = new_cluster_run(SPEC, 1, Pace(1.0)), []
-    keep = run._continue_keyframe
+    keep = run.keyframe_saver.take_step
 
-    def timed(steps: object) -> None:
+    def timed() -> None:
         began = process_time()
-        keep(steps)
+        keep()
         spent.append(process_time() - began)
 
-    run._continue_keyframe = timed  # type: ignore[method-assign]
+    run.keyframe_saver.take_step = timed  # type: ignore[method-assign]
     began = process_time()
     while run.session.world.turns < turns:
         run.run_to(run.now + 100_000)

@@ -24,7 +24,7 @@ from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import showcase
 from playground.session.session import Session
 from playground.session.spec import Spec
-from tui.live.live import LANDING, LONG_JUMP
+from tui.live.keyframe_saver import LANDING, LONG_JUMP
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import new_cluster_run, run_at_moment
 from tui.screens import answers
@@ -196,7 +196,7 @@ def test_thinning_spares_the_newest_keyframes_and_those_before_the_last_command(
 
 def test_a_long_jump_leaves_a_keyframe_shortly_before_its_goal():
     with closing(new_cluster_run(Spec(), 1, AUTOMATIC)) as run:
-        run.put_off_keyframes(1e6)
+        run.keyframe_saver.postpone(1e6)
         run.run_to(2 * LONG_JUMP)
     assert [each.at for each in run.branches.keyframes.kept] == [run.now - LANDING]
 

@@ -77,11 +77,11 @@ def test_skipping_ahead_to_a_timer_takes_few_strides(dashboard):
     strides = set()
     while run.now < (started_at + due) // 2:
         frames(run, FRAME)
-        strides.add(run._pacer.stride)
+        strides.add(run.pacing.pacer.stride)
     while run.monitor.status("ring").progress is None:
         frames(run, FRAME)
     frames(run, FRAME)
-    assert max(strides) >= 8 * run._pacer.stride
+    assert max(strides) >= 8 * run.pacing.pacer.stride
 
 
 def until_calm(run, most):

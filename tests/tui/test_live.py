@@ -4,6 +4,7 @@ only."""
 from __future__ import annotations
 
 from collections.abc import Iterator
+from operator import attrgetter
 from pathlib import Path
 
 import msgspec
@@ -11,6 +12,7 @@ import pytest
 
 from algorithms.machine import Ok, Save, TimerFired
 from algorithms.ring.machine import RingMachine
+from cluster_playground.compat.renamed_members import MEMBERS, new_names
 from nodes.observation import Turn
 from playground.io.errors import BadInput
 from playground.session.default_cluster import side_by_side
@@ -150,7 +152,7 @@ def test_whoever_acts_in_the_past_gets_another_future(run: LiveRun) -> None:
 
 def test_time_hurries_until_something_is_under_way(run: LiveRun) -> None:
     run.pace = Pace(0.01, hurry=20.0)
-    while run.waiting:
+    while run.pacing.is_waiting:
         run.advance(1.0)
         run.work(10.0)
         assert run.now <= 300_000
@@ -198,3 +200,15 @@ def test_every_service_is_watched(both: LiveRun) -> None:
     tell = both.watchers[1].observe
     tell(Turn(both.now, "n1", "ring", TimerFired("settle"), (Save("ring", forged),)))
     assert both.verdict.violation.startswith("one-owner: epoch 1 has two tables")
+
+
+def test_the_released_members_of_a_run_reach_its_parts(run: LiveRun) -> None:
+    for old, new in new_names(MEMBERS["tui.live.live:LiveRun"]).items():
+        assert getattr(run, old) == attrgetter(new)(run)
+
+    request_id = run.do("put x 1").request_id
+    run.run_to(3 * SECOND)
+    assert [completed[0] for completed in LiveRun.answers(run)] == [request_id]
+
+    run.allows_slow_motion = False
+    assert not run.pacing.allows_slow_motion

@@ -51,7 +51,7 @@ def test_the_header_counts_the_time_in_which_the_screen_has_stalled(pace, words,
 def test_only_a_second_step_back_waits_for_a_keyframe(monkeypatch):
     monkeypatch.setattr(runs, "FEWEST_TURNS", 1)
     run = new_cluster_run(Spec(), 1, Pace(1.0))
-    run.put_off_keyframes(600)
+    run.keyframe_saver.postpone(600)
     run.run_to(100_000)
     run.keep()
     run.run_to(400_000)

@@ -21,7 +21,7 @@ from playground.session.digest import Digest
 from playground.session.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config
-from tui.live import live, stride
+from tui.live import keyframe_saver, live, stride, world_runner
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.runs import new_cluster_run, run_at_moment, scenario_run
@@ -32,8 +32,8 @@ SECOND = 1_000_000
 @pytest.fixture(autouse=True)
 def keyframes_by_turns(monkeypatch: pytest.MonkeyPatch) -> None:
     """So that nothing here depends on how fast the computer is."""
-    monkeypatch.setattr(live, "TIME_PER_KEYFRAME", 0)
-    monkeypatch.setattr(live, "FEWEST_TURNS", 150)
+    monkeypatch.setattr(keyframe_saver, "TIME_PER_KEYFRAME", 0)
+    monkeypatch.setattr(keyframe_saver, "FEWEST_TURNS", 150)
     monkeypatch.setattr(live.LiveRun, "max_blocking_time", 600.0)
     monkeypatch.setattr(stride, "LONGEST_STRIDE", 150_000)
     monkeypatch.setattr(stride, "JUMP_STRIDE_SECONDS", 600.0)
@@ -151,18 +151,20 @@ def test_the_previous_fault_is_found_however_many_keyframes_ago_it_was() -> None
 @pytest.mark.parametrize("command", ["", "kill n2"])
 def test_a_keyframe_is_made_in_steps_and_given_up_if_a_command_comes_between(command, monkeypatch):
     """On this clock, each call of `work` has time for one step."""
-    monkeypatch.setattr(live, "perf_counter", count().__next__)
+    ticks = count().__next__
+    for module in (live, keyframe_saver, world_runner):
+        monkeypatch.setattr(module, "perf_counter", ticks)
     with closing(new_cluster_run(Spec(), 1, Pace(1.0))) as run:
         run.advance(2.0)
-        while not run.is_saving_keyframe:
+        while not run.keyframe_saver.is_saving:
             run.work(1.5)
         at = run.now
         for _ in range(10):
             run.work(1.5)
-        assert (run.is_saving_keyframe, run.now, run.branches.keyframes.kept) == (True, at, [])
+        assert (run.keyframe_saver.is_saving, run.now, run.branches.keyframes.kept) == (True, at, [])
         if command:
             run.do(command)
-        while run.is_saving_keyframe:
+        while run.keyframe_saver.is_saving:
             run.work(1.5)
         assert [each.at for each in run.branches.keyframes.kept] == ([] if command else [at])
 
@@ -210,7 +212,7 @@ def test_a_loss_has_the_same_line_in_the_story_after_going_back() -> None:
 
 
 def test_a_jump_forwards_never_shows_an_earlier_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(live, "FEWEST_TURNS", 10**9)
+    monkeypatch.setattr(keyframe_saver, "FEWEST_TURNS", 10**9)
     first = new_cluster_run(Spec(), 1, Pace(1.0), paused=True)
     first.run_to(400_000)
     first.max_blocking_time = 0

@@ -101,7 +101,7 @@ class Playback:
         is_full_repaint_due = self.frames >= self.painted_whole_at + FRAMES_PER_FULL_REPAINT
         if self.run.is_time_stopped:  # The run has stopped by itself, for example at a breakpoint.
             self.update_frame_timer()
-        elif is_full_repaint_due or not self.run.is_saving_keyframe:
+        elif is_full_repaint_due or not self.run.keyframe_saver.is_saving:
             # While a keyframe is being saved the world does not advance, but full repaints keep animations going.
             self._voice.paint(everything=is_full_repaint_due)
 
@@ -189,7 +189,7 @@ class Playback:
         if run.failure is not None:
             raise run.failure
 
-        for request_id, _, outcome in run.pop_completed_requests():  # This returns each request only once.
+        for request_id, _, outcome in run.requests.pop_completed():  # This returns each request only once.
             from tui.live.answer_line import answer_line
 
             text, is_good = answer_line(run, request_id, outcome)

@@ -92,7 +92,8 @@ class Touring:
         if (tour := self.tour) is not None:
             self._left = None if tour.is_at_last_step else tour
             self._end()
-            self._playback.run.allows_slow_motion = False  # The user no longer wants to watch the step's reaction.
+            # The user no longer wants to watch the step's reaction.
+            self._playback.run.pacing.allows_slow_motion = False
             again = "take it again" if tour.is_at_last_step else "resume it"
             self._voice.say(f"You have left the tour. Press {self._keys['tutor']} to {again}.")
 

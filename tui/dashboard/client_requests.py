@@ -50,5 +50,4 @@ def send(run: LiveRun, commands: Mapping[str, str], clients: Sequence[str]) -> N
             for service, command in commands.items():
                 done = run.do(f"{service}: {command} on {client}", "key")
                 if done.request_id is not None:
-                    del run.awaited[done.request_id]  # The panel shows the response, so the status line does not.
-                    run.panel_requests[done.request_id] = run.now
+                    run.requests.assign_to_panel(done.request_id)

@@ -57,16 +57,17 @@ class Replay(LiveRun):
 
     def tempo(self, seconds: float) -> Tempo:
         """What the automatic pace chooses for a frame of this length."""
-        return self._pacer.decide(seconds, self.watched, awaits_step=False, awaits_timeout=self._awaits_timeout())
+        awaits_timeout = self.requests.awaits_timeout()
+        return self.pacing.pacer.decide(seconds, self.watched, awaits_step=False, awaits_timeout=awaits_timeout)
 
     @property
     def stride(self) -> int:
         """After so much virtual time (us), ask `is_overtaken`."""
-        return self._pacer.stride
+        return self.pacing.pacer.stride
 
     def is_overtaken(self) -> bool:
         """Whether something has happened that the frame must not run past."""
-        return self._pacer.is_overtaken(self.watched)
+        return self.pacing.pacer.is_overtaken(self.watched)
 
     def play(self, seconds: float) -> None:
         """Run for one frame at the automatic pace."""

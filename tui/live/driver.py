@@ -49,7 +49,7 @@ class Driver:
         """Start the next frame."""
         now = perf_counter()
         seconds = min(now - self._last, LONGEST_FRAME)
-        if not self.run.is_saving_keyframe:  # The world gets the time of these frames when the keyframe is done.
+        if not self.run.keyframe_saver.is_saving:  # The world gets the time of these frames when the keyframe is done.
             self._frames += 1
             if self._frames > FIRST_FRAMES:
                 self.run.note_speed(now - self._last)

@@ -11,8 +11,11 @@ At each horizon, these may act or stop time:
 - `following`, which shows one request, or the reaction to one action, step by step;
 - breakpoints, and the `stops` of presentation mode.
 
-The run also saves *keyframes*, snapshots from which an earlier instant can be rebuilt quickly. A command that is given
-after going back starts a new *branch*, an alternative history. A *turn* is one event handled by one state machine.
+A command that is given after going back starts a new *branch*, an alternative history. A *turn* is one event handled by
+one state machine.
+
+The run coordinates four parts: `runner` has the horizon and the pump, `pacing` decides how far a frame goes,
+`keyframe_saver` saves the snapshots for going back, and `requests` tracks the user's pending requests.
 
 Instants are in virtual microseconds, and parameters named `seconds` in real seconds. This module does not depend on
 Textual.
@@ -22,23 +25,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import replace
-from functools import cached_property, partial
-from math import inf
-from pickle import PicklingError
+from functools import partial
 from time import perf_counter
 from typing import TYPE_CHECKING
 
-from algorithms.machine import Record
 from nodes.observation import Lost, Observation, Turn
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.chronicle import Chronicle
 from playground.debug.travel.journal import NO_PAST, Journal, past_of
-from playground.debug.travel.keyframes import Contents, Draft, Keyframe, parts_of, progress_of
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.narration.story.steps import NextStep
 from playground.runs.narration.story.watchers import watching
-from playground.session.events.log_line import LogLine
 from playground.session.language import Command, write
 from playground.session.plugin.running import Done
 from playground.session.plugin.system import Watcher
@@ -47,16 +44,16 @@ from tui.capture.log import ScreenLog
 from tui.live.breakpoints import Breakpoints
 from tui.live.finale import Finale
 from tui.live.following import Following
-from tui.live.pace import Pace, SlowdownDetector, speed_words
-from tui.live.pacer import Pacer
+from tui.live.keyframe_saver import KeyframeSaver
+from tui.live.pace import Pace
+from tui.live.pacing import Pacing
 from tui.live.stops import Stops
 from tui.live.story import Remembered, Scripted, Story
-from tui.live.stride import Stride
+from tui.live.user_requests import UserRequests
 from tui.live.verdict import Verdict, verdict_of
-from tui.systems.display import Display
+from tui.live.world_runner import WorldRunner
 
 if TYPE_CHECKING:
-    from nodes.host import SteppingClock
     from tui.live.pump import Pump
 
 UNNOTICED_DELAY = 1.0
@@ -64,49 +61,6 @@ UNNOTICED_DELAY = 1.0
 
 BLANK_STEPS = 1_000
 """A step skips at most this many agenda items without a visible effect, such as timers that were reset."""
-
-BLOCKED = range(100_000, 30_000_000)
-"""The ages at which a pending request of the client panel is fast-forwarded. Some clients never time out."""
-
-TIME_PER_KEYFRAME = 7
-"""The least real time between two keyframes, as a multiple of the time that it took to save the earlier one."""
-QUICK_REPLAY = 0.11
-"""Real seconds of simulation between two keyframes, where there is time for them. Going back repeats that work."""
-FEWEST_TURNS = 500
-"""The fewest turns between two keyframes. A slow-motion run mostly idles, which needs no keyframes."""
-LONG_JUMP = 3_000_000
-"""A jump of at least this length saves a keyframe near its goal, since it has time for few others (microseconds)."""
-LANDING = 350_000
-"""How far before the goal of a long jump that keyframe is saved, to serve queries made there (microseconds)."""
-UNPICKLABLE = (PicklingError, TypeError, AttributeError)
-"""The errors that pickling a third-party watcher may raise. Without keyframes, going back replays from time 0."""
-
-
-class _KeyframeSchedule:
-    """Decides when a keyframe is due, so that saving keyframes takes only a small fraction of the real time.
-
-    One is due when both countdowns have expired, or when a long jump has almost reached its goal.
-    """
-
-    def __init__(self) -> None:
-        self.time_left = 0.0
-        """Real seconds until the next keyframe. Simulation counts, and so do frames that had time to spare."""
-        self.work_left = 0.0
-        """Real seconds of simulation until the next keyframe; infinite once the run has failed to pickle."""
-        self.landing_at: int | None = None
-        """The instant at which a long jump saves a keyframe; None if no such keyframe is planned."""
-
-    def pop_is_due(self, now: int) -> bool:
-        """Return whether a keyframe is due at the instant `now`, and clear `landing_at` if it has been reached."""
-        if self.landing_at is not None and now >= self.landing_at:
-            self.landing_at = None
-            return self.work_left < inf
-        return self.time_left <= 0 and self.work_left <= 0
-
-    def charge(self, seconds: float) -> None:
-        """Postpone the next keyframe in proportion to the `seconds` just spent on saving one."""
-        self.time_left += TIME_PER_KEYFRAME * seconds
-        self.work_left = min(QUICK_REPLAY, self.time_left)
 
 
 class LiveRun:
@@ -124,7 +78,7 @@ class LiveRun:
     Between two calls of `work`, the world may be short of its horizon. Call `settle` before changing or recording it,
     as `do` and `update_branch` do. A thread can have only one pump, so close a run before another one starts its pump.
 
-    `tui.live.served` subclasses this class, and uses its private fields for the goal and for saving keyframes.
+    `tui.live.served` subclasses this class, and uses its private fields for the goal.
     """
 
     max_blocking_time = UNNOTICED_DELAY
@@ -155,36 +109,31 @@ class LiveRun:
         """The run's event log. It has observed the session from the start."""
         log.world = session.world
 
-        self._attach_observers(session, watchers, monitor)
-        self._init_narration(session)
-        self._init_time_travel(session)
-        self._init_stopping(paused)
-        self._init_pacing(session, pace)
-
-        session.world.add_observer(self._observe)
-        if not defers_host:
-            self.pump.run()
-
-    def _attach_observers(self, session: Session, watchers: list[Watcher] | None, monitor: Monitor | None) -> None:
-        """Attach the observers that check, record and narrate the run, unless the session already has them."""
         self.watchers = watching(session, watchers)
         """The invariant checkers, which report a violation as soon as it happens."""
         if past_of(session) is NO_PAST:
             Journal(session)
-
-        if monitor is None:
-            monitor = Monitor(session.world, session.spec, self.watchers)
-        self.monitor = monitor
+        self.monitor = Monitor(session.world, session.spec, self.watchers) if monitor is None else monitor
         self.monitor.follow(session)
         self.monitor.attach()
 
-        self._pacer = Pacer(self.monitor, session.world)
-        """Chooses the speed at the automatic pace. After its `skip`, it does not slow down for earlier events."""
-        self.readings = self._pacer.readings
+        self.runner = WorldRunner(session.world, self._new_pump)
+        self.pacing = Pacing(session.world, log, self.monitor, pace)
+        self.keyframe_saver = KeyframeSaver(session, log, self.watchers, self.monitor)
+        self.requests = UserRequests(session)
+        self.branches = Branches(session.spec)
+        self.readings = self.pacing.pacer.readings
         """The cache of each service's health, which the pacer and the dashboard share."""
 
+        self._init_narration(session)
+        self._init_goal(paused)
+
+        session.world.add_observer(self._observe)
+        if not defers_host:
+            self.runner.pump.run()
+
     def _init_narration(self, session: Session) -> None:
-        """Start with every service on the screen, and with nothing scripted, followed or awaited."""
+        """Start with every service on the screen, and with nothing scripted or followed."""
         self.watched = tuple(service.name for service in session.spec.services)
         """The services on the screen. The automatic pace slows down for no others."""
         self.story: Story | None = None
@@ -193,23 +142,17 @@ class LiveRun:
         self.following: Following | None = None
         self.finale: Finale | None = None
         """Set if the run presents a scenario, and so stops at its end to show the result."""
-        self.awaited: dict[int, str] = {}
-        """The text of each user request whose response has not been shown yet, by request id."""
-        self.panel_requests: dict[int, int] = {}
-        """When each request of the client panel was sent, by request id, until it has a response."""
+        self._visible_events = 0
+        """The number of turns and lost messages so far."""
 
-    def _init_time_travel(self, session: Session) -> None:
-        """Start with one branch, and with no keyframe to go back to."""
-        self.branches = Branches(session.spec)
-        self._keyframe_contents: Contents = {}
-        self._keyframe_schedule = _KeyframeSchedule()
-        self._keeping: Iterator[bool] | None = None
-        """The remaining steps of the keyframe that is being saved, if any."""
+    def _init_goal(self, paused: bool) -> None:
+        """Start at the world's present instant, with no breakpoint and no instant to stop at."""
+        self._goal: int | None = self.now
+        """The instant that the current frame should reach; None for no limit."""
+        self.behind = False
+        """Whether the last frame missed its goal, so that virtual time is slower than requested."""
         self._is_jumping = False
         """Whether a jump is in progress. `_begin_jump` sets this, and each `advance` derives it from `rushing_to`."""
-
-    def _init_stopping(self, paused: bool) -> None:
-        """Start with no breakpoint, and no instant to stop at."""
         self.paused = paused
         self.stops = Stops()
         self.rushing_to: int | None = None
@@ -222,47 +165,25 @@ class LiveRun:
         self._breaking = False
         """Whether breakpoints are active. They are ignored during a jump."""
 
-    def _init_pacing(self, session: Session, pace: Pace) -> None:
-        """Start at the world's present instant, with no frame in progress."""
-        self.pace = pace
-        self.allows_slow_motion = True
-        """Whether the automatic pace slows down for a reaction. Each command sets this again."""
-        self.real_speed = 0.0
-        """Virtual seconds per real second, over the last frame."""
-        self._slowdown = SlowdownDetector()
-        self.behind = False
-        """Whether the last frame missed its goal, so that virtual time is slower than requested."""
-        self.horizon = session.world.now
-        """The instant up to which the world may run."""
-        self._pump: Pump | None = None
-        self._goal: int | None = session.world.now
-        """The instant that the current frame should reach; None for no limit."""
-        self._frame_began_at = session.world.now
-        self._stride = Stride()
-        self._visible_events = 0
-        """The number of turns and lost messages so far."""
-        self._hurrying = False
-        """Whether the current frame must end early if something happens that is worth watching."""
+    @property
+    def pace(self) -> Pace:
+        """The speed that the user has chosen or, at the automatic pace, the latest one."""
+        return self.pacing.pace
 
-    @cached_property
-    def clock(self) -> SteppingClock:
-        """Trio's clock, which stops at the horizon."""
-        from nodes.host import SteppingClock
-
-        return SteppingClock(horizon=self.horizon, guest=True)
+    @pace.setter
+    def pace(self, pace: Pace) -> None:
+        self.pacing.pace = pace
 
     @property
-    def pump(self) -> Pump:
-        """The pump that runs the world. It is started, and Trio is imported, on first use."""
-        if self._pump is None:
-            self._pump = self._new_pump()
-        return self._pump
+    def horizon(self) -> int:
+        """The instant up to which the world may run."""
+        return self.runner.horizon
 
     def _new_pump(self) -> Pump:
         """Create the pump. A subclass overrides this to run its world without Trio."""
         from tui.live.pump import Pump, hosting
 
-        return Pump(partial(hosting, self.session.world), self.clock)
+        return Pump(partial(hosting, self.session.world), self.runner.clock)
 
     def _observe(self, observation: Observation) -> None:
         """Count the observation if it is visible, and pass it on to the cache of health readings."""
@@ -325,90 +246,23 @@ class LiveRun:
 
     def _begin_keyframe(self) -> None:
         """Start saving a keyframe if one is due."""
-        is_due = self._keyframe_schedule.pop_is_due(self.now)
-        if not is_due or not self.can_go_back:
-            return
-
-        # Compare with the last keyframe of the whole branch: a stretch that has been run before already has keyframes.
-        commands = self.branches.current.interventions if self.is_past else self.session.interventions
-        last_keyframe = self.branches.keyframes.before(self.end, commands)
-        turns_at_last_keyframe = last_keyframe.turns if last_keyframe is not None else 0
-        if self.session.world.turns < turns_at_last_keyframe + FEWEST_TURNS:
-            return
-
-        self._keeping = self._keyframe_steps()
-        self._keyframe_schedule.time_left = 0.0  # A countdown that is overdue must not shorten the next interval.
-        self._continue_keyframe(self._keeping)
-
-    def _continue_keyframe(self, steps: Iterator[bool]) -> None:
-        """Take one step of saving a keyframe, and postpone the next keyframe in proportion to the time it took."""
-        started_at = perf_counter()
-        try:
-            has_more_steps = next(steps, False)
-        except UNPICKLABLE:
-            self._keeping = None
-            self._keyframe_schedule.work_left = inf
-            return
-
-        self._keeping = steps if has_more_steps else None
-        self._keyframe_schedule.charge(perf_counter() - started_at)
-
-    def _keyframe_steps(self) -> Iterator[bool]:
-        """Save a keyframe, yielding True after each step of a few milliseconds.
-
-        Saving it all at once would delay a key press by several frames. The keyframe is abandoned if a command changes
-        the world between two steps.
-        """
-        draft = Draft((Display, LogLine), self._keyframe_contents)
-        progress_at_start = progress_of(self.session)
-        for part in (*parts_of(self.session.world, self.watchers), self.log):
-            draft.write(part)
-            if part is self.session.world:
-                draft.write_session(self.session)
-            yield True
-            if progress_of(self.session) != progress_at_start:
-                return
-
-        keyframe = Keyframe(self.session, (self.log, self.watchers, self.monitor), draft=draft)
-        yield True
-        self.branches.keyframes.add(keyframe)
-
-    @property
-    def is_saving_keyframe(self) -> bool:
-        """Whether a keyframe is being saved. The world does not advance meanwhile."""
-        return self._keeping is not None
-
-    def put_off_keyframes(self, seconds: float) -> None:
-        """Abandon any keyframe in progress, and postpone the next one by `seconds` of simulation work."""
-        self._keeping = None
-        self._keyframe_schedule.work_left += seconds
+        if self.keyframe_saver.pop_is_due() and self.can_go_back:
+            self.keyframe_saver.start(self.branches, self.is_past)
 
     def save_keyframe(self) -> bool:
         """Save a keyframe of this instant immediately. Return False if the run cannot be pickled."""
-        try:
-            return all(self._keyframe_steps())  # Every step yields True, so this runs them all.
-        except UNPICKLABLE:
-            return False
+        return self.keyframe_saver.save_now(self.branches)
 
     @property
     def failure(self) -> BaseException | None:
         """The exception that ended the run between two commands, if there was one."""
-        return None if self._pump is None else self._pump.failure
+        return self.runner.failure
 
     # ------------------------------------------------------------ time
 
     def note_speed(self, seconds: float) -> None:
         """Record the speed of the frame that has just ended. `seconds` is its real duration, including stalls."""
-        virtual_time = self.now - self._frame_began_at
-        self.real_speed = virtual_time / (seconds * 1e6) if seconds > 0 else 0.0
-
-        if self.following is not None:
-            target_speed = 0.0  # No particular speed is requested.
-        elif self.pace.automatic:
-            target_speed = self._pacer.tempo.speed
-        else:
-            target_speed = self.pace.speed
-        self._slowdown.note(target_speed, self.real_speed, seconds)
+        self.pacing.measure_frame(seconds, has_target_speed=self.following is None)
 
     def advance(self, seconds: float) -> None:
         """Start a frame by setting the goal for `work`. `seconds` is the real time since the last frame.
@@ -420,8 +274,8 @@ class LiveRun:
         self.behind = not self.is_time_stopped and self._goal is not None and now < self._goal
         had_time_to_spare = not self.behind and self._goal is not None
         if had_time_to_spare:
-            self._keyframe_schedule.time_left -= seconds
-        self._frame_began_at = now
+            self.keyframe_saver.count_idle_time(seconds)
+        self.pacing.frame_began_at = now
 
         if self.rushing_to is not None and now >= self.rushing_to:
             self.rushing_to = None
@@ -435,7 +289,7 @@ class LiveRun:
 
         is_fast_forwarding = self._is_jumping or self.seeking
         if self.is_time_stopped or is_fast_forwarding or not self.pace.automatic:
-            self._pacer.skip()
+            self.pacing.pacer.skip()
 
         if self.is_time_stopped:
             self._goal = self.horizon
@@ -453,50 +307,28 @@ class LiveRun:
         return self.story is not None and self.story.holds()
 
     def _next_goal(self, seconds: float) -> int | None:
-        """Update `seeking` and `_hurrying` for a frame of `seconds`, and return its goal, or None for no limit."""
+        """Update `seeking` for a frame of `seconds`, and return its goal, or None for no limit."""
+        self.pacing.is_hurrying = False
         if not self._breaking:
             self.seeking = False  # There is no breakpoint that could end the search.
         if self.seeking:
-            self._hurrying = False
             return None
 
         following = self.following
         if following is not None:
             if following.sets_the_pace:
-                self._hurrying = False
                 return self.horizon + following.distance(seconds)
             replay_end = following.present  # The moment that the user left to watch a replay, if this is one.
             if replay_end is not None and self.now < replay_end.at:
-                self._hurrying = False
                 return replay_end.at  # A replay skips the time between its steps.
 
         if self.pace.automatic:
-            return self._apply_automatic_pace(seconds)
+            awaits_step = self.story is not None and self.story.due() is not None
+            awaits_timeout = self.requests.awaits_timeout()
+            return self.horizon + self.pacing.automatic_distance(seconds, self.watched, awaits_step, awaits_timeout)
 
-        is_waiting = self.waiting
-        self._hurrying = is_waiting and self.pace.waiting_speed() > self.pace.speed
-        distance = self.pace.distance(seconds, is_waiting)
+        distance = self.pacing.fixed_distance(seconds)
         return None if distance is None else self.horizon + distance
-
-    def _apply_automatic_pace(self, seconds: float) -> int:
-        """Adopt the speed that the pacer chooses, and return the goal for a frame of `seconds`."""
-        story_has_more_steps = self.story is not None and self.story.due() is not None
-        speed = self._pacer.decide(seconds, self._paced_services, story_has_more_steps, self._awaits_timeout()).speed
-        self._hurrying = True
-        if speed and speed != self.pace.speed:
-            self.pace = replace(self.pace, speed=speed)  # So + and - continue from what the user sees.
-        return self.horizon + round(seconds * speed * 1e6)
-
-    def _awaits_timeout(self) -> bool:
-        """Return whether a request of the client panel is blocked, and forget those that have a response."""
-        outcome = self.session.outcome
-        self.panel_requests = {request: at for request, at in self.panel_requests.items() if outcome(request) is None}
-        return any(self.now - sent_at in BLOCKED for sent_at in self.panel_requests.values())
-
-    @property
-    def _paced_services(self) -> tuple[str, ...]:
-        """The services for which the automatic pace slows down."""
-        return self.watched if self.allows_slow_motion else ()
 
     def pace_words(self) -> str:
         """Describe the pace for the header, such as "paused", "1/4 speed" or "slowed down for Raft's election"."""
@@ -508,9 +340,7 @@ class LiveRun:
             return "fast-forward to the next breakpoint"
         if self.rushing_to is not None:
             return f"fast-forward to {self.rushing_to / 1e6:.3f} s"
-        if self.pace.automatic:
-            return self._pacer.tempo.words_at(self._slowdown.speed(self._pacer.tempo.speed))
-        return speed_words(self.pace.speed) + self._slowdown.words(self.pace.speed)
+        return self.pacing.describe()
 
     def needs_every_frame(self, service: str) -> bool:
         """Return whether the service's tile must be repainted in every frame.
@@ -518,25 +348,12 @@ class LiveRun:
         At the automatic pace, a service that is only waiting does not need that.
         """
         if self.pace.automatic and self.following is None:
-            return self._pacer.is_in_motion(service)
+            return self.pacing.pacer.is_in_motion(service)
         return bool(self.monitor.services[service].latest.episode)
 
     def next_step(self) -> NextStep | None:
         """Return the next step of the scenario or of the replay, or None if there is none."""
         return self.story.next_step() if isinstance(self.story, Scripted | Remembered) else None
-
-    def _should_slow_down(self) -> bool:
-        """Return whether something has started that calls for a slower pace than this frame's."""
-        if self.pace.automatic:
-            return self._pacer.is_overtaken(self._paced_services)
-        return not self.waiting
-
-    @property
-    def waiting(self) -> bool:
-        """Whether only periodic messages are in flight, so that there is nothing to watch."""
-        is_quiet = self.log.is_quiet
-        in_flight = (packet for packet in self.session.world.agenda.packets() if packet.source != packet.target)
-        return all(is_quiet(packet.service, packet.message) for packet in in_flight)
 
     def work(self, seconds: float) -> bool:
         """Run towards the goal for up to `seconds`. Return True if the goal was reached or the run has ended."""
@@ -546,33 +363,22 @@ class LiveRun:
             if time_left <= 0:
                 return False
 
-            if self._keeping is not None:
-                self._continue_keyframe(self._keeping)
+            if self.keyframe_saver.is_saving:
+                self.keyframe_saver.take_step()
             else:
-                is_at_horizon = self._run_slice(time_left, is_jump=seconds >= UNNOTICED_DELAY)
+                is_at_horizon, elapsed = self.runner.run_slice(time_left, is_jump=seconds >= UNNOTICED_DELAY)
+                self.keyframe_saver.count_work(elapsed)
                 if not is_at_horizon:
                     continue
                 if not self.closed:
                     self._begin_keyframe()
 
-            if self.is_saving_keyframe:
+            if self.keyframe_saver.is_saving:
                 continue
             has_more_to_do = self._act_at_horizon()
             if not has_more_to_do:
                 return True
         return True
-
-    def _run_slice(self, seconds: float, is_jump: bool) -> bool:
-        """Run the world for up to `seconds`, and return whether it has reached its horizon."""
-        virtual_start = self.now
-        real_start = perf_counter()
-        is_at_horizon = self.pump.run(seconds)
-        elapsed = perf_counter() - real_start
-
-        self._stride.learn(self.now - virtual_start, elapsed, is_jump=is_jump)
-        self._keyframe_schedule.work_left -= elapsed
-        self._keyframe_schedule.time_left -= elapsed
-        return is_at_horizon
 
     def _act_at_horizon(self) -> bool:
         """Let the story act, check every reason to stop, and raise the horizon. Return whether work remains.
@@ -591,7 +397,7 @@ class LiveRun:
 
         self._story_due_at = self.story.due() if self.story else None
         is_held = self.story and self.story.holds()
-        if is_held or (self._hurrying and self._should_slow_down()):
+        if is_held or self.pacing.must_end_frame(self.watched):
             self._goal = self.horizon
 
         if self._breaking:
@@ -602,7 +408,7 @@ class LiveRun:
                 self._goal = self.horizon
 
         old_horizon = self.horizon
-        self._raise_horizon(self._next_horizon())
+        self.runner.raise_horizon(self._next_horizon())
         is_story_due = self._story_due_at is not None and self._story_due_at <= old_horizon
         return self.horizon > old_horizon or is_story_due
 
@@ -647,11 +453,6 @@ class LiveRun:
             self.following.forget_count()
         self.following = None
 
-    def _raise_horizon(self, horizon: int) -> None:
-        self.horizon = horizon
-        if self._pump is not None:
-            self.clock.horizon = horizon
-
     def _next_horizon(self) -> int:
         """Return the instant one stride ahead, or an earlier one at which the run may have to act or stop."""
         may_stop = self.following is not None or self.stops.at_outcomes
@@ -660,33 +461,34 @@ class LiveRun:
         checks_every_event = self._breaking or is_following_steps or (may_stop and not self._is_jumping)
 
         next_event_at = None
-        if checks_every_event or self._hurrying:
+        if checks_every_event or self.pacing.is_hurrying:
             next_event_at = self.session.world.next_at()
         if next_event_at is not None and self.pace.automatic and not checks_every_event:
-            next_event_at = max(next_event_at, self.horizon + self._pacer.stride)
+            next_event_at = max(next_event_at, self.horizon + self.pacing.pacer.stride)
 
         candidates = (self._goal, self._story_due_at, next_event_at, self.stops.next_after(self.horizon))
         limits = [at for at in candidates if at is not None]
-        landing_at = self._keyframe_schedule.landing_at
+        landing_at = self.keyframe_saver.landing_at
         if landing_at is not None and landing_at > self.horizon:
             limits.append(landing_at)
 
-        earliest = min([self.horizon + self._stride.length, *limits])
+        earliest = min([self.horizon + self.runner.stride.length, *limits])
         return max(self.horizon, earliest)
 
     def settle(self) -> None:
         """Run the world to its horizon, and end the current frame there."""
-        self.pump.run()
+        self.runner.pump.run()
         self._goal = self.horizon
-        self._hurrying = False
+        self.pacing.is_hurrying = False
 
     def catch_up(self) -> None:
         """Move the horizon to the world's time, after the caller has run the world directly."""
-        self._raise_horizon(self.now)
-        self._goal = self._frame_began_at = self.now
-        if self._pump is not None:
+        self.runner.raise_horizon(self.now)
+        self._goal = self.now
+        self.pacing.frame_began_at = self.now
+        if self.runner.has_started:
             self.settle()
-        self._pacer.skip()
+        self.pacing.pacer.skip()
 
     def step(self) -> bool:
         """Pause, and run until something visible happens. Return False if nothing does within `BLANK_STEPS`."""
@@ -711,11 +513,10 @@ class LiveRun:
     def _begin_jump(self, at: int) -> None:
         """Make `at` the goal, and ignore stops and breakpoints on the way there."""
         self._goal = max(at, self.horizon)
-        self._hurrying = False
+        self.pacing.is_hurrying = False
         self._breaking = False
         self._is_jumping = True
-        if at - self.now >= LONG_JUMP:
-            self._keyframe_schedule.landing_at = at - LANDING
+        self.keyframe_saver.plan_landing(at)
 
     def run_to(self, at: int) -> None:
         """Run up to and including the instant `at`, however long that takes. Raises `failure`, if there is one.
@@ -725,7 +526,7 @@ class LiveRun:
         self._begin_jump(at)
         while not self.work(1.0):
             pass
-        self._pacer.skip()
+        self.pacing.pacer.skip()
         if self.failure is not None:
             raise self.failure
 
@@ -766,18 +567,18 @@ class LiveRun:
     def do(self, command: str | Command, where: str = "console") -> Done:
         """Execute a command now. In the past, this starts a new branch. Raises BadInput if the command is invalid.
 
-        `where` names the source of the command. If the command sends a request, `pop_completed_requests` returns its
+        `where` names the source of the command. If the command sends a request, `requests.pop_completed` returns its
         result later.
         """
         self.arrive()
         self.settle()  # A command given in an incomplete instant would not replay identically.
         done = self.session.do(command, where)
         if done.request_id is not None:
-            self.awaited[done.request_id] = done.text
+            self.requests.awaited[done.request_id] = done.text
         self.settle()
 
-        self._pacer.skip()
-        self.allows_slow_motion = True
+        self.pacing.pacer.skip()
+        self.pacing.allows_slow_motion = True
         if self.following is not None:
             self.following.show_all()
         self.rushing_to = None
@@ -800,26 +601,12 @@ class LiveRun:
         self.arrive()
         yield
 
-    def pop_completed_requests(self) -> list[tuple[int, str, Record]]:
-        """Remove the completed requests from `awaited`, and return the id, text and outcome of each."""
-        outcomes = {request_id: self.session.outcome(request_id) for request_id in self.awaited}
-        return [
-            (request_id, self._pop_request_text(request_id), outcome)
-            for request_id, outcome in outcomes.items()
-            if outcome is not None
-        ]
-
-    def _pop_request_text(self, request_id: int) -> str:
-        """Remove a request from `awaited`, and return its command or, for a file read back, whether it matches."""
-        command = self.awaited.pop(request_id)
-        return self.session.remark(request_id) or command
-
     @property
     def closed(self) -> bool:
         """Whether the run has ended."""
-        return self._pump is not None and self._pump.outcome is not None
+        return self.runner.has_ended
 
     def close(self) -> None:
         """Stop the run, and release the thread for another one. It is safe to call this twice."""
         self.session.world.remove_observer(self._observe)
-        self.pump.close()
+        self.runner.pump.close()

@@ -34,7 +34,8 @@ from playground.session.session import Session, play_again
 from playground.session.spec import Spec
 from tui.capture.log import ScreenLog
 from tui.live.finale import Finale
-from tui.live.live import FEWEST_TURNS, QUICK_REPLAY, LiveRun
+from tui.live.keyframe_saver import FEWEST_TURNS, QUICK_REPLAY
+from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.story import Remembered, Scripted
 
@@ -74,7 +75,7 @@ def run_until_ready(run: LiveRun) -> None:
     Without this, the user would watch half a minute of start-up. Going back in time still shows the start-up.
     """
     # Keyframes would delay the first frame, and the start-up is quick to replay without them.
-    run.put_off_keyframes(_STARTUP_KEYFRAME_DELAY)
+    run.keyframe_saver.postpone(_STARTUP_KEYFRAME_DELAY)
 
     services = deque(service.name for service in run.session.spec.services)
     while run.now < LONGEST_START and not _poll_readiness(run, services):
@@ -253,14 +254,14 @@ def run_at_moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRu
     new_run = _start_replay(run, branch, keyframe, latest_start)
     _carry_over(run, new_run, branch)
     # Responses that are still to be shown stay relevant only if the same history continues.
-    new_run.awaited = run.awaited if is_same_branch and at >= run.now else {}
+    new_run.requests.awaited = run.requests.awaited if is_same_branch and at >= run.now else {}
     new_run.following = None if following is None else following.again(new_run.session, new_run.monitor)
 
     # After a small step, more are likely to follow; see `STEP_BACK_MARGIN`. `QUICK_REPLAY` (real seconds of work) and
     # `FEWEST_TURNS` (events handled) are the usual distances between two keyframes.
     is_small_step = abs(run.now - at) < STEP_BACK_MARGIN
     if keyframe is not None and new_run.now > keyframe.at and is_small_step:
-        new_run.put_off_keyframes(QUICK_REPLAY)
+        new_run.keyframe_saver.postpone(QUICK_REPLAY)
         was_in_past = run.now < old_branch.end
         if was_in_past and new_run.session.world.turns >= keyframe.turns + FEWEST_TURNS:
             new_run.save_keyframe()

@@ -59,7 +59,7 @@ class ServedRun(LiveRun):
         self._keyframe_seconds = 0.0
 
     def _new_pump(self) -> Pump:
-        return PlainPump(self.checked_run, self.clock)
+        return PlainPump(self.checked_run, self.runner.clock)
 
     def _notice(self, sentence: str) -> None:
         self.log.say(self.now, Sort.TROUBLE, self.session.spec.gateways[0], sentence)
@@ -78,7 +78,7 @@ class ServedRun(LiveRun):
 
     def _serve_to(self, at: int) -> None:
         self._goal = at
-        self._hurrying = False
+        self.pacing.is_hurrying = False
         self._breaking = self._breaking and self.is_shown  # The breakpoints are those of the run on the screen.
         self.work(inf)
 
@@ -90,8 +90,8 @@ class ServedRun(LiveRun):
         if self._keyframe_seconds < LONGEST_STALL or not self.ports.peers:
             began = perf_counter()
             super()._begin_keyframe()
-            while self._keeping is not None:
-                self._continue_keyframe(self._keeping)
+            while self.keyframe_saver.is_saving:
+                self.keyframe_saver.take_step()
             self._keyframe_seconds = max(self._keyframe_seconds, perf_counter() - began)
 
     def close(self) -> None:

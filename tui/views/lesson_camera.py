@@ -216,7 +216,7 @@ def _run_frame(player: LessonPlayer, run: Replay, pace: Pace) -> int:
 
     A frame without messages in flight is longer, so it ends early when one is sent.
     """
-    is_hurried = run.waiting
+    is_hurried = run.pacing.is_waiting
     distance = pace.distance(FRAME, is_hurried)
     end = None if distance is None else run.now + distance
     watches_messages = is_hurried and pace.waiting_speed() > pace.speed
@@ -227,7 +227,7 @@ def _run_frame(player: LessonPlayer, run: Replay, pace: Pace) -> int:
         reached = min(limit for limit in limits if limit is not None)
         run.session.run_until(reached)
         player.catch_up()
-        if reached == end or (watches_messages and not run.waiting):
+        if reached == end or (watches_messages and not run.pacing.is_waiting):
             break
     return reached
 

@@ -39,10 +39,11 @@ def test_each_old_name_reads_a_member_that_the_class_has(place):
     kind = getattr(import_module(module), name)
     assigned = attributes_assigned_by(kind)
     for old, new in new_names(MEMBERS[place]).items():
-        assert hasattr(kind, new) or new in assigned or new in inspect.get_annotations(kind)
+        own, _, in_part = new.partition(".")
+        assert hasattr(kind, own) or own in assigned or own in inspect.get_annotations(kind)
         if f"{name}.{new}" in OVERRIDABLE:
             assert getattr(kind, old) is getattr(kind, new)
-        else:
+        elif not in_part:  # Only an instance has its parts, so the tests of its class check those.
             assert vars(kind)[old].fget(type("Stub", (), {new: 7})()) == 7
 
 

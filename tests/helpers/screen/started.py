@@ -33,5 +33,5 @@ def at_work(spec: Spec, seed: int = 1, pace: Pace = AUTOMATIC, paused: bool = Tr
 
 def only_forwards(run: LiveRun) -> LiveRun:
     """The run, without the keyframes that it would keep for going back."""
-    run.put_off_keyframes(inf)
+    run.keyframe_saver.postpone(inf)
     return run
