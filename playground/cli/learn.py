@@ -6,11 +6,13 @@ from typing import Any
 
 import click
 
+from playground.cli.commands import PROFILE, a_seed, settings_option
 from playground.cli.sections import Sectioned
 
 LEARN_SECTIONS = {
     "Common options": "--plain --restart --progress --lang --course",
     "Display": "--speed --glyphs",
+    "Chaos scripts": "--seed --set --profile",
     "Output": "--text --html --record --name --json --csv",
     "Writing lessons": "--new --watch --check --seeds --catalogue",
 }
@@ -35,6 +37,9 @@ LEARN_SECTIONS = {
     metavar="unicode|ascii",
     help="Character set for the terminal UI (default: unicode if the terminal supports it).",
 )
+@click.option("--seed", type=a_seed, help="Random seed for a chaos script (default: the script's own).")
+@settings_option
+@click.option("--profile", metavar="NAME", help=PROFILE)
 @click.option("--progress", is_flag=True, help="Show your score, hints used and time spent per lesson.")
 @click.option(
     "--record", is_flag=True, help="Print a record of your work in the lesson, for use with `playground grade`."
@@ -62,7 +67,7 @@ def learn(lessons: tuple[str, ...], **options: Any) -> int:
     Example: playground learn first-look
 
     LESSON is a lesson name or number, a file, a topic such as "consistent hashing", or a system such as kafka (which
-    opens its first lesson).
+    opens its first lesson). A chaos script (FILE.chaos) opens as a walkthrough, which stops at each of its comments.
     """
     from playground.cli.handlers.learn import learn_lessons
 

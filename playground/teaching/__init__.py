@@ -1,5 +1,6 @@
 """Lessons, which a reader plays, and questions for practice.
 
-Start with `lessons`: texts with questions that a cluster answers. `practice` asks about fresh cases, and `first_steps`
-says what a newcomer is offered first. Nothing here knows the screen. The labs are in `playground.extras.labs`.
+Start with `lessons`: texts with questions that a cluster answers. `walkthroughs` turns a chaos script into a lesson.
+`practice` asks about fresh cases, and `first_steps` says what a newcomer is offered first. Nothing here knows the
+screen. The labs are in `playground.extras.labs`.
 """

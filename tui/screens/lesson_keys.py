@@ -637,7 +637,7 @@ class LessonControl:
     def _read_file_mtime(self) -> int:
         """Return the modification time of the lesson's file in nanoseconds; 0 if it is unavailable."""
         with suppress(OSError, BadInput):
-            return os.stat(self.sitting.course.path(self.sitting.name)).st_mtime_ns
+            return os.stat(self.sitting.path).st_mtime_ns
         return 0
 
     def reload(self) -> None:

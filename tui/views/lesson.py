@@ -12,21 +12,27 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import cache, partial
+from time import perf_counter
 
 from textual.actions import SkipAction
-from textual.geometry import Region
+from textual.geometry import Region, Size
 
 from playground.session.language import Ask, parse
 from playground.teaching.lessons import LessonPlayer, Stage
+from playground.teaching.lessons.lesson import LowerPane
 from playground.teaching.lessons.sheet import Passage, free_play, moment_of
-from playground.teaching.lessons.slides import Slide, paragraphs_of, slides_of
+from playground.teaching.lessons.slides import Slide, slides_of, text_slides
 from playground.teaching.lessons.vocabulary import forms_in
 from playground.teaching.lessons.walk import step_passage
 from tui.control.controls import Controls
 from tui.dashboard import layout
+from tui.dashboard.board import Board
 from tui.dashboard.picture import Spotlight, Staging, Viewpoint, machines_of
 from tui.dashboard.regions import with_events
 from tui.dashboard.short_names import ShortNames
+from tui.drawing.canvas import Canvas
+from tui.drawing.glyphs import SETS
+from tui.drawing.style import Look
 from tui.input.key_commands import ACTION_OF_FORM
 from tui.live.lesson import LessonRun, PageWalk
 from tui.live.live import LiveRun
@@ -34,7 +40,9 @@ from tui.views import lesson_layout
 from tui.views.dashboard import DashboardView
 from tui.views.guidance import TILES, TIME
 from tui.views.lesson_layout import TUTOR
+from tui.views.lesson_pane import LOWER_PANE, paint_pane, pane_of, pane_rows, with_pane
 from tui.views.lesson_stage import choose_pane, hide_details, hide_for_step, spotlight_of, staging_of, staging_of_step
+from tui.widgets.part import Part
 from tui.widgets.tutor import Captions, Passages, Tutor
 
 MOST_EARLIER = 4
@@ -101,6 +109,11 @@ class LessonView:
         self._earlier_step = 0
         """The step of a walk that the reader has gone back to; 0 if none."""
 
+        self._pane = LowerPane()
+        self._pane_board = Board()
+
+        board.parts[LOWER_PANE] = Part(LOWER_PANE, self._paint_pane, SETS[controls.config.glyphs])
+        board.widgets[LOWER_PANE] = board.parts[LOWER_PANE]
         board.widgets[TUTOR] = self.tutor
         board.place = self._place
         board.viewpoint.zoom = layout.TILE
@@ -236,6 +249,7 @@ class LessonView:
             self._shown_slide = slide.followed_by(*self._closing_passages())
 
         self._staging = staging_of(player, slide, self.slides_left)
+        self._pane = pane_of(player, slide)
         offers_keys = self.is_at_open_goal and self.actions_for_goal and not player.hides_commands
         if self._selection.is_on_node or offers_keys:
             # Nothing else in a staged picture indicates which node the keys would act on.
@@ -293,7 +307,7 @@ class LessonView:
         if is_tall:
             first_page = player.lesson.opening(player.number)
             for page in player.lesson.pages[first_page : player.number]:
-                captions += [paragraph.text for paragraph in paragraphs_of(page.text)]
+                captions += [paragraph.text for paragraph in text_slides(page)]
             captions += [earlier_slide.text for earlier_slide in earlier_slides]
         elif earlier_slides and lesson_layout.depends_on(slide, self._slides[self.index - 1], self._board.viewpoint):
             captions.append(earlier_slides[-1].text)
@@ -351,7 +365,7 @@ class LessonView:
         selection.filter = focus.events
         selection.is_on_node = False
         choose_pane(view, self.player)
-        board.wanted = tuple(self.run.log.services) if focus.pane == "overview" else ()
+        board.wanted = (focus.tiles or tuple(self.run.log.services)) if focus.pane == "overview" else ()
         if focus.node is not None:
             selection.node = self.player.scene.node(focus.node) or selection.node
 
@@ -408,13 +422,33 @@ class LessonView:
         elif view.is_full:
             regions = lesson_layout.alone(width, height)
         else:
-            previous_slide = self._slides[self.index - 1] if self.index else None
-            regions = lesson_layout.for_slide(width, height, view, band_rows, self._shown_slide, previous_slide)
+            regions = self._place_slide(width, height, view, band_rows)
 
         has_events = self._staging is not None and self._staging.has_events
         if has_events and view.staging is None and not view.is_full and view.zoom != layout.EVENTS:
             regions = with_events(regions)
         return regions | {layout.HEADER: Region(0, 0, width, 1)}
+
+    def _place_slide(self, width: int, height: int, view: Viewpoint, band: int) -> dict[str, Region]:
+        """Return the regions for an open caption. The pane below the tiles may take rows that the band leaves empty."""
+        slide = self._shown_slide
+        previous_slide = self._slides[self.index - 1] if self.index else None
+        rows = 0
+        if view.staging is not None and self._pane != LowerPane():
+            least_band = max(lesson_layout.SMALLEST_BAND, lesson_layout.rows_of(slide.passages, width))
+            room = height - least_band - lesson_layout.ABOVE_A_PANE
+            rows = pane_rows(self._pane, self._board.past or self.run, view, room)
+            if rows:
+                band = max(least_band, band - rows)
+
+        place = partial(lesson_layout.for_slide, width, view=view, band=band, slide=slide, before=previous_slide)
+        return with_pane(place, width, height, rows)
+
+    def _paint_pane(self, _: str, size: Size, look: Look) -> Canvas:
+        picture = self._pane_board.take_live_picture(
+            self._board.past or self.run, self._board.viewpoint, perf_counter()
+        )
+        return paint_pane(self._pane, picture, size, look)
 
     # ------------------------------------------------------------ keys
 

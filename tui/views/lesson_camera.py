@@ -16,6 +16,7 @@ from playground.session.plugin.followed import Step
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
 from playground.teaching.lessons import LessonPlayer, Stage
+from playground.teaching.lessons.lesson import Focus
 from playground.teaching.lessons.sheet import moment_of
 from playground.teaching.lessons.slides import Slide
 from tui.dashboard import layout
@@ -27,6 +28,7 @@ from tui.live.pace import STORY_SPEED, Pace, gentle
 from tui.views import lesson_layout
 from tui.views.events import excerpt_of, without_details
 from tui.views.lesson_frames import FRAME, Album, Frame, FramePainter
+from tui.views.lesson_pane import pane_of
 from tui.views.lesson_stage import choose_pane, hide_details, hide_for_step, spotlight_of, staging_of, staging_of_step
 
 SLOW_FRAMES = 24
@@ -58,6 +60,8 @@ class LessonCamera:
         """A copy of the run at the earlier moment that the page shows, if it names one."""
         self._seen_commands = 0
         self._items = ChosenItems()
+        self._focus = Focus()
+        """The tiles of the staged slide, and the pane below them."""
 
     def open(self, spec: Spec, seed: int) -> Session:
         """Create a session with the observers that the painters need. This is the player's opener."""
@@ -118,6 +122,7 @@ class LessonCamera:
     def _stage(self, player: LessonPlayer, slide: Slide) -> None:
         hide_details(self._view, player, slide)
         self._view.staging = staging_of(player, slide, later=0)
+        self._focus = Focus(tiles=player.page.focus.tiles, below=pane_of(player, slide))
 
     # ------------------------------------------------------------ stills and runs
 
@@ -194,7 +199,7 @@ class LessonCamera:
             events = excerpt_of(run, player.page.focus.events, view.service)
             view.events.shown = without_details(events, run, view.hidden)
 
-        return self._painter.paint(run, view, seconds)
+        return self._painter.paint(run, view, seconds, self._focus)
 
 
 def _replay(spec: Spec, seed: int | str) -> Replay:

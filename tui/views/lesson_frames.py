@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Hashable, Iterable
 from typing import Any, NamedTuple
 
+from playground.teaching.lessons.lesson import Focus, LowerPane
 from tui.dashboard import layout
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.picture import Viewpoint
@@ -19,9 +20,14 @@ from tui.drawing.theme import DARK, ink
 from tui.filming.cells import CellTable
 from tui.live.live import LiveRun
 from tui.views.lesson_layout import with_strip
+from tui.views.lesson_pane import paint_pane, pane_rows
 
 COLUMNS = 88
 ROWS = 26
+WALKTHROUGH_COLUMNS = 120
+"""The width for the several tiles of a walkthrough, which were chosen on a dashboard."""
+PANE_ROWS = 10
+"""The most rows that the pane below the tiles adds."""
 PHONE_COLUMNS = 60, 66, 72, 80
 """The widths that are tried for a phone. Fewer columns mean larger text, but a narrow picture may omit something.
 
@@ -33,6 +39,7 @@ FRAME = 0.125
 
 _LOOK = Look(DARK)
 _HEADER_ROWS = 1
+_NO_FOCUS = Focus()
 
 
 class Frame(NamedTuple):
@@ -67,14 +74,15 @@ class FramePainter:
         self._phone_columns = PHONE_COLUMNS[0]
         """The width that the latest still needed. Moving frames keep it, so that a run does not change its shape."""
 
-    def paint(self, run: LiveRun, view: Viewpoint, seconds: float | None) -> Frame:
-        """Paint the present of a run. `seconds` is as in `Board.take`."""
+    def paint(self, run: LiveRun, view: Viewpoint, seconds: float | None, focus: Focus = _NO_FOCUS) -> Frame:
+        """Paint the present of a run, with the `tiles` and the pane `below` of `focus`. `seconds` is as in `take`."""
         is_still = seconds is None
         run.paused = is_still  # The painters omit moving messages from a paused run.
-        wide = _painting(self._wide_board, run, view, COLUMNS, seconds)
+        wide_columns = WALKTHROUGH_COLUMNS if len(focus.tiles) > 1 else COLUMNS
+        wide = _painting(self._wide_board, run, view, wide_columns, seconds, focus)
         for columns in PHONE_COLUMNS if is_still else (self._phone_columns,):
             self._phone_columns = columns
-            narrow = _painting(self._narrow_board, run, view, columns, seconds)
+            narrow = _painting(self._narrow_board, run, view, columns, seconds, focus)
             if wide.marks <= narrow.marks and _words(wide.paper) <= _words(narrow.paper):
                 break
         return Frame(self._stored(wide.paper), self._stored(narrow.paper))
@@ -83,11 +91,18 @@ class FramePainter:
         return [self._album.number_of(row) for row in paper.rows()]
 
 
-def _painting(board: Board, run: LiveRun, view: Viewpoint, columns: int, seconds: float | None) -> _Painting:
+def _painting(
+    board: Board, run: LiveRun, view: Viewpoint, columns: int, seconds: float | None, focus: Focus
+) -> _Painting:
     """Paint all that the terminal has between its header and its caption."""
-    view.tiles = _tiles(run, view, columns)
+    view.tiles = _tiles(focus.tiles or tuple(run.log.services), view, columns)
     picture = board.take(run, view, seconds)
-    paper = Paper(columns, ROWS, ink(DARK.text, DARK.panel))
+    pane = focus.below or LowerPane()
+    rows_below = pane_rows(pane, run, view, PANE_ROWS)
+    paper = Paper(columns, ROWS + rows_below, ink(DARK.text, DARK.panel))
+    if rows_below:
+        paper.paste(paint_pane(pane, picture, (columns, rows_below), _LOOK).page, 0, ROWS)
+
     marks: set[Hashable] = set()
     for name, region in with_strip(columns, _HEADER_ROWS + ROWS, view, rows=0).items():
         if not region.area:
@@ -104,9 +119,9 @@ def _words(paper: Paper) -> Counter[str]:
     return Counter(re.findall(r"[^\W\d]\w*", paper.plain()))
 
 
-def _tiles(run: LiveRun, view: Viewpoint, columns: int) -> tuple[str, ...]:
+def _tiles(services: tuple[str, ...], view: Viewpoint, columns: int) -> tuple[str, ...]:
     """Return the services that get a tile or a tab. The selected one displaces the last if necessary."""
     is_overview = not view.zoom
     most = layout.most_tiles(columns, ROWS) if is_overview else layout.usual_tiles(columns, ROWS, is_scenario=False)
-    tiles = tuple(run.log.services)[:most]
+    tiles = services[:most]
     return tiles if view.service in tiles else (*tiles[:-1], view.service)

@@ -22,6 +22,10 @@ TUTOR = "tutor"
 
 STRIP = 6
 """The least rows of the band."""
+SMALLEST_BAND = 3
+"""The least rows of the band below the impact table or the client panel."""
+ABOVE_A_PANE = 13
+"""The least rows that such a pane leaves for the header, the tabs and the picture."""
 BELOW = 14
 """The most rows of the band."""
 COLUMN = (42, 76)
@@ -70,10 +74,11 @@ def for_slide(
     if rows <= most:
         return with_strip(width, height, view, max(band, rows))
     overflows_column = rows_of(slide.passages, _column(width)) >= height
+    has_table = any(passage.tone == "table" for passage in slide.passages)  # A column would wrap its rows.
     needs_screen = slide.kind == "block" and (overflows_column or _needs_whole_labels(view, width))
     return (
         alone(width, height)
-        if needs_screen or width < layout.MIN_SIDE_BY_SIDE_WIDTH
+        if needs_screen or has_table or width < layout.MIN_SIDE_BY_SIDE_WIDTH
         else with_column(width, height, view)
     )
 

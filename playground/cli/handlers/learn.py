@@ -11,19 +11,21 @@ from typing import Any
 import msgspec
 
 from playground.cli.handlers.screen import announce
+from playground.cli.handlers.walkthrough import check_script, is_script_name, open_script
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.input_file import replies
 from playground.io.notices import inform
 from playground.io.output_file import Output
 from playground.io.terminal import can_show_screen, confirm, say, say_file, say_json, tell
+from playground.runs.scenarios.built_in import SCRIPT_SUFFIX, SCRIPTS
 from playground.session.plugin.catalogue import INTRODUCTIONS, system_called
 from playground.teaching.first_steps import UNLISTED, WHOLE_COURSE
 from playground.teaching.lessons.catalogue import HOME, Phrases, drift, template
-from playground.teaching.lessons.check import Flaw, prove
+from playground.teaching.lessons.check import Flaw, Proof, prove
 from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.guessing import advice_on_options, choices_in
-from playground.teaching.lessons.lesson import ENGLISH
+from playground.teaching.lessons.lesson import ENGLISH, Lesson
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import offers_after
 from playground.teaching.lessons.parser import SEEDS
@@ -36,12 +38,20 @@ MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalo
 LABS = Phrases(ENGLISH)("labs")
 PRACTICE = "For exam-style practice questions: playground practice"
 ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("check",), "name": ("record",)}
+SCRIPT_OPTIONS = {"seed": "--seed", "settings": "--set", "profile": "--profile"}
+NOT_FOR_SCRIPTS = ("progress", "record", "new", "catalogue", "seeds")
 
 
 def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     """Do what the mode among the `options` asks for. Returns the exit code."""
     mode = _mode(options)
     course = Course(options["course"], options["lang"])
+    if any(is_script_name(course, word) for word in lessons):
+        return _walk_through(course, lessons, mode, options)
+    for key, option in SCRIPT_OPTIONS.items():
+        if options.get(key) not in (None, ()):
+            raise BadInput(f"{option} requires a chaos script, as in playground learn FILE.chaos")
+
     note = ""
     if mode in ("", "plain", "text", "html"):  # A guess may choose what is shown, but not whose progress is reported.
         lessons, note = _by_topic(course, lessons)
@@ -68,6 +78,37 @@ def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     return 0
 
 
+def _walk_through(course: Course, names: tuple[str, ...], mode: str, options: dict[str, Any]) -> int:
+    """Do what the mode requests with the walkthroughs of chaos scripts. Return the exit code."""
+    for option in NOT_FOR_SCRIPTS:
+        if options[option]:
+            raise BadInput(f"--{option} is for lessons, and does not apply to a chaos script")
+    if not all(is_script_name(course, name) for name in names):
+        raise BadInput("expected either lessons or chaos scripts, but not both")
+    if mode == "check":
+        return _report_proofs([check_script(name, options) for name in names], options["json"])
+    if len(names) > 1:
+        raise BadInput("expected one chaos script; only --check accepts several")
+
+    sitting = open_script(names[0], options)
+    if mode == "text":
+        say(text_of(sitting.lesson))
+    elif mode == "html":
+        _print_page(sitting.lesson, links=[])
+    else:
+        return _open(sitting, options)
+    return 0
+
+
+def _report_proofs(proofs: list[Proof], as_json: bool) -> int:
+    ok = all(proof.ok for proof in proofs)
+    if as_json:
+        say_json(msgspec.json.encode({"ok": ok, "lessons": proofs, "course": [], "advice": []}).decode())
+    else:
+        say("\n".join(proof.report(whole=False) for proof in proofs))
+    return int(not ok)
+
+
 def _by_topic(course: Course, words: tuple[str, ...]) -> tuple[tuple[str, ...], str]:
     """Return the lesson on the topic in `words`, and a note for the screen that says how it was chosen.
 
@@ -82,6 +123,8 @@ def _by_topic(course: Course, words: tuple[str, ...]) -> tuple[tuple[str, ...], 
     if topic in ("list", "all"):  # Whoever types these wants the list, although lessons use both words.
         return (), ""
     best, *others = (cover.name for cover in course.covering(topic)[:3])
+    if name in SCRIPTS:
+        inform(f"to step through the example of that name, run: playground learn {name}{SCRIPT_SUFFIX}")
     see_also = f"; see also {' and '.join(others)}" if others else ""
     inform(f'the closest lesson to "{brief(topic)}" is {best}{see_also}')
     phrases = Phrases(course.language_of(best))
@@ -114,20 +157,23 @@ def _mode(options: dict[str, Any]) -> str:
 def _play(course: Course, name: str, options: dict[str, Any], note: str) -> int:
     ask_about_programs(course.original(name), confirm)
     sitting = LessonSession(course, name, None if options["watch"] else ProgressStore(), options["restart"])
+    if not options["plain"]:
+        sitting.note = note  # The screen covers what was printed before it opened.
+    return _open(sitting.reread() if options["watch"] else sitting, options)
+
+
+def _open(sitting: LessonSession, options: dict[str, Any]) -> int:
+    """Play a lesson or a walkthrough, as a dialogue or on the screen. Return the exit code."""
     if options["plain"]:
         converse(sitting, replies(), say)
         return 0
     if not can_show_screen():
-        raise BadInput(
-            f'the interactive UI needs a terminal; "playground learn {as_argument(name)} --plain" works without one'
-        )
-    sitting.note = note  # The screen covers what was printed before it opened.
+        command = f"playground learn {as_argument(sitting.name)} --plain"
+        raise BadInput(f'the interactive UI needs a terminal; "{command}" works without one')
     announce()
     from tui.app import play
 
-    return play(
-        speed=options["speed"], glyphs=options["glyphs"], lesson=sitting.reread() if options["watch"] else sitting
-    )
+    return play(speed=options["speed"], glyphs=options["glyphs"], lesson=sitting)
 
 
 def _list(course: Course) -> None:
@@ -202,14 +248,18 @@ def _text(course: Course, name: str) -> None:
 
 
 def _html(course: Course, name: str) -> None:
-    from playground.teaching.lessons.web import web_page
-
     ask_about_programs(lesson := course.load(name), confirm)
     key = course.key(name)
     offers = offers_after(course, key) if key in WHOLE_COURSE else []
     words = Phrases(lesson.language)
     # A single page has no neighbours to link to, so it names their commands.
-    page = web_page(lesson, [(f"{words(phrase)} {opening(course, cover.name)}", "") for phrase, cover in offers])
+    _print_page(lesson, [(f"{words(phrase)} {opening(course, cover.name)}", "") for phrase, cover in offers])
+
+
+def _print_page(lesson: Lesson, links: list[tuple[str, str]]) -> None:
+    from playground.teaching.lessons.web import web_page
+
+    page = web_page(lesson, links)
     # The page is UTF-8 in every locale. Windows PowerShell recodes what it redirects, and only ASCII survives that.
     sys.stdout.buffer.write(page.encode("ascii" if os.name == "nt" else "utf-8", "xmlcharrefreplace"))
 

@@ -41,6 +41,7 @@ from playground.runs.scenarios.script_header import (
     build_cluster,
     check_bare_sets,
     is_header_line,
+    is_whole_header_line,
     read_header,
 )
 from playground.runs.scenarios.single_fault import FAULT, with_fault, without_fault
@@ -329,6 +330,12 @@ def _is_step(text: str) -> bool:
     except BadInput:
         return False
     return True
+
+
+def has_valid_syntax(text: str) -> bool:
+    """Return whether the text could be a line of some script, whichever nodes and settings its cluster has."""
+    step_text, _ = without_follow(text)
+    return is_whole_header_line(text) or _is_step(step_text) or bool(_split_into_steps(step_text))
 
 
 def names_after(step: Step, names: Names, spec: Spec) -> Names:

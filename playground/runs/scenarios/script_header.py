@@ -65,6 +65,15 @@ def is_header_line(text: str) -> bool:
     return _HEADER.fullmatch(text) is not None
 
 
+def is_whole_header_line(text: str) -> bool:
+    """Return whether a header line also has the form of its keyword's argument, unlike "use the other side"."""
+    header_line = _HEADER.fullmatch(text)
+    if header_line is None:
+        return False
+    argument = header_line[2].strip()
+    return "=" in argument or len(argument.split()) == 1
+
+
 def read_header(texts: list[NumberedText], first_step_line: int, where: str) -> Header:
     """Parse the header lines among `texts`. Raises BadInput if one is invalid, or comes after the first step."""
     cluster = FOR_SCRIPTS

@@ -168,6 +168,7 @@ class Script(ScriptState):
                 yield self.undone_at
                 self.since = self.now
 
+            self.note_start()
             try:
                 yield from self._run_step(line)
             except BadInput as error:
@@ -193,6 +194,7 @@ class Script(ScriptState):
                 yield from until_answered(self, last_command)
             case At(at, actions):
                 yield from self._sleep_until(line, at)
+                self.note_start()
                 yield from act(self, actions, self.names, line)
             case After(delay, actions):
                 yield self.now + delay

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter, deque
 from collections.abc import Generator
 from heapq import heappush
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from playground.runs.commands.standing_faults import StandingFaults
 from playground.runs.commands.step_warnings import StepWarnings
@@ -37,6 +37,14 @@ Thread = Generator[int, None, None]
 """Yields the time at which it wants to resume."""
 
 
+class StepStart(NamedTuple):
+    """The true time at which a step started (us), with the numbers of commands and of `show` results before it."""
+
+    at: int
+    commands: int
+    shown: int
+
+
 class ScriptState:
     """The part of a `Script` on which the functions of its steps work. All times are true time, in microseconds."""
 
@@ -62,6 +70,8 @@ class ScriptState:
         """When it began, or ran its latest command."""
         self.ended_at: list[int] = []
         """When each of the steps before it ended."""
+        self.starts: dict[int, StepStart] = {}
+        """By the index of a step: where it started. A step with `at` starts at its time."""
         self.has_ended = False
         """Whether the last step has ended. What it and others began may still continue."""
         self.latest_loop = range(self.start, self.start)
@@ -106,6 +116,10 @@ class ScriptState:
     @property
     def now(self) -> int:
         return self.session.world.now
+
+    def note_start(self) -> None:
+        """Record that the current step starts now."""
+        self.starts[len(self.ended_at)] = StepStart(self.now, len(self.session.interventions), len(self.shown))
 
     def note_followed(self, line: Line, action: StepAction) -> None:
         """This command of a followed step is about to be given."""

@@ -45,7 +45,8 @@ class Flaw(Struct):
 
     def __str__(self) -> str:
         seeds = f" (seed {', '.join(map(str, self.seeds))})" if self.seeds else ""
-        return f"line {self.line}: {self.sentence}{seeds}"
+        place = f"line {self.line}: " if self.line else ""
+        return f"{place}{self.sentence}{seeds}"
 
 
 class Proof(Struct):

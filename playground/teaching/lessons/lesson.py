@@ -6,6 +6,8 @@ and the cluster answers them while the lesson is played. Times are microseconds;
 
 from __future__ import annotations
 
+from typing import Literal
+
 from msgspec.structs import replace
 
 from algorithms.machine import Record
@@ -14,8 +16,10 @@ from playground.runs.steps.line import Line
 from playground.session.language.conditions import Condition, Term
 from playground.session.language.values import Who
 from playground.session.plugin.replicas import Extra
+from playground.session.recording import Intervention
 from playground.session.spec import Spec
 from playground.status.details import Detail
+from playground.teaching.lessons.passage import Passage
 
 ENGLISH = "en"
 
@@ -38,11 +42,20 @@ class CounterRun(Record, frozen=True):
     lines: tuple[Line, ...]
 
 
+class RunExcerpt(Record, frozen=True):
+    """A part of a recorded run: its commands, and the instant at which it ends."""
+
+    commands: tuple[Intervention, ...]
+    until: int
+
+
 class Demonstration(Record, frozen=True):
     """The block `run`: commands that the lesson carries out while the reader watches."""
 
     lines: tuple[Line, ...]
     counters: tuple[CounterRun, ...] = ()
+    excerpt: RunExcerpt | None = None
+    """In a walkthrough, what is replayed. The `lines` then only describe it."""
 
 
 class Option(Record, frozen=True):
@@ -163,6 +176,13 @@ class Drawn(Record, frozen=True):
     text: str
 
 
+class LowerPane(Record, frozen=True):
+    """The dashboard's pane below a scene's tiles: the impact table, or the client panel for one `key`."""
+
+    name: Literal["nothing", "impact", "clients"] = "nothing"
+    key: str = ""
+
+
 class Focus(Record, frozen=True):
     """The block `show`: what a page speaks of. Whatever is empty stays as it is."""
 
@@ -201,6 +221,10 @@ class Focus(Record, frozen=True):
     replicas: str | None = None
     """The key whose replicas are drawn from this page on, with these `extras`; empty for the usual picture."""
     extras: tuple[Extra, ...] = ()
+    below: LowerPane | None = None
+    """The pane below the tiles, from this page on until the next cluster."""
+    tiles: tuple[str, ...] = ()
+    """The services in the pane `overview`; empty for all."""
 
 
 class Page(Record, frozen=True):
@@ -215,6 +239,12 @@ class Page(Record, frozen=True):
     task: Demonstration | Goal | None = None
     preparation: tuple[Line, ...] = ()
     """The block `setup`: steps that have run when the page appears."""
+    captions: tuple[tuple[Passage, ...], ...] = ()
+    """A walkthrough's slides. They replace `text`, because a script's comments are not Markdown."""
+    results: tuple[Passage, ...] = ()
+    """What a walkthrough's steps have found since the previous page, such as a failed `expect`."""
+    responses: tuple[Passage, ...] = ()
+    """The new responses in the client panel, for a front end that has no picture."""
 
 
 class Cover(Record, frozen=True):
@@ -261,6 +291,8 @@ class Lesson(Record, frozen=True):
     """What the reader must know about the translation, in the language that the reader has asked for."""
     formerly: Formerly = Formerly()
     doubts: tuple[Doubt, ...] = ()
+    verdict: Passage | None = None
+    """The outcome of a walkthrough's run, which replaces the score."""
 
     @property
     def name(self) -> str:
@@ -322,6 +354,11 @@ class Lesson(Record, frozen=True):
             earlier_page.focus.hidden for earlier_page in self.pages[page::-1] if earlier_page.focus.hidden is not None
         )
         return frozenset(next(lines, ()))
+
+    def pane_below(self, page: int) -> LowerPane:
+        """Return the pane that the latest `below` line of this page's cluster names."""
+        panes = (earlier_page.focus.below for earlier_page in reversed(self.pages[self.opening(page) : page + 1]))
+        return next(filter(None, panes), LowerPane())
 
     def next_run(self, page: int) -> tuple[int, Demonstration]:
         """The run that answers the prediction on this page, with its own page."""

@@ -46,6 +46,8 @@ def converse(sitting: LessonSession, lines: Iterable[str], say: Callable[[str], 
 
 def spoken(passage: Passage) -> str:
     """A passage without anything that only eyes can read."""
+    if passage.tone == "table":
+        return passage.text
     if passage.tone in ("code", "drawing"):
         return "\n".join(f"    {line.lstrip(BARS)}" for line in passage.text.splitlines())
     return f"{passage.label} {passage.text}".strip()

@@ -272,7 +272,7 @@ class LessonPlayer:
 
         if isinstance(self.page.task, Demonstration):
             self.stage = Stage.RUNNING
-            self.scene.start(self.page.task.lines)
+            self.scene.start_run(self.page.task)
             self._sync_with_scene()
         else:
             self._end_page()

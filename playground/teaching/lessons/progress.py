@@ -121,8 +121,7 @@ class LessonSession:
         self.course = course
         self.name = name
         self.progress = progress
-        self.lesson = course.load(name)
-        self.key = course.key(name)
+        self.lesson, self.key = self._load()
         ask_about_programs(self.lesson, lambda sentence: False)  # The screen cannot ask about the next lesson.
         self.attempt = Attempt(self.lesson.name, self.lesson.edition)
         self.trouble = ""
@@ -138,6 +137,15 @@ class LessonSession:
                 self._done = {key for key, summary in progress.standings().items() if summary.done}
                 self._resume(None if restart else progress.attempt(self.key))
         self._since = time.monotonic()
+
+    def _load(self) -> tuple[Lesson, str]:
+        """Return the lesson, and the key under which its progress is stored."""
+        return self.course.load(self.name), self.course.key(self.name)
+
+    @property
+    def path(self) -> Path:
+        """The file that `reread` reads. Raises BadInput."""
+        return self.course.path(self.name)
 
     def _resume(self, earlier: Attempt | None) -> None:
         """A finished lesson opens at its first page and keeps its marks."""
@@ -181,11 +189,14 @@ class LessonSession:
 
     def reread(self) -> LessonSession:
         """The lesson as its file is now, at the same page and with all pages open. Raises BadInput."""
-        other = LessonSession(self.course, self.name)
+        other = self._reopened()
         other.is_watched = True
         other.attempt.furthest = len(other.lesson.pages) - 1
         other.attempt.page = min(self.attempt.page, other.attempt.furthest)
         return other
+
+    def _reopened(self) -> LessonSession:
+        return LessonSession(self.course, self.name)
 
     def offers(self) -> list[Offer]:
         """The unfinished lessons to which this one leads."""

@@ -35,6 +35,7 @@ from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.teaching.lessons.consent import must_be_allowed
+from playground.teaching.lessons.excerpt import ExcerptPlayer
 from playground.teaching.lessons.lesson import DeadEnd, Demonstration, Focus, Goal, Lesson, Need, Page, Setup
 from playground.teaching.lessons.reaction import ReactionWatch
 
@@ -80,7 +81,7 @@ class Scene:
         self._chaos.advance()
         self.names: dict[str, Group] = {}
         """The names that the lesson has given to nodes, and `it`."""
-        self.script: Script | None = None
+        self.script: Script | ExcerptPlayer | None = None
         self.reaction: ReactionWatch | None = None
         """Keeps time running after a command of the reader."""
         self.began = 0
@@ -184,7 +185,17 @@ class Scene:
     def start(self, lines: tuple[Line, ...], time_limit: int | None = None) -> None:
         """Begin these steps. With `time_limit`, they are a solution: the goal must hold that soon after the last
         one."""
-        self.script = Script(self.session, lines, WHERE, names=self.names)
+        self._start(Script(self.session, lines, WHERE, names=self.names), time_limit)
+
+    def start_run(self, run: Demonstration) -> None:
+        """Start a page's run: its recorded excerpt if it has one, and otherwise its steps."""
+        if run.excerpt is None:
+            self.start(run.lines)
+        else:
+            self._start(ExcerptPlayer(self.session, run.excerpt), time_limit=None)
+
+    def _start(self, script: Script | ExcerptPlayer, time_limit: int | None) -> None:
+        self.script = script
         self.failures = []
         self._time_limit = time_limit
         self.began = self.now
@@ -282,6 +293,9 @@ class Scene:
     def play(self, lines: tuple[Line, ...], time_limit: int | None = None) -> None:
         """Like `start`, to the end."""
         self.start(lines, time_limit)
+        self._run_to_end()
+
+    def _run_to_end(self) -> None:
         while (at := self.wants_at) is not None:
             self.session.run_until(at)
             self.look()
@@ -330,7 +344,8 @@ class Scene:
         """Do the task of a page in the lesson's own way."""
         self.watch(page.task if isinstance(page.task, Goal) else None)
         if isinstance(page.task, Demonstration):
-            self.play(page.task.lines)
+            self.start_run(page.task)
+            self._run_to_end()
         elif isinstance(page.task, Goal):
             self.play(page.task.solution, page.task.within)
 

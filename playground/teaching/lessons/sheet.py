@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import chain
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -41,6 +41,8 @@ from playground.teaching.lessons.catalogue import Phrases, translated_captions
 from playground.teaching.lessons.free_hint import has_free_hint
 from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Need, Predict, Quiz
 from playground.teaching.lessons.operation_bars import draw_bars
+from playground.teaching.lessons.passage import Passage as Passage
+from playground.teaching.lessons.passage import Tone as Tone
 from playground.teaching.lessons.player import TYPED, LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, rounded
 from playground.teaching.lessons.scene import faults_in
@@ -56,37 +58,6 @@ from playground.teaching.lessons.wording import (
 
 NO_KEYS: Mapping[str, str] = {}
 """The default for `keys`, where commands have no keyboard shortcuts."""
-
-Tone = Literal[
-    "prose",  # Markdown.
-    "code",  # Commands.
-    "step",  # One step of a run, as a sentence.
-    "drawing",  # Preformatted text.
-    "ask",  # A question or a goal.
-    "option",  # A possible answer.
-    "chosen",  # The reader's answer.
-    "good",  # A right answer or a success.
-    "bad",  # A wrong answer or a failure.
-    "plain",  # An explanation.
-    "muted",  # A heading or an aside.
-    "gap",  # An empty line.
-    "met",  # A ticked item of a goal's checklist.
-    "unmet",  # An item without a tick.
-    "value",  # A value that is read from the cluster.
-]
-"""The role of a passage, from which each front end chooses its style."""
-
-
-class Passage(NamedTuple):
-    """One paragraph, with an optional `label` before it.
-
-    Text with the tone `prose` is Markdown. The other tones support only `code spans`.
-    """
-
-    tone: Tone
-    text: str = ""
-    label: str = ""
-
 
 GAP = Passage("gap")
 """The vertical space between two groups of passages."""
@@ -112,7 +83,7 @@ def sheet(player: LessonPlayer, in_words: bool = False, keys: Mapping[str, str] 
     has_notice = bool(player.lesson.notice) and player.number == 0
     notice = [Passage("muted", player.lesson.notice)] if has_notice else []
     text = [Passage("prose", player.page.text)] if player.page.text else []
-    body = _join_groups(notice, *verdicts, text, readings(player))
+    body = _join_groups(notice, *verdicts, player.page.responses, text, *player.page.captions, readings(player))
     task = _join_groups(what_runs(player, in_words), task_of(player, keys))
     if not body and not task:
         body = (Passage("muted", player.say("look")),)
@@ -464,7 +435,11 @@ def free_play(player: LessonPlayer, sentences: Iterable[str]) -> Iterator[Passag
 
 
 def ending(player: LessonPlayer) -> Iterator[Passage]:
-    """Yield the final score, and the bugs that the lesson had planted."""
+    """Yield the final score, and the bugs that the lesson had planted. A walkthrough has its verdict instead."""
+    if player.lesson.verdict is not None:
+        yield player.lesson.verdict
+        return
+
     say = player.say
     score = player.attempt.score(player.lesson)
     yield Passage("good", say("points", score.points, score.most), say("finished"))
@@ -492,6 +467,7 @@ def ending(player: LessonPlayer) -> Iterator[Passage]:
 def readings(player: LessonPlayer) -> Iterator[Passage]:
     """Yield the values, operations and checks that the page shows, and any failing check that a bet was about."""
     focus = player.page.focus
+    yield from player.page.results
     if focus.moment is not None and player.stage is not Stage.RUNNING and not player.is_explaining:
         yield Passage("muted", player.say("moment", duration(moment_of(player))))
     for gauge in focus.gauges:

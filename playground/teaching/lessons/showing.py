@@ -14,10 +14,11 @@ from playground.io.escaping import brief
 from playground.session.language import parse_step, read_duration, write
 from playground.session.language.names import no_such
 from playground.session.language.steps import Let, commands_in
+from playground.session.plugin.client_panel import KEY
 from playground.session.plugin.replicas import Extra
 from playground.status.details import DETAILS, Detail
 from playground.teaching.lessons.blocks import Block
-from playground.teaching.lessons.lesson import Demonstration, Drawn, Focus, Gauge, Page
+from playground.teaching.lessons.lesson import Demonstration, Drawn, Focus, Gauge, LowerPane, Page
 from playground.teaching.lessons.tasks import Entry, Place, entries_of
 from playground.teaching.lessons.vocabulary import SERVICE
 
@@ -25,7 +26,7 @@ PANES = ("tile", "map", "overview", "service", "events", "inspect", "time", "dia
 IN_SEQUENCE = ("draw", "beside", "clocks")
 SHOWABLE = (
     "service", "pane", "node", "key", "events", "moment", "diagram", "operations", "check", "value", "follow", "modulo",
-    "hide", "case", "press", "sequence", *IN_SEQUENCE, "replicas",
+    "hide", "case", "press", "sequence", *IN_SEQUENCE, "replicas", "below",
 )  # fmt: skip
 NOTHING = "nothing"
 
@@ -73,6 +74,8 @@ def _shown(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
             return {"hidden": (*(shown.hidden or ()), *_details(entry, place))}
         case "modulo" | "case" | "sequence" | "replicas":
             return _sketch(entry, shown, place)
+        case "below":
+            return {"below": _lower_pane(entry, place)}
         case "press":
             return {"press": _key(entry, place)}
         case "key" | "events" | "operations":
@@ -103,6 +106,17 @@ def _details(entry: Entry, place: Place) -> list[Detail]:
         if word not in DETAILS:
             raise place.wrong(entry.number, f'"{brief(word)}" cannot be hidden; {valid}')
     return [detail for detail in DETAILS if detail in words]
+
+
+def _lower_pane(entry: Entry, place: Place) -> LowerPane:
+    match entry.text.split():
+        case ["nothing"]:
+            return LowerPane()
+        case ["impact"]:
+            return LowerPane("impact")
+        case ["clients"]:
+            return LowerPane("clients", KEY)
+    raise place.wrong(entry.number, 'below takes "impact", "clients" or "nothing"')
 
 
 def _key(entry: Entry, place: Place) -> str:

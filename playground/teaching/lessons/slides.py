@@ -14,7 +14,7 @@ from typing import Literal, NamedTuple
 from markdown_it import MarkdownIt
 from rich.cells import cell_len
 
-from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Quiz
+from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Page, Quiz
 from playground.teaching.lessons.links import addresses_in, with_addresses
 from playground.teaching.lessons.player import LessonPlayer, Stage
 from playground.teaching.lessons.sheet import (
@@ -63,7 +63,7 @@ def slides_of(player: LessonPlayer, in_words: bool = True, keys: Mapping[str, st
         return [*verdicts, Slide("score", tuple(ending(player)))]
     if player.is_explaining:
         return [slide.followed_by(*readings(player)) for slide in verdicts]
-    slides = [*paragraphs_of(player.page.text), *_task(player, in_words, keys)]
+    slides = [*text_slides(player.page), *_task(player, in_words, keys)]
     if not (slides or verdicts):
         slides = [Slide("text", (Passage("muted", player.say("look")),))]
     if player.lesson.notice and not player.number:
@@ -92,7 +92,7 @@ def _task(player: LessonPlayer, in_words: bool, keys: Mapping[str, str]) -> Iter
     elif page.question is not None:
         case = page.focus.case if player.asked else ()
         yield Slide("question", (*steps, *task_of(player)), page.question.text, case)
-    elif isinstance(page.task, Demonstration) and not paragraphs_of(page.text):
+    elif isinstance(page.task, Demonstration) and not text_slides(page):
         yield Slide("text", tuple(steps) or (Passage("muted", player.say("watch")),))
 
 
@@ -101,6 +101,18 @@ def in_one_paragraph(run: list[Passage]) -> list[Passage]:
     if run and run[-1].tone == "step":
         return [Passage("muted", " ".join(passage.text for passage in run))]
     return run
+
+
+def text_slides(page: Page) -> list[Slide]:
+    """Return the slides of a page's text or captions, without its verdicts and its task."""
+    slides = list(paragraphs_of(page.text))
+    for passages in page.captions:
+        first, *others = passages
+        if others or first.tone != "plain":
+            slides.append(Slide("block", passages))
+        else:
+            slides += [Slide("text", (Passage("plain", part),), part) for part in _divided(first.text)]
+    return slides
 
 
 @lru_cache(maxsize=128)
@@ -157,7 +169,7 @@ def slide_counts(lesson: Lesson) -> list[int]:
     counts = []
     verdicts = 0
     for number, page in enumerate(lesson.pages):
-        paragraphs = len(paragraphs_of(page.text))
+        paragraphs = len(text_slides(page))
         has_task = bool(page.question or isinstance(page.task, Goal) or (page.task and not paragraphs))
         counts.append(max(1, verdicts + paragraphs + has_task))
         verdicts = 1 if isinstance(page.question, Quiz) else len(lesson.answered_by(number))

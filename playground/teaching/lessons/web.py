@@ -307,7 +307,7 @@ def _html(passages: Iterable[Passage]) -> str:
             continue
         if tone == "prose":
             parts.append(MARKDOWN.render(text))
-        elif tone in ("code", "drawing"):
+        elif tone in ("code", "drawing", "table"):
             parts.append(f'<pre class="{tone}">{escape(text)}</pre>')
         elif tone in BOXES:
             parts.append(f'<p class="{tone}"><b role="img" aria-label="{escape(label)}">{BOXES[tone]}</b> ')

@@ -1,0 +1,84 @@
+"""Finds the chaos script that an argument of `playground learn` names, and opens or checks its walkthrough.
+
+`playground.teaching.walkthroughs` is imported inside functions, because a lesson needs nothing of the reports.
+"""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
+from playground.io.input_file import read_text
+from playground.io.notices import inform
+from playground.io.terminal import confirm
+from playground.runs.scenarios.built_in import SCRIPT_SUFFIX, SCRIPTS, source_of
+from playground.teaching.lessons.catalogue import HOME
+from playground.teaching.lessons.check import Proof
+from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.progress import LessonSession
+
+if TYPE_CHECKING:
+    from playground.teaching.walkthroughs import Walkthrough
+
+
+def is_script_name(course: Course, word: str) -> bool:
+    """Return whether a word names a chaos script. Any word that can open a lesson keeps doing so."""
+    if course.has(word):
+        return False
+    if word.lower().endswith(SCRIPT_SUFFIX):
+        return True
+    is_example = word in SCRIPTS and course.folder == HOME
+    if not is_example and not os.path.isfile(word):
+        return False
+    return not any(hit.is_on_topic for hit in course.search(word))
+
+
+def open_script(name: str, options: dict[str, Any]) -> LessonSession:
+    """Run a script, warn about its misplaced captions, and return a reader's session with its walkthrough."""
+    from playground.teaching.walkthroughs import WalkthroughSession
+
+    walkthrough = _read(name, options, compares=True)
+    for warning in walkthrough.warnings:
+        inform(f"{visible(name)}, {warning}")
+
+    sitting = WalkthroughSession(walkthrough, name, read_again=lambda: _read(name, options, compares=True))
+    sitting.is_watched = options["watch"]
+    sitting.shows_warnings = not options["plain"]  # The screen covers what was printed before it opened.
+    return sitting
+
+
+def check_script(name: str, options: dict[str, Any]) -> Proof:
+    """Check that a script's run passes, and that no caption stands too early. The captions' text is not verified."""
+    walkthrough = _read(name, options, compares=False)
+    lesson = walkthrough.lesson
+    flaws = list(walkthrough.failures)
+    return Proof(lesson.name, lesson.cover.title, not flaws, [lesson.seed], [], flaws, list(walkthrough.warnings))
+
+
+def _read(name: str, options: dict[str, Any], *, compares: bool) -> Walkthrough:
+    """Build the walkthrough of a file or, if there is no such file, of the example with that name."""
+    from playground.runs.scenarios.scenario import load
+    from playground.teaching.walkthroughs import walkthrough_of
+
+    example = name.removesuffix(SCRIPT_SUFFIX)
+    if example in SCRIPTS and not Path(name).is_file():
+        text = source_of(example)
+        name = example
+    elif os.path.exists(name):
+        text = read_text(name)
+    else:
+        load(name)  # Raises the error of `playground run`, with its suggestion.
+        raise BadInput(f"{visible(name)} is not a chaos script")
+
+    return walkthrough_of(
+        text,
+        name,
+        seed=options["seed"],
+        settings=options["settings"],
+        profile=options["profile"],
+        compares=compares,
+        allows_programs=confirm,
+    )

@@ -1,0 +1,157 @@
+"""Builds the walkthrough of a chaos script from its text."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from hashlib import sha256
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from algorithms.machine import counted
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument, visible
+from playground.io.wording import join_with_and
+from playground.runs.playing.evidence import earned
+from playground.runs.playing.run import Run
+from playground.runs.playing.suspects import with_suspects_tested
+from playground.runs.reports.report import report_of
+from playground.runs.scenarios.chaos_script import WARM_UP, is_script
+from playground.runs.scenarios.compared_designs import Design, designs_of, first_design, unfixed_alternatives
+from playground.runs.scenarios.scenario import Scenario, read_file
+from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
+from playground.runs.steps.line import Line
+from playground.session.language.steps import Wait
+from playground.session.variation import as_options, format_for_title, key_of
+from playground.teaching.lessons.check import Flaw
+from playground.teaching.lessons.consent import ask_about_programs
+from playground.teaching.lessons.lesson import Cover, Lesson, Page, Setup
+from playground.teaching.lessons.passage import Passage
+from playground.teaching.walkthroughs.comments import Commentary, commentary_of
+from playground.teaching.walkthroughs.ending import (
+    comparison_slide,
+    describe_failure,
+    failed_checks,
+    result_slides,
+    verdict_of,
+)
+from playground.teaching.walkthroughs.pages import PageDraft, pages_of
+from playground.teaching.walkthroughs.panes import PaneChooser
+from playground.teaching.walkthroughs.stops import Position, Stop, early_captions, end_of, generated_stops, stops_at
+
+MOST_CAPTIONS = 500
+
+
+class Walkthrough(NamedTuple):
+    """A script as a lesson, with what its author should know."""
+
+    lesson: Lesson
+    warnings: tuple[Flaw, ...]
+    """The captions that stand too early."""
+    failures: tuple[Flaw, ...]
+    """The steps and checks that keep the run from passing."""
+    repeat: str
+    """The command that prints the run's full report."""
+
+
+def walkthrough_of(
+    text: str,
+    path: str = "walkthrough.chaos",
+    *,
+    seed: int | None = None,
+    settings: Sequence[str] = (),
+    profile: str | None = None,
+    compares: bool = True,
+    allows_programs: Callable[[str], bool] = lambda _: False,
+) -> Walkthrough:
+    """Run the script `text`, and return its walkthrough. Raises BadInput as `playground run` does, or RunFailed.
+
+    `path` names the script in messages, and is not opened. `seed`, `settings` and `profile` are the options of
+    `playground run`. A script with `compare` plays its first configuration, and ends with the comparison of all unless
+    `compares` is false. `allows_programs` is asked before any program starts.
+    """
+    original = read_file(text, path, settings)
+    if not is_script(text, path):
+        raise BadInput(f"{visible(path)} is a TOML scenario, but a walkthrough needs a chaos script")
+    original = replace(original, typed=as_argument(path)).with_profile(profile)
+    commentary = commentary_of(text)
+    if len(commentary.captions) > MOST_CAPTIONS:
+        count = len(commentary.captions)
+        raise BadInput(f"{original.where}: a walkthrough can have at most {MOST_CAPTIONS} captions, not {count:,}")
+
+    alternatives = original.source.alternatives if original.source else ()
+    designs = designs_of(alternatives, original.where) if alternatives else []
+    own_settings = (*settings, *first_design(unfixed_alternatives(alternatives, settings)))
+    scenario = _variant(original, settings, own_settings[len(settings) :])
+    variants = {design: _variant(original, settings, design) for design in designs if compares}
+
+    seed = scenario.seed if seed is None else seed
+    setup = Setup(scenario.drawn_for_seed(seed).spec, seed)
+    title = scenario.question or scenario.name
+    cover = Cover(scenario.name, title, about=f"A walkthrough of {scenario.name}, with seed {seed}.", order=0)
+    lesson = Lesson(cover, (Page(0, setup=setup),), (seed,), edition=sha256(text.encode()).hexdigest()[:16])
+    ask_about_programs(lesson, allows_programs)
+
+    with Run.guarded(scenario, seed) as run:
+        result = run.play().result()
+    result = with_suspects_tested(run.with_overview(earned(run, result)), scenario)
+    report = report_of(result)
+
+    stops = stops_at(commentary.captions, run) if commentary.captions else generated_stops(run)
+    ending = [*result_slides(report)]
+    if variants:
+        ending.append(comparison_slide(variants, seed))
+    drafts = [
+        PageDraft(_first_position(run, stops), _introduction(commentary, run, own_settings, designs)),
+        *(PageDraft(stop.position, ((Passage("plain", stop.text),),), stop.line) for stop in stops),
+        PageDraft(end_of(run), tuple(ending)),
+    ]
+    first_page, *other_pages = pages_of(drafts, run, PaneChooser(run, result.background))
+    warm_up = Line(0, Wait(drafts[0].position.at))
+    first_page = replace(first_page, setup=setup, preparation=(warm_up,))
+
+    return Walkthrough(
+        lesson=replace(lesson, pages=(first_page, *other_pages), verdict=verdict_of(report)),
+        warnings=tuple(early_captions(stops, run)) if commentary.captions else (),
+        failures=tuple(Flaw(0, describe_failure(entry), []) for entry in failed_checks(report)),
+        repeat=result.repeat,
+    )
+
+
+def _variant(original: Scenario, settings: Sequence[str], design: Design) -> Scenario:
+    """Return the script with `settings` and one configuration of its comparison, which has priority over them."""
+    if not design:
+        return edited(original, settings)
+    compared = set(map(key_of, design))
+    others = [setting for setting in settings if key_of(setting) not in compared]
+    where = f"with {format_for_title(design)}"
+    variant = edited(original, (*others, *design), where)
+    refuse_too_few_nodes(variant, where)
+    return variant
+
+
+def _first_position(run: Run, stops: Sequence[Stop]) -> Position:
+    """Return the position of the introduction: after the cluster has booted, unless something happens before that."""
+    end = end_of(run)
+    limits = [WARM_UP, end.at, *(stop.position.at for stop in stops[:1])]
+    if end.commands:
+        limits.append(run.session.interventions[0].at)
+    return Position(min(limits), commands=0)
+
+
+def _introduction(
+    commentary: Commentary, run: Run, settings: Sequence[str], designs: Sequence[Design]
+) -> tuple[tuple[Passage, ...], ...]:
+    """Return the first slides: the script's own introduction, and the settings that differ from the script's."""
+    paragraphs = list(commentary.introduction)
+    if not paragraphs:
+        spec = run.scenario.spec
+        services = join_with_and([service.name for service in spec.services])
+        paragraphs.append(f"The cluster runs {services} on {counted(len(spec.nodes), 'server')}.")
+
+    if settings:
+        paragraphs.append(f"This walkthrough plays the run with {format_for_title(settings)}.")
+    if other := next((design for design in designs if not set(design) <= set(settings)), None):
+        options = as_options(other).strip()
+        paragraphs[-1] += f" The script compares {len(designs)} configurations. To play another, add `{options}`."
+    return tuple((Passage("plain", visible(paragraph)),) for paragraph in paragraphs)

@@ -1,0 +1,76 @@
+"""Formats the end of a walkthrough: the headline of the run's report, and the script's comparison."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from playground.debug.reports.comparison_table import ComparisonTable
+from playground.debug.travel.differences import Column
+from playground.io.escaping import visible
+from playground.runs.playing.shortcuts import needs_invariants
+from playground.runs.reports.check_entries import CheckEntry
+from playground.runs.reports.headline import closing_words
+from playground.runs.reports.report import RunReport
+from playground.runs.scenarios.compared_designs import Design, heading_of
+from playground.runs.scenarios.scenario import Scenario
+from playground.search.sweeps.batch import run_seed
+from playground.session.language.steps import Expect, ExpectFor, WaitUntil
+from playground.teaching.lessons.passage import Passage
+
+COMPARED_SEEDS = 5
+"""As in `playground run`, so that both give the same table."""
+TABLE_WIDTH = 76
+"""The columns of text on the smallest screen."""
+
+
+def verdict_of(report: RunReport) -> Passage:
+    """Return the outcome of the run in one line."""
+    result = report.result
+    if result.outcome == "pass":
+        return Passage("good", visible(closing_words(result, verbose=True)), "Passed:")
+    failed = [visible(entry.label) for entry in failed_checks(report)]
+    return Passage("bad", "; ".join(failed), "Undecided:" if result.is_undecided else "Failed:")
+
+
+def failed_checks(report: RunReport) -> list[CheckEntry]:
+    """Return the checks and steps that keep the run from passing."""
+    return [entry for entry in report.checks if entry.label and entry.sign in ("fail", "unknown")]
+
+
+def describe_failure(entry: CheckEntry) -> str:
+    """Format a failed check or step with its first detail."""
+    heading = entry.label + entry.summary
+    return visible(f"{heading} ({entry.details[0]})" if entry.details else heading)
+
+
+def result_slides(report: RunReport) -> Iterator[tuple[Passage, ...]]:
+    """Yield a slide for each failure and for each paragraph of the headline."""
+    for entry in failed_checks(report):
+        label = "Failed:" if entry.sign == "fail" else "Undecided:"
+        yield (Passage("bad", describe_failure(entry), label),)
+
+    paragraphs = [*report.points, *report.headline]
+    if not paragraphs and report.result.outcome == "pass":
+        paragraphs = [closing_words(report.result, verbose=True)]
+    for paragraph in paragraphs:
+        yield (Passage("ask", visible(paragraph), "Result:"),)
+
+
+def comparison_slide(variants: dict[Design, Scenario], first_seed: int) -> tuple[Passage, ...]:
+    """Run each configuration under the same seeds, and return the table that compares them."""
+    seeds = range(first_seed, first_seed + COMPARED_SEEDS)
+    is_lean = not any(map(needs_invariants, variants.values()))
+    columns = [_column(design, replace(variant, is_lean=is_lean), seeds) for design, variant in variants.items()]
+
+    steps = [line.step for line in next(iter(variants.values())).lines]
+    has_goal = any(isinstance(step, Expect | ExpectFor | WaitUntil) for step in steps)
+    table = ComparisonTable(columns, shows_verdicts=has_goal, designs=list(variants), with_impact=True)
+    heading = Passage("ask", f"{len(columns)} configurations, with {len(seeds)} seeds each", "Comparison:")
+    return heading, Passage("table", "\n".join(map(visible, table.lines(TABLE_WIDTH))))
+
+
+def _column(design: Design, variant: Scenario, seeds: Sequence[int]) -> Column:
+    results = [run_seed(variant, seed, with_fault_phase=True, with_incidents=True) for seed in seeds]
+    return Column(heading_of(design), [result.details.run._replace(repeat=result.repeat) for result in results])

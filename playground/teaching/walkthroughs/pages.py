@@ -1,0 +1,82 @@
+"""Cuts a finished run into the pages of a lesson, one for each stop."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from algorithms.machine import counted
+from playground.runs.playing.run import Run
+from playground.runs.steps.line import Line
+from playground.session.language import parse
+from playground.session.language.steps import At, StepAction, Wait
+from playground.teaching.lessons.lesson import Demonstration, Page, RunExcerpt
+from playground.teaching.lessons.passage import Passage
+from playground.teaching.walkthroughs.panes import PaneChooser
+from playground.teaching.walkthroughs.results import StepResult, results_of
+from playground.teaching.walkthroughs.stops import Position
+
+MOST_RESULTS = 6
+"""The most results below one caption. Failures have priority."""
+
+
+class PageDraft(NamedTuple):
+    """The position of a page, its slides, and the line of its caption in the script (0 if it is generated)."""
+
+    position: Position
+    slides: tuple[tuple[Passage, ...], ...]
+    line: int = 0
+
+
+def pages_of(drafts: Sequence[PageDraft], run: Run, panes: PaneChooser) -> list[Page]:
+    """Give each draft its picture, the results of the steps before it, and the commands up to the next one."""
+    results: list[list[StepResult]] = [[] for _ in drafts]
+    positions = [draft.position for draft in drafts]
+    for result in results_of(run):
+        results[_page_of(result, drafts, positions)].append(result)
+
+    pages = []
+    for draft, end, found in zip(drafts, [*positions[1:], positions[-1]], results, strict=True):
+        in_panel = [result for result in found if result.request_id in panes.panel_requests]
+        pages.append(
+            Page(
+                line=draft.line,
+                captions=draft.slides,
+                results=_abridged([result.passage for result in found if result not in in_panel]),
+                responses=tuple(result.passage for result in in_panel),
+                focus=panes.focus_at(draft.position, end),
+                task=_excerpt(run, draft.position, end),
+            )
+        )
+    return pages
+
+
+def _page_of(result: StepResult, drafts: Sequence[PageDraft], positions: Sequence[Position]) -> int:
+    """Return the first page at or after a result. Of several at that position, it is the one just above its step."""
+    page = min(bisect_left(positions, result.position), len(drafts) - 1)
+    for later in range(page + 1, len(drafts)):
+        if positions[later] != positions[page] or not 0 < drafts[later].line < result.line:
+            break
+        page = later
+    return page
+
+
+def _abridged(results: list[Passage]) -> tuple[Passage, ...]:
+    if len(results) <= MOST_RESULTS:
+        return tuple(results)
+    by_priority = sorted(range(len(results)), key=lambda index: (results[index].tone != "bad", -index))
+    kept = [results[index] for index in sorted(by_priority[: MOST_RESULTS - 1])]
+    return Passage("muted", f"({counted(len(results) - len(kept), 'other result')} not shown)"), *kept
+
+
+def _excerpt(run: Run, start: Position, end: Position) -> Demonstration | None:
+    """Return the part of the run between two positions, or None if they are equal."""
+    if start == end:
+        return None
+    commands = tuple(run.session.interventions[start.commands : end.commands])
+    lines = [Line(0, At(command.at, (StepAction(parse(command.text)),))) for command in commands]
+    idle_since = commands[-1].at if commands else start.at
+    if idle_since < end.at:
+        lines.append(Line(0, Wait(end.at - idle_since)))
+    return Demonstration(tuple(lines), excerpt=RunExcerpt(commands, end.at))

@@ -1,0 +1,61 @@
+"""Chooses what a walkthrough draws: its tiles, and the pane below them at each stop."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from playground.runs.playing.run import Run
+from playground.session.default_cluster import TILES
+from playground.session.plugin.client_panel import KEY, column_of
+from playground.teaching.lessons.lesson import Focus, LowerPane
+from playground.teaching.walkthroughs.stops import Position
+
+
+class PaneChooser:
+    """Chooses the panes for one finished run. The `background` services get no tile."""
+
+    def __init__(self, run: Run, background: Collection[str]) -> None:
+        self._run = run
+        self._tiles = _tiles_of(run, background)
+        self.panel_requests = _panel_requests(run, self._tiles)
+        """The ids of the requests whose responses the client panel shows."""
+
+        request_ids = run.session.answers.ids_by_place()
+        self._panes: dict[int, LowerPane] = {}
+        """By the index of a command: the pane that shows its outcome."""
+        for given in run.given_commands():
+            if request_ids.get(given.place) in self.panel_requests:
+                self._panes[given.place] = LowerPane("clients", KEY)
+            elif given.is_fault:
+                self._panes[given.place] = LowerPane("impact")
+
+    def focus_at(self, position: Position, end: Position) -> Focus:
+        """Return the focus of a page that runs up to `end`. Its pane has the outcome of the latest request or fault.
+
+        If the page starts with a command that the script follows, its run is shown step by step.
+        """
+        latest = max((place for place in self._panes if place < position.commands), default=None)
+        below = LowerPane() if latest is None else self._panes[latest]
+        pane = "overview" if len(self._tiles) > 1 else ""
+        follows = any(step.number == position.commands < end.commands for step in self._run.script.followed.values())
+        return Focus(pane=pane, tiles=self._tiles, below=below, hidden=("steps",), follows=follows)
+
+
+def _tiles_of(run: Run, background: Collection[str]) -> tuple[str, ...]:
+    """Return as many services as the dashboard shows. Those that the script sends requests to have priority."""
+    services = [service.name for service in run.scenario.spec.services if service.name not in background]
+    requests = run.session.answers.requests
+    addressed = {requests[request.request_id].service for request in run.script.asked}
+    chosen = sorted(services, key=lambda service: service not in addressed)[:TILES]
+    return tuple(service for service in services if service in chosen)
+
+
+def _panel_requests(run: Run, tiles: Collection[str]) -> set[int]:
+    session = run.session
+    columns = {spec.name: column_of(session.world, spec) for spec in session.spec.services if spec.name in tiles}
+    request_ids = set()
+    for request_id, ask in session.answers.requests.items():
+        column = columns.get(ask.service or "")
+        if column is not None and column.operation(ask) is not None:
+            request_ids.add(request_id)
+    return request_ids

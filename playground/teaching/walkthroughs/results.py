@@ -1,0 +1,89 @@
+"""Formats what a script's steps have found: their expectations, their `show` values and their responses."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from rich.cells import cell_len, set_cell_size
+
+from algorithms.machine import Failed, Unknown
+from playground.io.escaping import brief, visible
+from playground.runs.playing.run import Run
+from playground.runs.steps.show import ReportBlock
+from playground.session.requests import comparable
+from playground.status.words import in_tenths
+from playground.teaching.lessons.passage import Passage
+from playground.teaching.lessons.prediction import rounded
+from playground.teaching.walkthroughs.stops import Position, start_of
+
+
+class StepResult(NamedTuple):
+    """Something that a step has found at a position in the run."""
+
+    position: Position
+    line: int
+    """The step's line in the script."""
+    passage: Passage
+    request_id: int | None = None
+    """Set if the result is the response to this request."""
+
+
+def results_of(run: Run) -> list[StepResult]:
+    """Return the results of a finished run's steps, in the order in which they became known."""
+    results = [*_responses(run), *_shown_values(run), *_claims(run)]
+    return sorted(results, key=lambda result: (result.position, result.line))
+
+
+def _claims(run: Run) -> Iterator[StepResult]:
+    commands_before = {line.number: start_of(run, index).commands for index, line in enumerate(run.scenario.lines)}
+    for claim in run.script.checked_claims():
+        if claim.held:
+            passage = Passage("good", visible(claim.text), "Met:")
+        else:
+            passage = Passage("bad", visible(f"{claim.text} ({claim.detail})"), f"Failed at {in_tenths(claim.at)}:")
+        yield StepResult(Position(claim.at, commands_before.get(claim.line, 0)), claim.line, passage)
+
+
+def _shown_values(run: Run) -> Iterator[StepResult]:
+    script = run.script
+    counts = [*(start.shown for start in script.starts.values()), len(script.shown)]
+    for index, line in enumerate(run.scenario.lines):
+        blocks = script.shown[counts[index] : counts[index + 1]]
+        # The tables of one step share their summary.
+        for passage in dict.fromkeys(map(_format_block, blocks)):
+            yield StepResult(start_of(run, index), line.number, passage)
+
+
+def _format_block(block: ReportBlock) -> Passage:
+    label = f"At {in_tenths(block.at)}:"
+    if block.summary or not block.columns:
+        return Passage("plain", visible(block.summary or " ".join(block.lines)), label)
+    lines = [f"{label} {block.label}", *_aligned([block.columns, *block.rows]), *block.lines]
+    return Passage("table", "\n".join(map(visible, lines)))
+
+
+def _aligned(rows: Sequence[Sequence[str]]) -> Iterator[str]:
+    widths = [max(map(cell_len, column)) for column in zip(*rows, strict=True)]
+    for row in rows:
+        yield "  ".join(map(set_cell_size, row, widths)).rstrip()
+
+
+def _responses(run: Run) -> Iterator[StepResult]:
+    """Yield the outcome of each request in the script's sequence that has ended before the last step did."""
+    session = run.session
+    end = run.recording_before_settling.until
+    for request in run.script.asked:
+        outcome = session.answers.outcome(request.request_id)
+        ended_at = session.world.answered_at.get(request.request_id)
+        if outcome is None or ended_at is None or ended_at > end:
+            continue
+        ask = session.answers.requests[request.request_id]
+        text = brief(rounded(comparable(ask, outcome, session.system(ask.service or ""))))
+        if isinstance(outcome, Failed | Unknown):
+            text += f" ({visible(outcome.reason)})"
+        command = request.text
+        if len(session.spec.services) == 1:
+            command = command.removeprefix(f"{ask.service}: ")
+        passage = Passage("muted", f"{brief(command)}: {text}")
+        yield StepResult(Position(ended_at, 0), request.line, passage, request.request_id)

@@ -1,0 +1,77 @@
+"""The pane below a scene's tiles: the dashboard's impact table or its client panel, without their keys.
+
+The terminal and the web page share this.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from msgspec.structs import replace
+from textual.geometry import Region
+
+from playground.teaching.lessons import LessonPlayer
+from playground.teaching.lessons.lesson import LowerPane
+from playground.teaching.lessons.slides import Slide
+from tui.dashboard import layout
+from tui.dashboard.board import paint_part
+from tui.dashboard.client_panel import draw_client_panel
+from tui.dashboard.cost_rows import count_rows
+from tui.dashboard.picture import Picture, Viewpoint
+from tui.drawing.canvas import Canvas
+from tui.drawing.names import color_names
+from tui.drawing.style import Look
+from tui.live.live import LiveRun
+from tui.views.lesson_layout import TUTOR
+
+LOWER_PANE = "lower-pane"
+"""The pane's name in a layout."""
+
+MOST_ACTIONS = 4
+"""The most rows for actions in the impact table. It collapses older ones."""
+PANEL_BORDERS = 2
+FULL_PANEL = 10
+"""The rows of a client panel that also has the replicas and explanations."""
+SMALLEST_PANE = 3
+
+
+def pane_of(player: LessonPlayer, slide: Slide) -> LowerPane:
+    """Return the pane for a slide of the player's page. A table that replaces the picture has none."""
+    return LowerPane() if slide.case else player.lesson.pane_below(player.number)
+
+
+def pane_rows(pane: LowerPane, run: LiveRun, view: Viewpoint, room: int) -> int:
+    """Return the pane's rows, which are at most `room`. They are 0 if it does not fit, or has nothing to show yet."""
+    wanted = 0
+    if pane.name == "impact" and (actions := count_rows(run)):
+        wanted = layout.COSTS_FRAME + min(actions, MOST_ACTIONS)
+    elif pane.name == "clients" and (requests := view.client_panel.responses(run).rows(view.cost_table_services)):
+        wanted = FULL_PANEL if room >= FULL_PANEL else PANEL_BORDERS + len(requests)
+    return min(wanted, room) if room >= SMALLEST_PANE else 0
+
+
+def with_pane(place: Callable[[int], dict[str, Region]], width: int, height: int, rows: int) -> dict[str, Region]:
+    """Add a pane of so many rows below the picture. `place` returns the other regions for a given height."""
+    regions = place(height - rows)
+    if not rows:
+        return regions
+
+    caption = regions[TUTOR]
+    if caption.width < width:  # The caption stands beside the picture.
+        return regions | {LOWER_PANE: Region(0, height - rows, width, rows)}
+    if set(regions) <= {TUTOR, layout.STORY}:  # The caption has displaced the picture.
+        return place(height)
+    return regions | {LOWER_PANE: Region(0, caption.y, width, rows), TUTOR: caption.translate((0, rows))}
+
+
+def paint_pane(pane: LowerPane, picture: Picture, size: tuple[int, int], look: Look) -> Canvas:
+    """Paint the pane. It offers no keys and no clicks, because a lesson cannot select cells or replay responses."""
+    picture = replace(picture, view=replace(picture.view, keys={}))
+    if pane.name == "impact":
+        canvas = paint_part(layout.COSTS, picture, size, look)
+    else:
+        canvas = Canvas.blank(*size, look, picture.machines)
+        draw_client_panel(canvas, picture)
+        color_names(canvas.page, picture.servers, look)
+    canvas.marks.targets.clear()
+    return canvas
