@@ -74,6 +74,7 @@ nav:
       - guide/sharing-on-the-web.md
       - course.md
       - guide/lessons.md
+      - guide/walkthroughs.md
       - guide/labs.md
       - teaching.md
       - guide/windows-and-macos.md

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
-from playground.runs.scenarios.built_in import LABS, SCRIPT_SUFFIX, SUFFIX, is_built_in
+from playground.runs.scenarios.built_in import LABS, SCRIPT_SUFFIX, SCRIPTS, SUFFIX, is_built_in
 from playground.session.default_cluster import CLUSTERS
 from playground.session.language import parse_step
 from playground.session.plugin.catalogue import system_called
@@ -19,7 +19,8 @@ from playground.teaching.lessons import names as lesson_names
 
 WITH_SETTINGS = ("run", "play", "sweep", "open", "share", "blame", "shrink")
 FOR_SCENARIOS = (*WITH_SETTINGS, "why", "trace", "diff", "export", "coverage", "web")
-FOR_OTHER_THINGS = ("replay", "check", "test", "learn", "lab")
+NOT_FOR_SCRIPTS = ("replay", "check", "test", "lab")
+FOR_OTHER_THINGS = (*NOT_FOR_SCRIPTS, "learn")
 ALL = (*FOR_SCENARIOS, *FOR_OTHER_THINGS)
 
 BEGINNING = 4096
@@ -65,7 +66,8 @@ def meanings_of(word: str) -> list[ArgumentGuess]:
 
 def _meanings_of_name(name: str) -> Iterator[ArgumentGuess]:
     if is_built_in(name):
-        yield ArgumentGuess("a scenario", f"playground run {name}", FOR_OTHER_THINGS)
+        refused_by = NOT_FOR_SCRIPTS if name in SCRIPTS else FOR_OTHER_THINGS
+        yield ArgumentGuess("a scenario", f"playground run {name}", refused_by)
     if system_called(name):
         yield ArgumentGuess("a built-in system", f"playground run {name}", ("replay", "check", "test"))
     if name in lesson_names():
@@ -81,7 +83,7 @@ def _meaning_of_file(path: str) -> ArgumentGuess | None:
     if beginning.startswith("{") and f'"{FORMAT}"' in beginning:
         return ArgumentGuess("a saved run", f"playground open {file}", ("play", "check", "learn", "lab"))
     if suffix == SCRIPT_SUFFIX:
-        return ArgumentGuess("a chaos script", f"playground run {file}", FOR_OTHER_THINGS)
+        return ArgumentGuess("a chaos script", f"playground run {file}", NOT_FOR_SCRIPTS)
     if suffix == SUFFIX:  # `test` takes one that it has saved.
         return ArgumentGuess("a TOML file, not a recording or history", f"playground run {file}", ("replay", "check"))
     if suffix == ".py":

@@ -445,9 +445,8 @@ class LessonView:
         return with_pane(place, width, height, rows)
 
     def _paint_pane(self, _: str, size: Size, look: Look) -> Canvas:
-        picture = self._pane_board.take_live_picture(
-            self._board.past or self.run, self._board.viewpoint, perf_counter()
-        )
+        run = self._board.past or self.run
+        picture = self._pane_board.take_live_picture(run, self._board.viewpoint, perf_counter())
         return paint_pane(self._pane, picture, size, look)
 
     # ------------------------------------------------------------ keys

@@ -48,9 +48,7 @@ def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     course = Course(options["course"], options["lang"])
     if any(is_script_name(course, word) for word in lessons):
         return _walk_through(course, lessons, mode, options)
-    for key, option in SCRIPT_OPTIONS.items():
-        if options.get(key) not in (None, ()):
-            raise BadInput(f"{option} requires a chaos script, as in playground learn FILE.chaos")
+    _reject_script_options(options)
 
     note = ""
     if mode in ("", "plain", "text", "html"):  # A guess may choose what is shown, but not whose progress is reported.
@@ -76,6 +74,12 @@ def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     else:
         return _play(course, lessons[0], options, note)
     return 0
+
+
+def _reject_script_options(options: dict[str, Any]) -> None:
+    for key, option in SCRIPT_OPTIONS.items():
+        if options.get(key) not in (None, ()):
+            raise BadInput(f"{option} requires a chaos script, as in playground learn FILE.chaos")
 
 
 def _walk_through(course: Course, names: tuple[str, ...], mode: str, options: dict[str, Any]) -> int:

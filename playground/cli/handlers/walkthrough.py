@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -40,6 +41,8 @@ def open_script(name: str, options: dict[str, Any]) -> LessonSession:
     """Run a script, warn about its misplaced captions, and return a reader's session with its walkthrough."""
     from playground.teaching.walkthroughs import WalkthroughSession
 
+    if sys.stderr.isatty():  # A comparison can take many seconds.
+        inform(f"running {visible(name)} to prepare its walkthrough")
     walkthrough = _read(name, options, compares=True)
     for warning in walkthrough.warnings:
         inform(f"{visible(name)}, {warning}")

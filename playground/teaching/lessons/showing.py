@@ -72,10 +72,8 @@ def _shown(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
             return {"follows": True, "followed": entry.text}
         case "hide":
             return {"hidden": (*(shown.hidden or ()), *_details(entry, place))}
-        case "modulo" | "case" | "sequence" | "replicas":
+        case "modulo" | "case" | "sequence" | "replicas" | "below":
             return _sketch(entry, shown, place)
-        case "below":
-            return {"below": _lower_pane(entry, place)}
         case "press":
             return {"press": _key(entry, place)}
         case "key" | "events" | "operations":
@@ -126,7 +124,9 @@ def _key(entry: Entry, place: Place) -> str:
 
 
 def _sketch(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
-    """What takes the place of the cluster's picture."""
+    """What takes the place of the cluster's picture, or of its lowest rows."""
+    if entry.word == "below":
+        return {"below": _lower_pane(entry, place)}
     if entry.word == "sequence":
         return {"ends_sequence": True} if entry.text == "off" else {"sequence": _columns(entry, place)}
     if entry.word == "replicas":

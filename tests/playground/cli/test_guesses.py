@@ -61,7 +61,7 @@ def test_a_guess_does_what_was_meant(guess, meant):
 @pytest.mark.parametrize(
     ("guess", "advice"),
     [
-        *((f"{command} a.chaos", "playground run a.chaos") for command in ("", "test", "replay", "check", "learn")),
+        *((f"{command} a.chaos", "playground run a.chaos") for command in ("", "test", "replay", "check")),
         *((f"{command} history.edn", "playground check history.edn") for command in ("", "run", "replay")),
         *((f"{command} saved.json", "playground open saved.json") for command in ("", "play", "check")),
         *((f"{command} acks", "playground run acks") for command in ("", "test", "replay", "learn --check")),
