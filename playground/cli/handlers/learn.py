@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 
 from playground.cli.handlers.screen import announce
-from playground.cli.handlers.walkthrough import check_script, is_script_name, open_script
+from playground.cli.handlers.walkthrough import are_scripts, check_script, open_script
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.input_file import replies
@@ -39,19 +39,20 @@ LABS = Phrases(ENGLISH)("labs")
 PRACTICE = "For exam-style practice questions: playground practice"
 ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("check",), "name": ("record",)}
 SCRIPT_OPTIONS = {"seed": "--seed", "settings": "--set", "profile": "--profile"}
-NOT_FOR_SCRIPTS = ("progress", "record", "new", "catalogue", "seeds")
+NOT_FOR_SCRIPTS = ("progress", "record", "catalogue", "seeds")
 
 
 def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     """Do what the mode among the `options` asks for. Returns the exit code."""
     mode = _mode(options)
     course = Course(options["course"], options["lang"])
-    if any(is_script_name(course, word) for word in lessons):
-        return _walk_through(course, lessons, mode, options)
+    may_be_topic = mode in ("", "plain", "text", "html")  # A guess may choose what is shown, but not whose progress.
+    if mode != "new" and are_scripts(course, lessons, may_be_topic=may_be_topic):
+        return _walk_through(lessons, mode, options)
     _reject_script_options(options)
 
     note = ""
-    if mode in ("", "plain", "text", "html"):  # A guess may choose what is shown, but not whose progress is reported.
+    if may_be_topic:
         lessons, note = _by_topic(course, lessons)
     if mode != "new" and options["course"] is None:
         lessons = tuple(map(_lesson_for, lessons))
@@ -82,13 +83,11 @@ def _reject_script_options(options: dict[str, Any]) -> None:
             raise BadInput(f"{option} requires a chaos script, as in playground learn FILE.chaos")
 
 
-def _walk_through(course: Course, names: tuple[str, ...], mode: str, options: dict[str, Any]) -> int:
+def _walk_through(names: tuple[str, ...], mode: str, options: dict[str, Any]) -> int:
     """Do what the mode requests with the walkthroughs of chaos scripts. Return the exit code."""
     for option in NOT_FOR_SCRIPTS:
         if options[option]:
             raise BadInput(f"--{option} is for lessons, and does not apply to a chaos script")
-    if not all(is_script_name(course, name) for name in names):
-        raise BadInput("expected either lessons or chaos scripts, but not both")
     if mode == "check":
         return _report_proofs([check_script(name, options) for name in names], options["json"])
     if len(names) > 1:

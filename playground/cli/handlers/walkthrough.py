@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -16,6 +17,7 @@ from playground.io.input_file import read_text
 from playground.io.notices import inform
 from playground.io.terminal import confirm
 from playground.runs.scenarios.built_in import SCRIPT_SUFFIX, SCRIPTS, source_of
+from playground.session.plugin.catalogue import system_called
 from playground.teaching.lessons.catalogue import HOME
 from playground.teaching.lessons.check import Proof
 from playground.teaching.lessons.library import Course
@@ -25,16 +27,24 @@ if TYPE_CHECKING:
     from playground.teaching.walkthroughs import Walkthrough
 
 
-def is_script_name(course: Course, word: str) -> bool:
-    """Return whether a word names a chaos script. Any word that can open a lesson keeps doing so."""
-    if course.has(word):
-        return False
-    if word.lower().endswith(SCRIPT_SUFFIX):
+def are_scripts(course: Course, words: Sequence[str], *, may_be_topic: bool) -> bool:
+    """Return whether the arguments name chaos scripts. Words that can open a lesson keep doing so.
+
+    Raises BadInput if they mix scripts and lessons.
+    """
+    has_suffix = [word.lower().endswith(SCRIPT_SUFFIX) and not course.has(word) for word in words]
+    if any(has_suffix) and not all(has_suffix):
+        raise BadInput(f"expected either lessons or chaos scripts ({SCRIPT_SUFFIX}), but not both")
+    if any(has_suffix):
         return True
-    is_example = word in SCRIPTS and course.folder == HOME
-    if not is_example and not os.path.isfile(word):
+    if len(words) != 1:
         return False
-    return not any(hit.is_on_topic for hit in course.search(word))
+
+    (word,) = words
+    is_example = word in SCRIPTS and course.folder == HOME
+    if course.has(word) or system_called(word) or not (is_example or os.path.isfile(word)):
+        return False
+    return not (may_be_topic and any(hit.is_on_topic for hit in course.search(word)))
 
 
 def open_script(name: str, options: dict[str, Any]) -> LessonSession:

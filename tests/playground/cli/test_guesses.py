@@ -64,7 +64,7 @@ def test_a_guess_does_what_was_meant(guess, meant):
         *((f"{command} a.chaos", "playground run a.chaos") for command in ("", "test", "replay", "check")),
         *((f"{command} history.edn", "playground check history.edn") for command in ("", "run", "replay")),
         *((f"{command} saved.json", "playground open saved.json") for command in ("", "play", "check")),
-        *((f"{command} acks", "playground run acks") for command in ("", "test", "replay", "learn --check")),
+        *((f"{command} acks", "playground run acks") for command in ("", "test", "replay")),
         *((f"{command} kill leader", "| playground run -") for command in ("", "run")),
         ("run 'kill leader for 2s'", "| playground run -"),
         ("plain.py", "playground test plain.py"),

@@ -24,9 +24,9 @@ RAFT = 'set services=["raft"]\nset nodes=3\nset workload.until=1ms\n'
 MILLISECOND = SECOND // 1000
 OVERLAPPING_STEPS = (
     "kill leader for 300ms", "kill random", "restart all", "every 200ms for 600ms pause random for 100ms", "wait 250ms",
-    "when leader(raft) changes isolate it for 200ms", "after 100ms put x 1", "get x", "at 1.2s pause follower for 400ms",
+    "when leader(raft) changes isolate it for 200ms", "after 100ms put x 1", "at 1.2s pause follower for 400ms",
     "at 1.6s calm", "let old = follower", "wait until leader(raft) within 1s", "add node", "expect term(raft) < 3",
-    "kill n1 for 150ms then kill n2", "every 100ms for 300ms put y 2", "show term(raft)", "follow put z 3",
+    "kill n1 for 150ms then kill n2", "every 100ms for 300ms put y 2", "show term(raft)", "follow put z 3", "get x",
 )  # fmt: skip
 
 

@@ -17,6 +17,7 @@ from playground.session.language import grammar
 from playground.session.origin import MOST_KEPT
 from playground.session.spec_tables import LONGEST_NAME
 from playground.teaching.lessons import grading, tasks
+from playground.teaching.walkthroughs.building import MOST_CAPTIONS
 
 
 def limits() -> Iterator[Limit]:
@@ -42,6 +43,7 @@ def _of_files() -> Iterator[Limit]:
     yield Limit("the solution or record of a lesson", size(grading.LARGEST))
     yield Limit("virtual time that such a solution lets pass", f"{grading.LONGEST // 1_000_000} s")
     yield Limit("options of a question in a lesson", f"{tasks.MOST_OPTIONS}")
+    yield Limit("captions in a walkthrough", f"{MOST_CAPTIONS}")
     yield Limit("waiting for the writer of a named pipe", f"{input_file.PIPE_TIMEOUT:g} s")
 
 
