@@ -8,7 +8,6 @@ from typing import NamedTuple
 from playground.figures.meter import ServiceMeter
 from playground.figures.recovery import RecoveryWork
 from playground.session.session import Session
-from playground.status.group_history import GroupHistory
 from playground.status.state import ServiceState
 from playground.status.summary_rows import SummaryValue
 from playground.status.timeline import Leadership
@@ -45,8 +44,6 @@ class EndState(NamedTuple):
     """The work that is still waiting on running servers, by kind."""
     own_rows: Sequence[SummaryValue]
     """The rows that the system adds to a report's summary."""
-    groups: Sequence[GroupHistory] = ()
-    """The coordinators and rebalances of the consumer groups."""
 
     def leader_at(self, at: int) -> str:
         """Return the leader just before the commands of the instant `at`; empty if there was none."""
@@ -78,7 +75,6 @@ def end_state_of(session: Session, service: str, recovery: RecoveryWork, meter: 
         recovery_finished_at=dict(recovery.finished_at),
         recovery_pending=inspection.recovery_pending(session.world, service),
         own_rows=tuple(own_rows),
-        groups=tuple(inspection.group_histories(ledger)),
     )
 
 

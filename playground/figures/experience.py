@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from nodes.observation import Observation
 from playground.checks.verdict import LINEARIZABLE, CheckResult
+from playground.figures.group_meter import GroupMeter
 from playground.figures.measure.history import HistoryRecorder, RequestHistory
 from playground.figures.measure.intervals import Interval, covered
 from playground.figures.measure.load import LoadLog
@@ -27,6 +28,7 @@ from playground.figures.meter import ServiceMeter
 from playground.figures.record import ServiceFigures
 from playground.session.plugin.checking import Checker, Checking
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Misread, Unread, time_behind
+from playground.status.group_history import GroupHistory
 from playground.status.slow_threshold import LONG
 from playground.status.timeline import Leadership
 
@@ -58,6 +60,8 @@ class Experience(NamedTuple):
     """The load over time, if a report shows it: with a capacity, or after an overload."""
     stale_clients: Sequence[str] = ()
     """The client of each stale read."""
+    groups: Sequence[GroupHistory] = ()
+    """The history of each consumer group."""
 
     @property
     def outages(self) -> Sequence[Interval]:
@@ -197,6 +201,8 @@ class Measurement:
         self._stale_reads_seen = 0
         self._stale_at: deque[int] = deque(maxlen=most)
         self._stale_clients: deque[str] = deque(maxlen=most)
+        self.groups: GroupMeter | None = None
+        """The source of `Experience.groups`. It needs a session, so the owner of one sets it."""
         self._held: Experience | None = None
         """The snapshot that `hold` has taken."""
         self._reset()
@@ -292,6 +298,7 @@ class Measurement:
             forgotten_until=forgotten_until,
             load=load,
             stale_clients=tuple(self._stale_clients),
+            groups=self.groups.histories(meter.backlog) if self.groups else (),
         )
 
     def history(self, now: int) -> RequestHistory:
@@ -360,8 +367,23 @@ class Measurement:
         return stale_reads
 
 
-def with_misread(figures: ServiceFigures, misread: Sequence[Misread]) -> ServiceFigures:
-    """Add the numbers of records that a consumer group never read, or read twice."""
-    never_read = sum(records.count for records in misread if records.kind == NEVER_READ)
-    read_twice = sum(records.count for records in misread if records.kind == READ_TWICE)
-    return replace(figures, never_read=never_read, read_twice=read_twice, misread=tuple(misread))
+def with_misread(
+    figures: ServiceFigures, misread: Sequence[Misread], at_last_step: Sequence[Misread] | None = None
+) -> ServiceFigures:
+    """Add the numbers of records that a consumer group never read, or read twice.
+
+    If the run has gone on since its last step, `at_last_step` is what `misread` was then.
+    """
+    if at_last_step is not None:
+        earlier = {(records.group, records.kind, records.cause): records.count for records in at_last_step}
+        growth = [records.count - earlier.get((records.group, records.kind, records.cause), 0) for records in misread]
+        misread = [replace(records, in_healing=max(0, late)) for records, late in zip(misread, growth, strict=True)]
+
+    repeated = [records for records in misread if records.kind == READ_TWICE]
+    return replace(
+        figures,
+        never_read=sum(records.count for records in misread if records.kind == NEVER_READ),
+        read_twice=sum(records.count for records in repeated),
+        read_twice_in_healing=sum(records.in_healing for records in repeated),
+        misread=tuple(misread),
+    )

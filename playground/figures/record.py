@@ -293,6 +293,8 @@ class ServiceFigures(Record, frozen=True):
     """Whether reports have the figures on load: with a `capacity`, but with the dashboard's only after an overload."""
     shed_requests: int | None = None
     rebalance_time: int | None = None
+    read_twice_in_healing: int = 0
+    """The part of `read_twice` that came after the last step, while the final checks cleared the faults."""
 
     def is_lower_bound(self, name: str) -> bool:
         """Whether what this figure measures had not ended. `at_least` has only figures of what the clients got."""

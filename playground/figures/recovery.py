@@ -45,6 +45,7 @@ class RecoveryWork:
         self._timeline = session.timelines[service]
         self._service = service
         self._system = session.system(service)
+        self._ledger = session.ledgers.get(service)
         self._counts = Counter(dict.fromkeys(self._system.inspection.recovery, 0))
         self.finished_at: dict[str, int] = {}
         """For each kind of work that has to wait: when the latest piece was finished (us)."""
@@ -84,4 +85,4 @@ class RecoveryWork:
             found["elections"] = len(timeline.elected[1:])  # The first leader is the start, and no recovery.
         if timeline.kind.has_shards:
             found["leader-changes"] = sum(seat.changes for seat in timeline.shards.values())
-        return found | dict(self._counts)
+        return {**found, **self._counts, **self._system.inspection.recovery_recorded(self._ledger)}

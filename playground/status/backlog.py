@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.observation import Turn
+from playground.status.causes import Cause
 from playground.status.phases import MOST_TOLD, Phase
 
 LONG_UNREAD = 1_000_000
@@ -31,6 +32,10 @@ class Unread(Record, frozen=True):
     """The causes in order since the group has last kept up, each with its own time, if there were several.
 
     Records that are held back have only the phase of their `cause`."""
+    why: Cause | None = None
+    """The first cause that named unavailable nodes or links and was not just a passing state, if there was one."""
+    why_at: int = 0
+    """When that cause was first seen."""
 
     @property
     def length(self) -> int:
@@ -45,6 +50,8 @@ def time_behind(longest: Unread, waits: Sequence[Unread]) -> Unread:
     for wait in sorted(others, key=lambda wait: -wait.since):
         if wait.since < whole.since <= wait.until:
             whole = replace(whole, since=wait.since, first_cause=wait.first_cause)
+            if wait.why is not None:
+                whole = replace(whole, why=wait.why, why_at=wait.why_at)
             earliest = wait
     for wait in sorted(others, key=lambda wait: wait.until):
         if wait.since <= whole.until < wait.until:
@@ -69,7 +76,8 @@ def _with_trigger(whole: Unread, earliest: Unread) -> Unread:
 class Backlog(Protocol):
     """Follows the consumer groups of one service.
 
-    It may also have `held_back(now)`: the long `waits` of records that were acknowledged, but not yet readable.
+    It may also have `held_back(now)`: the long `waits` of records that were acknowledged, but not yet readable. With
+    `lag_history(group)`, it provides the lag over time.
     """
 
     def observe(self, turn: Turn) -> None:
@@ -86,6 +94,8 @@ class Backlog(Protocol):
 # The kinds of `Misread`, by the names of their figures.
 NEVER_READ = "never_read"
 READ_TWICE = "read_twice"
+BEFORE_START = "before_start"
+"""A further kind of `DeliveryAnomaly`: the records that precede a group's first offset. It is not owed these."""
 
 
 class Misread(Record, frozen=True):
@@ -95,10 +105,26 @@ class Misread(Record, frozen=True):
     kind: str
     count: int
     cause: str
+    in_healing: int = 0
+    """How many of them came after the last step of the run."""
+
+
+class DeliveryAnomaly(NamedTuple):
+    """Like `Misread`, but for one jump of a group's position in one partition, which took effect `at` this instant."""
+
+    group: str
+    partition: str
+    kind: str
+    at: int
+    records: int
+    cause: str
 
 
 class Deliveries(Protocol):
-    """Follows each acknowledged record of one service to the groups that read it. It observes the session by itself."""
+    """Follows each acknowledged record of one service to the groups that read it. It observes the session by itself.
+
+    It may also have `anomalies()`, which returns each `DeliveryAnomaly` so far.
+    """
 
     def misread(self) -> list[Misread]:
         """What has gone wrong so far. A record that a group may still get is not counted."""

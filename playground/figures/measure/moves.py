@@ -7,7 +7,6 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from playground.status.group_history import Rebalance
 from playground.status.holdings import HandOver, Held, Holders, Holding, MemberChange, Move, Placed, Shares, gains
 
 
@@ -106,34 +105,6 @@ def by_holding(moves: Iterable[Move]) -> list[list[Move]]:
     for move in moves:
         found.setdefault(move.after.name, []).append(move)
     return sorted(found.values(), key=lambda own: list(Held).index(own[0].kind))
-
-
-def by_rebalance(moves: Sequence[Move], rebalances: Sequence[Rebalance]) -> list[list[Move]]:
-    """Divide the moves within a consumer group among its rebalances.
-
-    A rebalance that assigns nothing, or leaves partitions without a consumer, is joined with the next one. That is the
-    first round of a cooperative rebalance, or one that a further change has interrupted.
-    """
-    groups: list[list[Move]] = []
-    latest = 0
-    holders: dict[str, str] = {}
-    for move in moves:
-        number = _rebalance_of(move, rebalances)
-        is_complete = bool(holders) and all(holders.values())
-        if not groups or (number > latest and is_complete):
-            groups.append([])
-            holders = {}
-        groups[-1].append(move)
-        holders.update((handover.item, handover.new) for handover in move.hand_overs)
-        latest = max(latest, number)
-    return groups
-
-
-def _rebalance_of(move: Move, rebalances: Sequence[Rebalance]) -> int:
-    """Return the index of a move's rebalance. Consumers join and stop before it ends, and resume after it starts."""
-    if any(handover.new for handover in move.hand_overs):
-        return sum(rebalance.since <= move.until for rebalance in rebalances) - 1
-    return sum(rebalance.until is not None and rebalance.until < move.until for rebalance in rebalances)
 
 
 def added_up(moves: Sequence[Move]) -> Move:

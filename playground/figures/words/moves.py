@@ -8,20 +8,12 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.figures.measure.moves import (
-    added_up,
-    by_holding,
-    by_rebalance,
-    expired_sessions,
-    net_hand_overs,
-    stopped_items,
-)
+from playground.figures.measure.moves import added_up, by_holding, expired_sessions
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import value_of
 from playground.figures.words.outages import instant
 from playground.io import wording
 from playground.io.escaping import visible
-from playground.status.group_history import GroupHistory, Rebalance
 from playground.status.holdings import Belongings, Held, Move, Shares, UnderReplication
 from playground.status.words import lasting, listed, they
 
@@ -75,25 +67,14 @@ class MoveOptions(NamedTuple):
     """Whether to call the broker "Kafka"."""
 
 
-def dated_moves(
-    figures: ServiceFigures,
-    of_step: Sequence[Move],
-    time: range,
-    options: MoveOptions,
-    groups: Sequence[GroupHistory] = (),
-) -> Iterator[Dated]:
+def dated_moves(figures: ServiceFigures, of_step: Sequence[Move], time: range, options: MoveOptions) -> Iterator[Dated]:
     """Describe a step's moves, and the under-replication that started in its `time`.
 
-    The moves within a consumer group are described as one, unless `groups` has its rebalances.
+    For a consumer group, this covers only the final assignment. Its rebalances are in the record of incidents.
     """
-    rebalances = {history.group: history.rebalances for history in groups}
     product = "Kafka" if options.names_product else _GENERIC_NAME
     for moves in by_holding(of_step):
-        if moves[0].kind is Held.PARTITIONS:
-            sentences = _rebalances(moves, rebalances.get(moves[0].after.group, ()))
-        else:
-            sentences = _of_holding(moves, time, options, product)
-        for at, sentence in sentences:
+        for at, sentence in _of_holding(moves, time, options, product):
             yield Dated(at, visible(sentence))
         name = moves[-1].after.name
         if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
@@ -326,60 +307,6 @@ def _new_leaders(leaders: Mapping[str, str]) -> str:
         return f"{they(nodes, 'takes', 'take')} over leadership of {len(leaders):,} partitions."
     clauses = [f"{node} now leads {listed(own)}" for node, own in partitions.items()]
     return f"{', and '.join(clauses) if len(clauses) < FEW else wording.join_with_and(clauses)}."
-
-
-def _rebalances(moves: Sequence[Move], rebalances: Sequence[Rebalance]) -> Iterator[Dated]:
-    """Describe each rebalance that has changed a group. Beyond the first few, they are only counted."""
-    sentences = [dated for own in by_rebalance(moves, rebalances) for dated in _partitions(own)]
-    if len(sentences) <= FEW + 1:
-        yield from sentences
-        return
-    yield from sentences[:FEW]
-    first, *_, last = further = sentences[FEW:]
-    count = f"{len(further):,} more times, last at {instant(last.at or 0)}"
-    yield Dated(first.at, f'The group "{moves[0].after.group}" rebalances {count}.')
-
-
-def _partitions(moves: Sequence[Move]) -> Iterator[Dated]:
-    move = added_up(moves)
-    group = f'the group "{move.after.group}"'
-    moved = len({handover.item for handover in move.hand_overs if handover.new not in ("", handover.old)})
-    verb = "is" if moved == 1 else "are"
-    total = counted(max(move.total, move.after.total + len(move.after.unheld)), "partition")
-    text = f"{moved:,} of {total} {verb} reassigned" if moved else "no partitions move"
-    if 0 < moved <= FEW:
-        owners = {handover.item: handover.new for handover in move.hand_overs if handover.new not in ("", handover.old)}
-        text += f" ({', '.join(f'{partition} to {owner}' for partition, owner in sorted(owners.items()))})"
-    stopped = len(stopped_items(move))
-    if not all(handover.new for handover in net_hand_overs(move)):  # The rebalance goes on, so more may move.
-        stop = f"consumption pauses on {stopped:,}"
-        text = f"{text}, and {stop}" if moved else f"{stop} of {total}"
-    elif stopped:
-        text += f", {'and' if moved else 'but'} consumption pauses {_pauses(moves)}"
-    changes = [change for change in moves if change.joined or change.left]
-    at = max((move.until for move in moves if move.hand_overs), default=moves[-1].until)
-    if changes and (opening := next(_members(added_up(changes), group), "")):
-        yield Dated(at, f"{opening}: {text}.")
-    elif moved:
-        yield Dated(at, f"In {group}, {text}.")
-
-
-def _pauses(moves: Sequence[Move]) -> str:
-    """Describe how long the partitions had no consumer. Those with a much shorter pause are counted separately."""
-    since: dict[str, int] = {}
-    pauses: dict[str, int] = {}
-    for move in moves:
-        for handover in move.hand_overs:
-            partition = handover.item
-            if not handover.new:
-                since[partition] = move.until
-            elif partition in since:
-                pauses[partition] = max(pauses.get(partition, 0), move.until - since.pop(partition))
-
-    longest = max(pauses.values(), default=0)
-    short = [pause for pause in pauses.values() if 2 * pause < longest]
-    text = f"on {len(pauses) - len(short):,} for up to {lasting(longest)}"
-    return f"{text}, and on {len(short):,} more for up to {lasting(max(short))}" if short else text
 
 
 def _left_uneven(last: Move, figures: ServiceFigures, product: str, *, is_reassignment_known: bool) -> Iterator[str]:

@@ -173,6 +173,9 @@ def of_misread(service: str, figures: ServiceFigures, kind: str) -> Iterator[str
         own = [anomaly for anomaly in misread if anomaly.group == group]
         records = counted(sum(anomaly.count for anomaly in own), "record")
         what = f"never received {records}" if kind == NEVER_READ else f"received {records} twice"
+        if late := sum(anomaly.in_healing for anomaly in own if kind == READ_TWICE):
+            is_all = late == sum(anomaly.count for anomaly in own)
+            what += " after the last step" if is_all else f", {late:,} of them after the last step"
         causes = [
             f"{anomaly.cause} ({counted(anomaly.count, 'record')})" for anomaly in own[:MOST_CAUSES] if anomaly.cause
         ]

@@ -22,6 +22,7 @@ from playground.checks.verdict import CheckResult
 from playground.figures.balance import BalanceMeter
 from playground.figures.end_state import EndState, end_state_of
 from playground.figures.experience import Experience, Measurement, with_misread
+from playground.figures.group_meter import GroupMeter
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import ServiceFigures
 from playground.figures.recovery import RecoveryWork
@@ -98,6 +99,7 @@ class CheckedSession:
         checkers = {service.name: service.checkers for service in self._services}
         self.measurements = {name: Measurement(meter, checkers[name]) for name, meter in meters.items()}
         for name, meter in meters.items():
+            self.measurements[name].groups = GroupMeter(session, name, followers[name])
             session.world.add_observer(meter.watch(self._measurer(name)))
         removed = partial(removed_nodes, session)
         self.balance = {name: BalanceMeter(session, name, meter, removed) for name, meter in meters.items()}
@@ -109,6 +111,7 @@ class CheckedSession:
         """The number of interventions and the time when the settle phase began."""
         self._end_states: dict[str, EndState] | None = None
         """The state of each service at that time."""
+        self._misread_by_then: dict[str, list[Misread]] = {}
 
     def _measurer(self, service: str) -> Observer:
         take = self.measurements[service].take
@@ -189,6 +192,7 @@ class CheckedSession:
         """The settle phase begins, so the figures of what clients got end here."""
         self._last_step = len(self.session.interventions), self._now
         self._end_states = self._present_states()
+        self._misread_by_then = self.misread(*self._deliveries)
         for measurement in self.measurements.values():
             measurement.hold(self._now)
         for balance in self.balance.values():
@@ -303,6 +307,6 @@ class CheckedSession:
             checking = service.kind.checking
             figures = self.measurements[name].with_harm(experiences[name], checking, service.checkers, results[name])
             if name in self._deliveries and figures.groups:
-                figures = with_misread(figures, self._deliveries[name].misread())
+                figures = with_misread(figures, self._deliveries[name].misread(), self._misread_by_then.get(name))
             found[name] = replace(self.balance[name].added_to(figures), recovery=self.recovery[name].counts())
         return found

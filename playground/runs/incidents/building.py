@@ -23,6 +23,7 @@ from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.incidents.attribution import Attribution, attribute, combined, first_fault_at
 from playground.runs.incidents.degradations import adjoining_outage, degradations_of
 from playground.runs.incidents.fault_index import FaultIndex, oldest_first
+from playground.runs.incidents.group_building import group_records
 from playground.runs.incidents.record import Incident, IncidentKind, Incidents, StaleRead, Trigger
 from playground.status.causes import Cause, Reason
 from playground.status.slow_threshold import LONG, LONG_WAIT_FACTOR
@@ -75,7 +76,7 @@ class _Builder:
         # Requests to different shards are sent at slightly different times, which must not decide the order.
         incidents.sort(key=lambda incident: (incident.period.since // self._threshold, incident.period.until))
         stale_reads = [StaleRead(at, self._index.behind_stale_read(at)) for at in experience.stale_at]
-        return Incidents(incidents, stale_reads)
+        return Incidents(incidents, stale_reads, group_records(experience, self._index))
 
     def _apart_from_startup(self, interval: Interval) -> list[Interval]:
         """Split an outage of the cluster's start where a fault prolongs it, so that the fault gets only its part."""

@@ -16,8 +16,8 @@ from playground.figures.measure.service_context import ServiceContext
 from playground.runs.commands.fault_parts import FaultPart
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.commands.standing_faults import Place
-from playground.runs.incidents.record import Trigger
-from playground.session.language.values import OnPoint, SetLoad
+from playground.runs.incidents.trigger import Trigger
+from playground.session.language.values import Ask, OnPoint, SetLoad
 from playground.status.causes import (
     DEGRADED,
     NEW_REPLICA,
@@ -315,6 +315,57 @@ class FaultIndex:
             return self.preceding(at)
         _, fault = max(disruptions, key=lambda disruption: disruption[0])
         return Trigger(fault, fault.since)
+
+    # ------------------------------------------------------------ consumers
+
+    def stopping(self, node: str, time: range) -> Trigger | None:
+        """Return the first fault that stopped or paused a node in this time."""
+        return _first_within(_of_kinds(self._by_node.get(node, ()), _STOPPED + _PAUSED), time)
+
+    def separating(self, node: str, other: str, time: range) -> Trigger | None:
+        """Return the first fault that cut the link between two nodes in this time, or else one that degraded it."""
+        entries = [entry for entry in self._by_node.get(node, ()) if any(other in link[:2] for link in entry.places)]
+        cut = _first_within(_of_kinds(entries, _CUT), time)
+        return cut or _first_within(_of_kinds(entries, _LOSSY + _DELAYED + _THROTTLED), time)
+
+    def slowing(self, node: str, at: int) -> Trigger | None:
+        """Return the active fault that slows a node down, or else the active command that has raised the load."""
+        if slow := _first_within(_of_kinds(self._by_node.get(node, ()), _SLOW), range(at, at)):
+            return slow
+        return next((Trigger(load, load.since) for load in self._raised_loads(at) if at <= load.until), None)
+
+    def last_stop_of(self, client: str, at: int) -> Trigger | None:
+        """Return the last action up to this instant that stopped or paused a client, or changed its subscription."""
+        stops = _of_kinds(self._by_node.get(client, ()), _STOPPED + _PAUSED)
+        actions = [Trigger(entry.fault, entry.fault.since) for entry in stops if entry.part.since <= at]
+        return _latest([*actions, *self._requests_naming(client)], at)
+
+    def last_start_of(self, client: str, at: int) -> Trigger | None:
+        """Return the last action up to this instant that subscribed a client, or let it run or connect again."""
+        actions = self._requests_naming(client)
+        for fault, part, _ in _of_kinds(self._by_node.get(client, ()), _STOPPED + _PAUSED + _CUT):
+            if not part.is_starting and not part.is_repeated:
+                actions.append(Trigger(fault, part.until, is_end=part.since < part.until))
+        return _latest(actions, at)
+
+    def last_topic_change(self, at: int) -> Trigger | None:
+        """Return the last command up to this instant that altered or deleted a topic."""
+        return _latest([Trigger(span, span.since) for span in self._commands if span.verb.startswith("topic ")], at)
+
+    def _requests_naming(self, client: str) -> list[Trigger]:
+        requests = (span for span in self._commands if isinstance(span.parsed, Ask) and client in span.targets)
+        return [Trigger(span, span.since) for span in requests]
+
+
+def _first_within(entries: Sequence[_Entry], time: range) -> Trigger | None:
+    faults = [entry.fault for entry in entries if entry.part.since <= time.stop and time.start <= entry.part.until]
+    first = min(faults, key=_age, default=None)
+    return Trigger(first, first.since) if first else None
+
+
+def _latest(actions: Sequence[Trigger], at: int) -> Trigger | None:
+    past = [action for action in actions if action.at <= at]
+    return max(past, key=lambda action: (action.at, action.fault.place), default=None)
 
 
 def oldest_first(faults: Iterable[FaultSpan]) -> tuple[FaultSpan, ...]:

@@ -46,7 +46,9 @@ class Impact(NamedTuple):
     delayed: int = 0
     """The number of slow and pending requests."""
     lag: int = 0
-    """The time for which consumers were behind."""
+    """The time for which consumers were behind, and for which the average partition had no reader."""
+    duplicates: int = 0
+    """The number of records that consumers received again."""
 
     @property
     def weight(self) -> Weight:
@@ -57,7 +59,7 @@ class Impact(NamedTuple):
             return Weight.OUTAGE
         if self.errors or self.client_downtime or self.overloaded_for:
             return Weight.ERRORS
-        return Weight.DELAY if self.delayed or self.lag else Weight.NOTHING
+        return Weight.DELAY if self.delayed or self.lag or self.duplicates else Weight.NOTHING
 
     @property
     def severity(self) -> tuple[int, ...]:
@@ -71,6 +73,7 @@ class Impact(NamedTuple):
             degraded_for,
             self.lag,
             self.delayed,
+            self.duplicates,
         )
 
     @property

@@ -10,7 +10,9 @@ from playground.figures.measure.intervals import Interval, joined, times_of
 from playground.figures.measure.requests import End, Request
 from playground.figures.record import Period
 from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.incidents.group_record import GroupIncident, GroupRecord
 from playground.runs.incidents.ranking import COMMIT_DISCOUNT, Impact, total_impact
+from playground.runs.incidents.trigger import Trigger as Trigger
 from playground.status.unavailability import Unavailability
 
 
@@ -23,14 +25,6 @@ class IncidentKind(StrEnum):
     """The servers could not do work for which no request was waiting, such as a consumer group's commits."""
     DEGRADATION = "degradation"
     """Some requests failed or were slow, while others like them were served."""
-
-
-class Trigger(NamedTuple):
-    """The action that started an incident: the start of a fault or, if `is_end` is set, its end."""
-
-    fault: FaultSpan
-    at: int
-    is_end: bool = False
 
 
 class Incident(NamedTuple):
@@ -116,6 +110,13 @@ class Incidents(NamedTuple):
     all: Sequence[Incident] = ()
     """In the order of their starts. Together they have every request that failed, is pending or was slow."""
     stale_reads: Sequence[StaleRead] = ()
+    groups: Sequence[GroupRecord] = ()
+    """The consumer groups. Their incidents concern records and partitions, and have no requests."""
+
+    @property
+    def of_groups(self) -> list[GroupIncident]:
+        """The incidents of all consumer groups."""
+        return [incident for group in self.groups for incident in group.incidents]
 
     @property
     def outages(self) -> list[Incident]:
@@ -126,7 +127,8 @@ class Incidents(NamedTuple):
     def impact(self) -> Impact:
         """The impact of all incidents and stale reads."""
         of_incidents = [incident.impact for incident in self.all]
-        return total_impact([*of_incidents, Impact(errors=len(self.stale_reads))])
+        of_groups = [incident.impact for incident in self.of_groups]
+        return total_impact([*of_incidents, *of_groups, Impact(errors=len(self.stale_reads))])
 
 
 def worst_first(incidents: Sequence[Incident]) -> list[Incident]:

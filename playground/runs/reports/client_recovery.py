@@ -2,7 +2,7 @@
 
 Clients have recovered when the last incident has ended, and the median latency is no longer clearly above its earlier
 level. Earlier requests may still time out after that. A request that is slow by chance does not count. A report claims
-a recovery only if enough normal requests follow to confirm it.
+a recovery only if enough normal requests follow to confirm it. Consumer groups must be reading and committing again.
 """
 
 from __future__ import annotations
@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import StrEnum
 from itertools import pairwise
+
+from msgspec.structs import replace
 
 from algorithms.machine import Record
 from algorithms.units import MS
@@ -31,7 +33,7 @@ class RecoveryState(StrEnum):
 
     NO_TRAFFIC = "no traffic"
     NO_IMPACT = "not needed"
-    """No request failed or was slow. Data may still have been lost, stale or consumed late."""
+    """No request failed or was slow, and no consumer group was delayed. Data may still have been lost or stale."""
     RECOVERED = "recovered"
     UNCONFIRMED = "unconfirmed"
     """The impact has stopped, but the run ended too soon afterwards to show that it stays away."""
@@ -54,6 +56,8 @@ class ClientRecovery(Record, frozen=True):
     """The time after which no new request was slow, and the median was as usual; None if both always held, or never."""
     is_latency_high: bool = False
     """Whether requests were still slow or pending when the run ended."""
+    state_of_requests: RecoveryState | None = None
+    """If consumers recovered later than requests did, or not at all: the `state` without them."""
 
 
 def client_recovery(
@@ -67,6 +71,28 @@ def client_recovery(
 
     A caller that has the `latency_rises` already can pass them.
     """
+    recovery = _of_requests(service, experience, steps, by_step, rises)
+    of_groups = [incident for step in steps for incident in step.reactions[service].group_incidents]
+    delays = [it for it in of_groups if it.impact.lag and (it.lasts or it.length >= experience.slow_threshold)]
+    if not delays or recovery.state is RecoveryState.NOT_RECOVERED:
+        return recovery
+
+    last = max(delays, key=lambda incident: (incident.lasts, incident.until))
+    if not last.lasts and last.until <= (recovery.at or 0):
+        return recovery
+    recovery = replace(recovery, state_of_requests=recovery.state, step_at=None, follows_repair=False)
+    if last.lasts:
+        return replace(recovery, state=RecoveryState.NOT_RECOVERED, at=None)
+    return replace(recovery, state=RecoveryState.RECOVERED, at=last.until)
+
+
+def _of_requests(
+    service: str,
+    experience: Experience,
+    steps: Sequence[Step],
+    by_step: Sequence[Sequence[Request]],
+    rises: Sequence[LatencyRise] | None,
+) -> ClientRecovery:
     has_baseline = steps[0].is_start and len(steps) > 1
     if not any(by_step[1:] if has_baseline else by_step):
         return ClientRecovery(RecoveryState.NO_TRAFFIC)

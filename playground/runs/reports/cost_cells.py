@@ -15,9 +15,13 @@ from algorithms.units import SECOND
 from playground.figures.explain.step_load import SHORTEST
 from playground.figures.measure.intervals import joined
 from playground.figures.record import Period
+from playground.io.escaping import visible
+from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, unread_times
 from playground.runs.incidents.ranking import Weight as Weight
+from playground.runs.incidents.ranking import total_impact
+from playground.runs.reports.group_sentences import unread_phrases
 from playground.runs.reports.incident import Reaction
-from playground.status.backlog import Unread
+from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.holdings import Held, Move
 from playground.status.slow_threshold import LONG, SLOW_THRESHOLD
 from playground.status.words import at_least, in_tenths, lasting, listed
@@ -148,11 +152,7 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
     if of_clients := [period for period in begun if period.client]:
         yield _unserved(of_clients)._replace(quantity=Quantity.CLIENT_OUTAGE)
 
-    if backlogs := [*reaction.behind, *reaction.held_back]:
-        yield _backlog(max(backlogs, key=lambda unread: unread.length))
-    if unread := reaction.unassigned:
-        wordings = (f"{counted(unread, 'partition')} unassigned", f"{unread:,} unassigned")
-        yield Fact(Weight.DELAY, wordings, unread, is_open=True)
+    yield from _group_facts(reaction)
 
     # An outage says already that requests had to wait.
     if not begun and figures.waiting:
@@ -308,6 +308,50 @@ def _unserved(periods: Sequence[Period]) -> Fact:
     return Fact(Weight.ERRORS, (f"{who} {was} not served for {time}", f"{who} waited {time}"), length)
 
 
+def _group_facts(reaction: Reaction) -> Iterator[Fact]:
+    """Yield the facts of each consumer group, starting with the worst group."""
+    by_group: dict[str, list[GroupIncident]] = {}
+    for incident in reaction.group_incidents:
+        by_group.setdefault(incident.group, []).append(incident)
+    severities = {group: total_impact(it.impact for it in own).severity for group, own in by_group.items()}
+
+    for group in sorted(by_group, key=severities.__getitem__, reverse=True):
+        for fact in _of_group(by_group[group]):
+            if reaction.has_several_groups:
+                named = [f"{visible(group)}: {wording}" for wording in fact.wordings]
+                fact = fact._replace(wordings=tuple(named), terse=fact.wordings[-1:])
+            yield fact
+
+
+def _of_group(incidents: Sequence[GroupIncident]) -> Iterator[Fact]:
+    by_kind = {kind: [it for it in incidents if it.kind is kind] for kind in GroupIncidentKind}
+    records = {kind: sum(incident.records for incident in own) for kind, own in by_kind.items()}
+    if skipped := records[GroupIncidentKind.SKIPPED]:
+        yield Fact(Weight.LOSS, (f"{counted(skipped, 'record')} skipped", f"{skipped:,} skipped"), skipped)
+
+    pauses = [pause for incident in incidents for pause in incident.pauses]
+    unread_for = max(unread_times(pauses).values(), default=0)
+    waits = [incident.wait for incident in incidents if incident.wait is not None]
+    wait = max(waits, key=lambda wait: wait.length, default=None)
+    if unread_for:
+        total = max(incident.partition_count for incident in incidents)
+        wordings = (unread_phrases(pauses, total)[0], unread_phrases(pauses, total, with_noun=False)[0])
+        terse = f"{len(unread_times(pauses)):,} unread"
+        is_open = not all(pause.successor for pause in pauses)
+        yield Fact(Weight.DELAY, wordings, unread_for, is_open, terse=(terse,))
+    if wait is not None and wait.length - unread_for >= LONG_UNREAD:  # A pause implies a lag of its own length.
+        yield _backlog(wait)
+
+    if stall := max(by_kind[GroupIncidentKind.STALLED_COMMITS], key=lambda it: it.length, default=None):
+        time = at_least(stall.length) if stall.lasts else lasting(stall.length)
+        yield Fact(Weight.DELAY, (f"commits stalled for {time}", "commits stalled"), stall.length, stall.lasts)
+    if duplicates := records[GroupIncidentKind.DUPLICATES]:
+        wordings = (f"{counted(duplicates, 'record')} consumed twice", counted(duplicates, "duplicate"))
+        yield Fact(Weight.DELAY, wordings, duplicates)
+    if missed := records[GroupIncidentKind.LATE_START]:
+        yield Fact(Weight.DELAY, (f"{counted(missed, 'earlier record')} missed", f"{missed:,} missed"), missed)
+
+
 def _backlog(unread: Unread) -> Fact:
     if unread.is_open:
         time = at_least(unread.length)
@@ -323,6 +367,8 @@ def _backlog(unread: Unread) -> Fact:
 def _changes(reaction: Reaction) -> Iterator[Fact]:
     if reaction.elected:
         yield Fact(Weight.CHANGE, (f"{reaction.elected[-1].node} elected",))
+    if reassigned := len({name for incident in reaction.group_incidents for name in incident.reassigned}):
+        yield Fact(Weight.CHANGE, (f"{counted(reassigned, 'partition')} reassigned", f"{reassigned} reassigned"))
     for kind in Held:
         moves = [move for move in reaction.moves if move.kind is kind]
         if fact := _moved(kind, moves):
@@ -338,8 +384,6 @@ def _moved(kind: Held, moves: Sequence[Move]) -> Fact | None:
     if kind is Held.LEADERS:
         leaders = "new leader" if len(takers) == 1 else "new leaders"
         return Fact(Weight.CHANGE, (f"{leaders} {listed(takers)}", counted(planned, "new leader")), planned)
-    if kind is Held.PARTITIONS:
-        return Fact(Weight.CHANGE, (f"{counted(planned, 'partition')} reassigned", f"{planned} reassigned"))
     if kind is Held.VOTES:
         return Fact(Weight.CHANGE, (counted(planned, "new voter"),), planned)
     if kind not in MOVED_NOUNS:

@@ -23,6 +23,7 @@ from playground.io.wording import join_with_and
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.weaknesses import HANGING, HARMS
+from playground.runs.reports.group_sentences import group_headline
 from playground.runs.reports.impact import ServiceImpact, unaffected_sentences
 from playground.runs.reports.outcomes import leader_outcome, outcome_sentences
 from playground.runs.reports.results import Results, results_of
@@ -126,7 +127,9 @@ def _paragraph(service: str, figures: ServiceFigures, impact: ServiceImpact, res
         sentences.append(overload_sentence(figures, with_requests=False))
     if remaining:
         sentences.append(f"At the end, {together(remaining)}.")
-    sentences += [_stale_reads([figures]), _consumers([figures])]
+    groups = overview.incidents[service].groups
+    sentences += [_stale_reads([figures]), *(text for group in groups for text in group_headline(group))]
+    sentences.append(_consumers([figures]))
     if not any(sentences):
         return ""
 
@@ -167,9 +170,17 @@ def _consumers(services: Sequence[ServiceFigures]) -> str:
         if lag - (service.longest_outage or 0) >= LONG_UNREAD:
             records = counted(service.peak_lag or 0, "record")
             sentences.append(f"Consumer lag in {service.title} reached {lasting(lag)} ({records}).")
-        if service.read_twice:
-            sentences.append(f"Consumers received {counted(service.read_twice, 'record')} twice.")
-    return " ".join(sentences)
+        sentences.append(_duplicates(service))
+    return " ".join(filter(None, sentences))
+
+
+def _duplicates(service: ServiceFigures) -> str:
+    late = service.read_twice_in_healing
+    in_time = (service.read_twice or 0) - late
+    if not in_time:
+        return f"Consumers received {counted(late, 'record')} twice after the last step." if late else ""
+    more = f" (and {late:,} more after the last step)" if late else ""
+    return f"Consumers received {counted(in_time, 'record')} twice{more}."
 
 
 def own_words(result: RunResult) -> list[str]:

@@ -22,15 +22,15 @@ from playground.figures.measure.requests import Kind, Request
 from playground.figures.measure.summary import summary
 from playground.figures.record import ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind
 from playground.runs.incidents.ranking import Impact, Weight, total_impact
 from playground.runs.incidents.record import Incident, Incidents, Trigger
 from playground.runs.playing.overview import Overview
-from playground.runs.reports.lingering import GroupCauses, step_that_raised_load, unassigned_by_step
+from playground.runs.reports.lingering import step_that_raised_load
 from playground.runs.reports.moves_by_step import moves_by_boundary, step_behind
 from playground.runs.reports.step_times import Boundary, boundaries_of, times_between
-from playground.status.backlog import LONG_UNREAD, Unread
+from playground.status.backlog import Unread
 from playground.status.holdings import Move
-from playground.status.slow_threshold import LONG
 from playground.status.timeline import Leadership
 from playground.status.unavailability import Unavailability
 
@@ -64,7 +64,7 @@ class Reaction(NamedTuple):
     """When the outages that the step found have all ended; None if there were none, or if one outlasts its time."""
     load: StepLoad = StepLoad()
     unassigned: int = 0
-    """The partitions that its moves took from their consumers, and that no consumer has been assigned since."""
+    """The number of partitions that have had no reader since one of its `group_incidents`."""
     later_overload: int = 0
     """The length of the overloads that its raised load has caused, but that began only in a later step."""
     inherits_overload: bool = False
@@ -75,6 +75,9 @@ class Reaction(NamedTuple):
     """The outages that needed one of the step's faults too, but that another step has triggered."""
     stale_at: Sequence[int] = ()
     """The instants of the stale reads that stand under the step."""
+    group_incidents: Sequence[GroupIncident] = ()
+    """The incidents of consumer groups that the step has triggered, however late."""
+    has_several_groups: bool = False
 
     @property
     def impact(self) -> Impact:
@@ -83,13 +86,9 @@ class Reaction(NamedTuple):
         if not self.inherits_overload:
             begun = (part.overload for part in self.load.overloads if part.overload.since in self.time)
             overloaded_for += sum(overload.length for overload in begun)
-        others = Impact(
-            lost_writes=len(self.lost),
-            overloaded_for=overloaded_for,
-            errors=self.figures.stale_reads or 0,
-            lag=sum(lag.length for lag in (*self.behind, *self.held_back)),
-        )
-        return total_impact([others, *(incident.impact for incident in self.incidents)])
+        others = Impact(len(self.lost), overloaded_for=overloaded_for, errors=self.figures.stale_reads or 0)
+        of_groups = [incident.impact for incident in self.group_incidents]
+        return total_impact([others, *of_groups, *(incident.impact for incident in self.incidents)])
 
     @property
     def unexplained(self) -> int:
@@ -196,16 +195,11 @@ def _reactions_from(
     experience = overview.experiences[service]
     skipped = sum(number < first for number in touching)
     summaries = _Summaries(experience, overview.incidents[service], own_boundaries, overview.until)
-    figures = overview.figures[service]
-    causes = GroupCauses(own_boundaries, experience.figures.further_stoppages, _consumers_in(figures))
-    moves = causes.regrouped(moves_by_boundary(figures.moves, own_boundaries))
-    unassigned = unassigned_by_step(moves)
+    moves = moves_by_boundary(overview.figures[service].moves, own_boundaries)
 
     own_reactions = {}
     for place in range(skipped, len(touching)):
-        reaction = summaries.reaction(place, lost_at)
-        own_reactions[place] = reaction._replace(moves=moves[place], unassigned=unassigned[place])
-    _attribute_lags(own_reactions, causes, moves)
+        own_reactions[place] = summaries.reaction(place, lost_at)._replace(moves=moves[place])
     _attribute_overloads(own_reactions, own_boundaries)
 
     reactions = {}
@@ -215,20 +209,6 @@ def _reactions_from(
         else:
             reactions[number] = _untouched(experience, boundaries[number].at)
     return reactions
-
-
-def _attribute_lags(reactions: dict[int, Reaction], causes: GroupCauses, moves: Sequence[Sequence[Move]]) -> None:
-    """Move each consumer lag to the step that has caused it."""
-    for place, reaction in list(reactions.items()):
-        own = []
-        for lag in reaction.behind:
-            cause = causes.of_lag(lag, place, moves)
-            if cause == place:
-                own.append(lag)
-            elif earlier := reactions.get(cause):
-                reactions[cause] = earlier._replace(behind=[*earlier.behind, lag])
-        if len(own) < len(reaction.behind):
-            reactions[place] = reaction._replace(behind=own, is_harmed_already=True)
 
 
 def _attribute_overloads(reactions: dict[int, Reaction], boundaries: Sequence[Boundary]) -> None:
@@ -298,8 +278,8 @@ class _Summaries:
         self._experience = experience
         self._boundaries = boundaries
         self._times = times_between(boundaries, end)
-        self._behind = experience.times_behind()
-        self._held_back = [group.held_back for group in experience.figures.groups.values() if group.held_back]
+        self._has_several_groups = len(record.groups) > 1
+        self._group_incidents = [(self._step_of(it.trigger, it.since), it) for it in record.of_groups]
         self._incidents = [
             (self._step_of(incident.trigger, incident.period.since), incident) for incident in record.all
         ]
@@ -311,7 +291,8 @@ class _Summaries:
         """Return the step that has the trigger, or else the step at the instant `at`."""
         if trigger is not None:
             at = trigger.at
-            for place, boundary in enumerate(self._boundaries):
+            is_partial_end = trigger.is_end and at < trigger.fault.until
+            for place, boundary in enumerate(() if is_partial_end else self._boundaries):
                 if trigger.fault in (boundary.ended if trigger.is_end else boundary.faults):
                     return place
         return max(0, bisect_right(self._times, at, key=lambda time: time.start) - 1)
@@ -337,17 +318,17 @@ class _Summaries:
         # A command follows the turns of its instant.
         lost = [at for at in lost_at if time.start < at <= time.stop]
         elected = [leadership for leadership in experience.elected if time.start < leadership.since <= time.stop]
-        behind = [unread for unread in self._behind if _onset(unread, self._times, slow_threshold) in time]
+        of_groups = [incident for step, incident in self._group_incidents if step == place]
         return Reaction(
             figures=_figures_of(experience, requests, outages, len(stale_at)),
             failed_in_outages=[request for outage in outages for request in outage.failed],
             lost=lost,
             elected=elected,
             unavailabilities=[incident.work for incident in own if incident.work is not None],
-            behind=behind,
-            held_back=[unread for unread in self._held_back if unread.since in time],
+            behind=[it.wait for it in of_groups if it.wait and it.kind is GroupIncidentKind.LAG],
+            held_back=[it.wait for it in of_groups if it.wait and it.kind is GroupIncidentKind.HELD_BACK],
             has_requests=time.start >= experience.forgotten_until,
-            is_harmed_already=self._is_harmed_by(others, time),
+            is_harmed_already=self._is_harmed_by(others, place),
             has_older_waits=has_older_waits,
             time=time,
             back_at=_back_at(inherited, time),
@@ -355,6 +336,9 @@ class _Summaries:
             incidents=own,
             stale_at=stale_at,
             contributed=contributed,
+            unassigned=sum(not pause.successor for incident in of_groups for pause in incident.pauses),
+            group_incidents=of_groups,
+            has_several_groups=self._has_several_groups,
         )
 
     def _prompt_requests(self, time: range) -> list[Request]:
@@ -365,15 +349,17 @@ class _Summaries:
         slow_threshold = self._experience.slow_threshold
         return [request for request in requests[first:last] if not request.is_troubled(slow_threshold)]
 
-    def _is_harmed_by(self, others: Sequence[Incident], time: range) -> bool:
-        """Return whether the incidents of other steps, their stale reads or a consumer lag reach into this time."""
+    def _is_harmed_by(self, others: Sequence[Incident], place: int) -> bool:
+        """Return whether the incidents of other steps, or their stale reads, reach into the time of this step."""
+        time = self._times[place]
         since = time.start + self._experience.slow_threshold
         if any(incident.period.since < time.stop and since <= incident.period.until for incident in others):
             return True
         stale_at = self._experience.stale_at
         if bisect_left(stale_at, time.start) < bisect_left(stale_at, time.stop):
             return True
-        return any(lag.since <= since < lag.until for lag in (*self._behind, *self._held_back))
+        of_groups = (incident for step, incident in self._group_incidents if step != place and incident.impact.lag)
+        return any(incident.since < time.stop and since < incident.until for incident in of_groups)
 
 
 def _back_at(inherited: Sequence[Incident], time: range) -> int | None:
@@ -381,11 +367,3 @@ def _back_at(inherited: Sequence[Incident], time: range) -> int | None:
     if not periods or any(period.is_open or period.until not in time for period in periods):
         return None
     return max(period.until for period in periods)
-
-
-def _onset(behind: Unread, times: Sequence[range], slow_threshold: int) -> int:
-    """When a group fell behind. Its oldest record may have waited for the next poll already when a fault struck."""
-    near = (time.start for time in times[1:] if abs(time.start - behind.since) <= LONG * slow_threshold)
-    # A group that is still starting is not behind yet.
-    first_fault = (time.start for time in times[1:2] if 0 < time.start - behind.since < LONG_UNREAD)
-    return min(near, key=lambda start: abs(start - behind.since), default=next(first_fault, behind.since))

@@ -14,6 +14,7 @@ from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
 from playground.figures.measure.summary import OutageLog
 from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.incidents.group_record import GroupIncident, GroupRecord, unread_times
 from playground.runs.incidents.record import Incident
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
@@ -108,6 +109,11 @@ def report_facts(report: RunReport) -> dict[str, Any]:
         "assumptions": [assumption.text for assumption in report.assumptions],
         "zones": plain(report.result.setup.zones) if report.result.setup else {},
         "incidents": [_incident(it, results.overview) for own in results.overview.incidents.values() for it in own.all],
+        "groups": [
+            _group(service, group, results.overview)
+            for service, record in results.overview.incidents.items()
+            for group in record.groups
+        ],
         "events": [{"time": entry.time, "text": entry.first_line} for entry in results.events.entries],
     }
 
@@ -138,6 +144,32 @@ def _incident(incident: Incident, overview: Overview) -> dict[str, Any]:
         "pending": len(incident.pending),
         "slow": len(incident.slow),
         "errors": dict(errors),
+    }
+
+
+def _group(service: str, group: GroupRecord, overview: Overview) -> dict[str, Any]:
+    history = group.history
+    return {
+        "service": service,
+        "name": group.name,
+        "rebalances": history.rebalance_count,
+        "unread": dict(unread_times(group.pauses)),
+        "lanes": {name: [stretch._asdict() for stretch in lane] for name, lane in history.lanes.items()},
+        "incidents": [_group_incident(incident, overview) for incident in group.incidents],
+    }
+
+
+def _group_incident(incident: GroupIncident, overview: Overview) -> dict[str, Any]:
+    return {
+        "kind": incident.kind.value,
+        "since": incident.since,
+        "until": incident.until,
+        "is_ongoing": incident.lasts,
+        "trigger": overview.faults.index(incident.trigger.fault) if incident.trigger else None,
+        "unread": dict(unread_times(incident.pauses)),
+        "member_events": [{"at": it.at, "member": it.member, "change": it.change} for it in incident.member_events],
+        "records": incident.records,
+        "cause": incident.wait.cause if incident.wait else incident.cause,
     }
 
 

@@ -13,6 +13,7 @@ from playground.io.escaping import visible
 from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.reports.figure_table import GLUE, Row, table_lines
 from playground.runs.reports.holdings_table import HoldingHistory, holdings_tables, idle_notes, token_notes
+from playground.runs.reports.lanes import Ink, Panel, paint_lanes
 from playground.runs.reports.outage_table import HEADINGS, OutageTable
 from playground.runs.reports.phase_table import LATENCY_NOTE, phase_blocks, phase_lines
 from playground.runs.reports.report import RunReport
@@ -26,6 +27,8 @@ INDENT = "  "
 GUTTER = 4
 NARROWEST = 20
 """The columns that a sentence gets, however narrow the terminal is."""
+LANE_STYLES = {Ink.LABEL: "dim", Ink.TITLE: "bold", Ink.ACTION: "magenta", Ink.PAUSE: "red", Ink.LAG: "yellow"}
+MEMBER_STYLES = ("cyan", "green", "bright_blue", "bright_magenta")
 
 
 def caveat_lines(report: RunReport, width: int) -> Iterator[Text]:
@@ -37,7 +40,7 @@ def caveat_lines(report: RunReport, width: int) -> Iterator[Text]:
 
 
 def body_lines(report: RunReport, width: int, *, with_strips: bool = True) -> Iterator[Text]:
-    """Yield the strips, the phase table, the outages, the events and the tables, each followed by an empty line."""
+    """Yield the strips, the phase table, the outages, the lanes, the events and the tables, with empty lines."""
     results = report.results
     if results is None:
         return
@@ -46,6 +49,7 @@ def body_lines(report: RunReport, width: int, *, with_strips: bool = True) -> It
         Strips(results.overview, width).lines() if has_strips else (),
         phase_table_lines(results, width, verbose=report.verbose),
         outage_lines(results.outages, width),
+        *(lane_lines([panel], width) for panel in results.group_panels()),
         timeline_lines(results.events, width),
         distribution_lines(report.holdings, width),
         _figure_lines(report.metrics_table, width) if report.metrics_table else (),
@@ -89,6 +93,17 @@ def outage_lines(table: OutageTable, width: int) -> Iterator[Text]:
                 cause = f"Faults: {row.faults}. {row.cause}".rstrip()
             yield from (Text(INDENT + line, "dim") for line in wrapped(cause, max(NARROWEST, width - len(INDENT)), 0))
     yield from (Text(line) for note in table.notes for line in wrapped(note, width))
+
+
+def lane_lines(panels: Sequence[Panel], width: int) -> Iterator[Text]:
+    """Paint the lanes of consumer groups in the terminal's colours."""
+    for row in paint_lanes(panels, width):
+        line = Text()
+        for span in row:
+            member_style = MEMBER_STYLES[span.member % len(MEMBER_STYLES)]
+            line.append(span.text, member_style if span.ink is Ink.MEMBER else LANE_STYLES[span.ink])
+        line.rstrip()
+        yield line
 
 
 def _outage_cells(table: OutageTable) -> list[str]:

@@ -31,7 +31,8 @@ def leader_note(step: Step, overview: Overview) -> str:
         # A controller is not on the path of a request, so it is worth naming only if the step hits it.
         if leader in targets or (leader and has_one_service and not end.has_shard_leaders):
             notes.append(f"{prefix}{end.leader_noun}: {leader}")
-        coordinators = targets.intersection(group.coordinator_before(step.time.start) for group in end.groups)
+        groups = overview.experiences[service].groups
+        coordinators = targets.intersection(group.coordinator_before(step.time.start) for group in groups)
         if coordinators:
             notes.append(f"{prefix}group coordinator: {listed(sorted(coordinators))}")
     return ", ".join(notes)

@@ -16,6 +16,7 @@ from playground.io.release import VERSION
 from playground.io.wording import join_with_and
 from playground.runs.playing.account import Kind
 from playground.runs.reports.holdings_table import holdings_tables, idle_notes
+from playground.runs.reports.lanes import as_text, paint_lanes
 from playground.runs.reports.outage_table import OUTAGE_LEGEND
 from playground.runs.reports.phase_table import (
     MIN_REQUESTS_FOR_P99,
@@ -34,6 +35,7 @@ from playground.status.words import as_sentence, lasting
 
 TABLE_WIDTH = 140
 """The width in characters beyond which a table of nodes is turned, or reduced to its extremes."""
+LANES_WIDTH = 80
 
 
 def as_markdown(reports: Sequence[RunReport], repeat: str = "") -> str:
@@ -162,6 +164,11 @@ def _add_causes(document: Document, report: RunReport) -> None:
         document.table(grid, right_aligned=[column for column, heading in enumerate(grid[0]) if heading in NUMERIC])
         document.paragraph(OUTAGE_LEGEND)
         document.bullets(results.outages.notes)
+
+    if results and (panels := results.group_panels()):
+        document.heading("Consumer groups", level=3)
+        for panel in panels:
+            document.code("\n".join(map(as_text, paint_lanes([panel], LANES_WIDTH))))
 
     items = []
     if results:

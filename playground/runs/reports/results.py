@@ -13,6 +13,7 @@ from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.reports.client_recovery import ClientRecovery, client_recovery
 from playground.runs.reports.incident import Step
+from playground.runs.reports.lanes import Panel, window_of
 from playground.runs.reports.outage_table import OutageTable, outage_table
 from playground.runs.reports.phases import Phase, fault_phase, phases_of, requests_by_step
 from playground.runs.reports.summary import SummaryRow, summary_rows
@@ -47,6 +48,15 @@ class Results(NamedTuple):
     events: Timeline = Timeline(())
     """The steps and events in order of time. The `timeline` has these and the `outages` by step."""
     latency_rises: Mapping[str, Sequence[LatencyRise]] = {}
+
+    def group_panels(self) -> list[Panel]:
+        """Return a panel of lanes for each consumer group whose members changed or stopped."""
+        panels = []
+        for record in self.overview.incidents.values():
+            for group in record.groups:
+                if time := window_of([group]):
+                    panels.append(Panel(f'consumer group "{group.name}"', group, time))
+        return panels
 
     def during_faults(self) -> Phase | None:
         """Compute one phase from all steps with an active fault; None unless there are several such steps."""

@@ -143,7 +143,7 @@ def _load_in_toml(prerequisites: dict[str, str]) -> Iterator[str]:
 
 
 def why_lines(result: RunResult) -> Iterator[str]:
-    """The harm that belongs to no step of the timeline, and its cause."""
+    """Yield each group's total of skipped and of repeated records, with their causes."""
     for service, figures in result.figures.items():
         yield from of_misread(service, figures, NEVER_READ)
         yield from of_misread(service, figures, READ_TWICE)

@@ -12,10 +12,10 @@ from playground.figures.record import ServiceFigures
 from playground.figures.words.load import busiest_sentence, step_sentences, transfer_sentences
 from playground.figures.words.moves import FEW, REASSIGNMENT, Dated, MoveOptions, dated_moves, has_reassignment
 from playground.figures.words.outages import instant
-from playground.figures.words.sentences import behind_words, held_back_words
 from playground.io.escaping import visible
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
+from playground.runs.reports.group_sentences import dated_incidents
 from playground.runs.reports.incident import Reaction, Step
 from playground.runs.reports.member_remarks import MemberRemark
 from playground.status.group_history import Takeover
@@ -77,17 +77,12 @@ class EventWriter:
         if self._overview.until in reaction.time:
             yield from _late_stale_reads(figures, self._overview.experiences[service])
         yield from _elections(reaction)
-        end = self._overview.end_states.get(service)
-        groups = end.groups if end else ()
-        for group in groups:
+        for group in self._overview.experiences[service].groups:
             own = [takeover for takeover in group.takeovers if self._start_of_step_behind(takeover) in step.time]
             yield from _takeovers(group.group, own)
 
-        for backlog in reaction.behind:
-            yield Dated(backlog.since, capitalized(behind_words(backlog)))
-        for backlog in reaction.held_back:
-            yield Dated(backlog.since, capitalized(held_back_words(backlog)))
-        yield from dated_moves(figures, reaction.moves, reaction.time, self._options, groups)
+        yield from dated_incidents(reaction.group_incidents)
+        yield from dated_moves(figures, reaction.moves, reaction.time, self._options)
         if has_reassignment(reaction.moves):
             self._options = self._options._replace(is_reassignment_known=True)
         yield from _load(reaction)

@@ -15,6 +15,7 @@ from playground.figures.words.labels import SIGNS, legend_of
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
 from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.incidents.group_record import GroupIncidentKind, GroupRecord
 from playground.runs.playing.overview import Overview
 from playground.status.words import fitted
 
@@ -27,6 +28,8 @@ STYLES = {
     Quality.OUTAGE: "bold red",
     Quality.NOT_ASKED: "dim",
 }
+GROUP_MEANINGS = {Quality.PARTLY_DOWN: "some partitions unread", Quality.OUTAGE: "all unread"}
+"""The signs that mean something else in the strip of a consumer group."""
 LONG_LABEL = 48
 SHORT_LABEL = 12
 LONGEST_NAME = 18
@@ -43,7 +46,9 @@ class Strips:
 
     def __init__(self, overview: Overview, width: int, most_lanes: int = MOST_LANES) -> None:
         self._overview = overview
-        self.margin = min(LONGEST_NAME, max(map(len, ("faults", *names_of_strips(overview))))) + 2
+        self._groups = {overview.label_of(name): _groups_with_strips(overview, name) for name in overview.experiences}
+        names = [*names_of_strips(overview), *(_name_of(group) for own in self._groups.values() for group in own)]
+        self.margin = min(LONGEST_NAME, max(map(len, ("faults", *names)))) + 2
         self._cells = width - self.margin
         self.lanes = self._labelled_lanes(overview.faults, LONG_LABEL)
         if len(self.lanes) > most_lanes:
@@ -69,7 +74,10 @@ class Strips:
             yield self._line(name, "") + _coloured(strip)
             if name in loads:
                 yield self._line(" load", "") + self._load_strip(loads[name])
+            for group in self._groups.get(name, ()):
+                yield self._line(_name_of(group), "") + _coloured(self._group_strip(group))
         yield self._legend("".join(strips), histories)
+        yield from self._group_legend()
         if loads:
             scale = f"highest utilization: {LEVELS[0]} idle to {LEVELS[-1]} nearly 100%  "
             yield self._line("", scale) + Text.assemble((OVERLOADED, "red"), " overloaded")
@@ -88,7 +96,7 @@ class Strips:
         return at * self._cells // (self._overview.until + 1)
 
     def _covered(self, since: int, until: int) -> range:
-        return range(self._cell(since), self._cell(until) + 1)
+        return range(self._cell(max(0, since)), self._cell(until) + 1)
 
     def _axis(self) -> str:
         axis = ""
@@ -142,6 +150,32 @@ class Strips:
     def _strip(self, history: RequestHistory) -> str:
         return "".join(SIGNS[quality][0] for quality in history.slices(self._cells, 0, self._overview.until + 1))
 
+    def _group_strip(self, group: GroupRecord) -> str:
+        """Draw a group in the signs of a service. A pause that is shorter than a cell still gets its sign."""
+        signs = [SIGNS[Quality.SERVED][0]] * self._cells
+        first_read = min((lane[0].since for lane in group.history.lanes.values()), default=group.until)
+        for cell in range(self._cell(first_read)):
+            signs[cell] = " "
+        for lag in group.of_kind(GroupIncidentKind.LAG):
+            for cell in self._covered(lag.since, lag.until):
+                signs[cell] = SIGNS[Quality.UNREAD][0]
+
+        paused: dict[int, set[str]] = {}
+        for pause in group.pauses:
+            for cell in self._covered(pause.since, pause.until) if pause.length else ():
+                paused.setdefault(cell, set()).add(pause.partition)
+        for cell, partitions in paused.items():
+            is_whole = len(partitions) == len(group.history.lanes)
+            signs[cell] = SIGNS[Quality.OUTAGE if is_whole else Quality.PARTLY_DOWN][0]
+        return "".join(signs)
+
+    def _group_legend(self) -> Iterator[Text]:
+        used = "".join(self._group_strip(group) for own in self._groups.values() for group in own)
+        meanings = {SIGNS[quality][0]: meaning for quality, meaning in GROUP_MEANINGS.items()}
+        if entries := [f"{sign} {meaning}" for sign, meaning in meanings.items() if sign in used]:
+            legend = f"consumer groups: {'  '.join(entries)}"
+            yield _coloured(legend.rjust(self.margin + min(len(legend), self._cells)))
+
     def _load_strip(self, load: LoadLog) -> Text:
         overloads = load.overloads
         duration = (self._overview.until + 1) / self._cells
@@ -172,6 +206,16 @@ def names_of_strips(overview: Overview) -> list[str]:
         names.append(overview.label_of(service))
         names += [f" {client}" for client in experience.client_outages]
     return names
+
+
+def _groups_with_strips(overview: Overview, service: str) -> Sequence[GroupRecord]:
+    """Return a service's consumer groups, unless the strip of the service tells all about its only one."""
+    groups = overview.incidents[service].groups
+    return groups if len(groups) > 1 or any(group.longest_unread for group in groups) else ()
+
+
+def _name_of(group: GroupRecord) -> str:
+    return f" {visible(group.name)}"
 
 
 def _bundled(faults: Sequence[FaultSpan]) -> list[FaultSpan]:

@@ -20,13 +20,15 @@ from playground.figures.experience import Experience
 from playground.figures.measure.moves import expired_sessions
 from playground.figures.measure.requests import End
 from playground.figures.record import ServiceFigures
-from playground.figures.words.labels import adds_nothing, has_load_row, measure_of, numbers_of, value_of
+from playground.figures.words.labels import adds_nothing, has_load_row, measure_of, numbers_of, value_of, written
 from playground.figures.words.outages import instant
 from playground.io.escaping import visible
+from playground.runs.incidents.group_record import GroupIncidentKind, GroupRecord, unread_times
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.client_recovery import ClientRecovery, RecoveryState
+from playground.runs.reports.group_sentences import unread_phrases
 from playground.session.language.figures import OF_LOAD
-from playground.status.backlog import LONG_UNREAD
+from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
 from playground.status.holdings import Held
 from playground.status.servers import CUT_OFF
 from playground.status.slow_threshold import CLIENT_IDLE_TIME
@@ -55,6 +57,8 @@ ORDER = (
 DISPLAYED_LABELS = {"availability": "requests succeeded", "client recovery": ""}
 """The labels that tables show differently, or not at all. An availability of 100% would deny a long outage in which
 every request was retried until it succeeded."""
+GROUP_PREFIX = "group "
+"""Starts the label of a row for one consumer group. A service has these if it has several groups."""
 DUPLICATE_CHECK = "duplicate"
 """The check that finds records which were written more than once."""
 MAX_NAMED = 3
@@ -79,6 +83,7 @@ class _Service(NamedTuple):
     checks: Sequence[CheckResult]
     lost_at: Sequence[int]
     recovery: ClientRecovery
+    groups: Sequence[GroupRecord]
 
 
 def summary_rows(
@@ -95,11 +100,25 @@ def summary_rows(
             continue
         own_checks = [check for check in checks if check.service == name]
         service = _Service(
-            figures, overview.experiences[name], end, own_checks, lost_at.get(name, ()), recoveries[name]
+            figures=figures,
+            experience=overview.experiences[name],
+            end=end,
+            checks=own_checks,
+            lost_at=lost_at.get(name, ()),
+            recovery=recoveries[name],
+            groups=overview.incidents[name].groups,
         )
         for value in (*_standard_values(service), *end.own_rows):
             by_label.setdefault(value.label, {})[name] = value
-    return [SummaryRow(label, values) for label, values in by_label.items() if values]
+    labels = sorted(by_label, key=_place_of)
+    return [SummaryRow(label, by_label[label]) for label in labels if by_label[label]]
+
+
+def _place_of(label: str) -> int:
+    """Return the place of a row in `ORDER`. The row of one group follows that of all groups."""
+    if label.startswith(GROUP_PREFIX):
+        label = "consumer group"
+    return ORDER.index(label) if label in ORDER else len(ORDER)
 
 
 def summary_grid(rows: Sequence[SummaryRow], overview: Overview, *, is_narrow: bool = False) -> list[tuple[str, ...]]:
@@ -145,9 +164,11 @@ def _standard_values(service: _Service) -> Iterator[SummaryValue]:
 
     yield _lost_writes(service)
     if end.has_consumers:
-        yield _consumer_group(figures, end)
+        yield _consumer_group(service)
+        if len(service.groups) > 1:
+            yield from (_one_group(group, figures) for group in service.groups)
         yield _duplicates(service)
-        yield _count("skipped records", figures.never_read)
+        yield _skipped_records(service)
     else:
         yield _stale_reads(service)
 
@@ -214,15 +235,16 @@ def _last_failure(service: _Service) -> SummaryValue:
 def _latency_normal_again(recovery: ClientRecovery) -> SummaryValue:
     label = "latency normal again"
     at = recovery.latency_normal_at
-    if recovery.state is RecoveryState.NO_TRAFFIC:
+    state = recovery.state_of_requests or recovery.state
+    if state is RecoveryState.NO_TRAFFIC:
         return SummaryValue(label, "no traffic")
     if recovery.is_latency_high:
         return SummaryValue(label, "not yet")
     if at is None:
         return SummaryValue(label, "unaffected")
-    if recovery.state is RecoveryState.NOT_RECOVERED:  # Quick errors are not normal.
+    if state is RecoveryState.NOT_RECOVERED:  # Quick errors are not normal.
         return SummaryValue(label, "not yet")
-    details = ("unconfirmed",) if recovery.state is RecoveryState.UNCONFIRMED and at == recovery.at else ()
+    details = ("unconfirmed",) if state is RecoveryState.UNCONFIRMED and at == recovery.at else ()
     return SummaryValue(label, f"at {instant(at)}", at, details)
 
 
@@ -359,18 +381,55 @@ def _stale_reads(service: _Service) -> SummaryValue:
     return SummaryValue("stale reads", f"{stale:,}", stale, remarks=remarks)
 
 
-def _consumer_group(figures: ServiceFigures, end: EndState) -> SummaryValue:
+def _consumer_group(service: _Service) -> SummaryValue:
+    figures = service.figures
     if not figures.groups:
         return SummaryValue("consumer group", "none")
-    rebalances = end.recovery.get("rebalances", 0)
+    rebalances = service.end.recovery.get("rebalances", 0)
     text = counted(rebalances, "rebalance")
+    if len(service.groups) > 1:
+        return SummaryValue("consumer group", f"{text} in {len(service.groups):,} groups", rebalances)
+
+    unread = [phrase for group in service.groups for phrase in _unread_phrase(group)]
     lag = value_of(figures, "unread_for") if figures.unread_for else "0 ms"
     lag_phrase = f"max lag {lag} and {counted(figures.peak_lag or 0, 'record')}"
     # Lag counts only the records that consumers can read.
     held_back = [f"records invisible for {value_of(figures, 'held_back_for')}"] if figures.held_back_for else []
     if (figures.unread_for or 0) >= LONG_UNREAD:
-        return SummaryValue("consumer group", text, rebalances, details=(lag_phrase,), remarks=tuple(held_back))
-    return SummaryValue("consumer group", text, rebalances, remarks=(lag_phrase, *held_back))
+        return SummaryValue("consumer group", text, rebalances, details=(lag_phrase,), remarks=(*unread, *held_back))
+    return SummaryValue("consumer group", text, rebalances, remarks=(*unread, lag_phrase, *held_back))
+
+
+def _one_group(group: GroupRecord, figures: ServiceFigures) -> SummaryValue:
+    own = figures.groups[group.name]
+    is_open = own.longest is not None and own.longest.is_open
+    lag = written("unread_for", own.unread_for, is_open) if own.unread_for else "0 ms"
+    details = (f"max lag {lag} and {counted(own.peak_lag, 'record')}",)
+
+    remarks = list(_unread_phrase(group))
+    for kind, noun in ((READ_TWICE, "consumed twice"), (NEVER_READ, "skipped")):
+        misread = [records for records in figures.misread if (records.group, records.kind) == (group.name, kind)]
+        if count := sum(records.count for records in misread):
+            remarks.append(f"{count:,} {noun}")
+    rebalances = group.history.rebalance_count
+    label = f"{GROUP_PREFIX}{group.name}"
+    return SummaryValue(label, counted(rebalances, "rebalance"), rebalances, details, tuple(remarks))
+
+
+def _unread_phrase(group: GroupRecord) -> list[str]:
+    """Describe the time for which the group's partitions were unread in the whole run; empty if they never were."""
+    phrases = unread_phrases(group.pauses, len(group.history.lanes))[:1]
+    is_sum = len(group.pauses) > len(unread_times(group.pauses))
+    return [f"{phrase} in total" for phrase in phrases] if is_sum else phrases
+
+
+def _skipped_records(service: _Service) -> SummaryValue:
+    """Count the records that groups were owed and will never get. Those before a group's start are not owed."""
+    details = []
+    for group in service.groups:
+        if missed := group.count_records(GroupIncidentKind.LATE_START):
+            details.append(f"{group.name} started after the first {missed:,}")
+    return _count("skipped records", service.figures.never_read, details)
 
 
 def _duplicates(service: _Service) -> SummaryValue:
@@ -380,7 +439,9 @@ def _duplicates(service: _Service) -> SummaryValue:
         return _count("duplicates", None)
 
     written_twice = sum(check.total for check in checks if check.holds is False)
-    consumed_twice = consumed_twice or 0
-    kinds = {"written twice": written_twice, "consumed twice": consumed_twice}
+    late = service.figures.read_twice_in_healing
+    in_time = (consumed_twice or 0) - late
+    kinds = {"written twice": written_twice, "consumed twice": in_time}
     parts = [f"{count:,} {kind}" for kind, count in kinds.items() if count]
-    return SummaryValue("duplicates", ", ".join(parts) or "0", written_twice + consumed_twice)
+    details = (f"{late:,} {'more' if in_time else 'consumed twice'} after the last step",) if late else ()
+    return SummaryValue("duplicates", ", ".join(parts) or "0", written_twice + in_time + late, details)

@@ -235,8 +235,16 @@ class Inspection:
         """Create what finds the records that a group never gets, or gets twice; None if there are no consumers."""
         return None
 
+    def recent_deliveries(self, session: Any, service: str) -> Deliveries | None:
+        """Like `deliveries`, for the dashboard. It needs a limited size, `anomalies()`, and `attach()` for a copy."""
+        return None
+
+    def recovery_recorded(self, ledger: Any) -> Mapping[str, int]:
+        """Count those kinds of `recovery` that the service's `ledger` records, in place of `recovery_in`."""
+        return {}
+
     def group_histories(self, ledger: Any) -> Iterable[GroupHistory]:
-        """Return the coordinators and rebalances of each consumer group, from the service's `ledger`."""
+        """Return the history of each consumer group, from the service's `ledger`."""
         return ()
 
     def section(self, world: World, service: str, ledger: Any) -> Section | None:

@@ -90,7 +90,7 @@ from playground.systems.broker.safer_settings import caveats, cure
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
 from playground.systems.broker.shorthands import SHORTHANDS, spelt_out
 from playground.systems.broker.state.backlog import GroupBacklog
-from playground.systems.broker.state.deliveries import GroupDeliveries
+from playground.systems.broker.state.deliveries import RECENT_RECORDS, GroupDeliveries
 from playground.systems.broker.state.holders import BrokerHolders
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.state.settling import BrokerSettling, repair_time, replica_lags
@@ -222,8 +222,16 @@ class BrokerInspection(Inspection):
     section = staticmethod(section_of)  # Builds the service's section of a report.
 
     def group_histories(self, ledger: BrokerLedger) -> Iterable[GroupHistory]:
-        """Return the coordinators and rebalances of each consumer group."""
+        """Return the history of each consumer group."""
         return ledger.group_histories()
+
+    def recovery_recorded(self, ledger: BrokerLedger) -> dict[str, int]:
+        """Count the rebalances. A slow consumer causes some without any command."""
+        return {"rebalances": ledger.rebalance_count()}
+
+    def recent_deliveries(self, session: Any, service: str) -> GroupDeliveries:
+        """Create the `deliveries` for a run without an end."""
+        return GroupDeliveries(session, service, most=RECENT_RECORDS)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         """Return one line for each broker and separate controller that is up."""

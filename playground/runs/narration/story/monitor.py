@@ -23,6 +23,7 @@ from nodes.faults import Fault, HealLink, Kill, LinkFault, Release, StopService,
 from nodes.observation import Booted, Crashed, Injected, Observation, Watch
 from nodes.world import World
 from playground.figures.balance import BalanceMeter
+from playground.figures.group_meter import GroupMeter
 from playground.figures.recovery import RecoveryWork
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.commands.halts import Halts
@@ -129,12 +130,17 @@ class Monitor:
             }
             for name, monitor in self.services.items():
                 self.balance[name] = BalanceMeter(session, name, monitor.meter, partial(removed_nodes, session))
+                deliveries = monitor.system.inspection.recent_deliveries(session, name)
+                monitor.measurement.groups = GroupMeter(session, name, deliveries)
         elif not self.halts.is_attached:
             self.halts.attach()
             for work in self.recovery.values():
                 work.attach(session)
             for balance in self.balance.values():
                 balance.attach()
+            for monitor in self.services.values():
+                if monitor.measurement.groups is not None:
+                    monitor.measurement.groups.attach()
 
     def status(self, service: str) -> Status:
         """Return the current status of a service."""

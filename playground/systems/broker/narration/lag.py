@@ -22,6 +22,10 @@ CLAUSES = {
     LagReason.INITIAL_DELAY: "the group is delaying its initial rebalance so that more members can join",
     LagReason.REBALANCE: "the group is rebalancing",
     LagReason.UNKNOWN_PARTITION: "consumers discover a new partition only when they refresh their metadata",
+    LagReason.UNKNOWN_PARTITION_SKIPPED: (
+        "consumers will skip the records in a new partition (auto.offset.reset: latest) until a metadata refresh "
+        "reveals it"
+    ),
     LagReason.UNOWNED: "no consumer is reading the partition",
     LagReason.LEADER_OUT_OF_REACH: "{faults}, the leader",
     LagReason.OLD_LEADER: "{faults_and}{client} still treats {awaited} as the leader",

@@ -2,7 +2,7 @@
 
 A session attaches a `BrokerLedger` to the simulation. The ledger observes the clients' *turns* (a turn is one machine's
 handling of one event), and records which records were acknowledged and how long rebalances interrupted consumption.
-The brokers' turns show each group's coordinator and rebalances. Reports and the conditions of scripts query the ledger.
+The brokers' turns show each group's coordinator, members and rebalances. Reports and conditions query the ledger.
 
 A record is acknowledged when its client receives `Produced`, or when its transaction commits. The leaders' logs
 determine whether it still exists, so that is unknown while a partition has no running leader. Times are simulated
@@ -15,9 +15,12 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from algorithms.broker import rules
 from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.commands import (
+    CommitOffsets,
     ExternalProduce,
+    OffsetsCommitted,
     Produced,
     ProduceRecord,
     ProduceRecords,
@@ -25,7 +28,7 @@ from algorithms.broker.commands import (
 )
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
-from algorithms.machine import Answer, Asked, Invoke, Record
+from algorithms.machine import Answer, Asked, Invoke, Note, Record
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
 from playground.io.packed_list import PackedList
@@ -33,62 +36,12 @@ from playground.status.group_history import GroupHistory
 from playground.systems.broker.checks.lost_records import acknowledged_by
 from playground.systems.broker.lookup import cleanup_policies, client_of, leading_replicas, newest_image
 from playground.systems.broker.narration.group_log import GroupLog
+from playground.systems.broker.narration.lane_log import Place as Place
+from playground.systems.broker.narration.lane_log import UnreadTimes
 from playground.systems.broker.narration.received import ReceivedRecords
 
-Place = tuple[str, TopicPartition]
-"""A group's name and a partition."""
-
-
-class UnreadTimes:
-    """Measures how long each partition had no active consumer in a group.
-
-    An active consumer is a simulated member that is up and not paused, owns the partition, and has a position in it.
-    A partition is measured from when it first had one, whether or not records were waiting.
-    """
-
-    def __init__(self) -> None:
-        self._reading: dict[str, tuple[str, list[TopicPartition]]] = {}
-        """By client: its group and the partitions that it reads."""
-        self._consumer_counts: dict[Place, int] = {}
-        self._gap_starts: dict[Place, int] = {}
-        """When each partition that has no active consumer lost its last one."""
-        self._gaps: dict[Place, list[tuple[int, int]]] = {}
-        """The start and the end of each earlier period without an active consumer."""
-
-    def look(self, client: str, consumer: Consumer | None, now: int) -> None:
-        """Record which partitions a client is reading now. `consumer` is None if the client is down or paused."""
-        # ("", []) stands for a client that reads in no group.
-        reading = (consumer.group, consumer.reading()) if consumer is not None and consumer.group else ("", [])
-        previous = self._reading.get(client, ("", []))
-        if reading == previous:
-            return
-        self._reading[client] = reading
-
-        # Add before removing, so that a partition that the client keeps has no gap.
-        group, partitions = reading
-        for partition in partitions:
-            place = group, partition
-            self._consumer_counts[place] = self._consumer_counts.get(place, 0) + 1
-            gaps = self._gaps.setdefault(place, [])
-            if place in self._gap_starts:
-                gaps.append((self._gap_starts.pop(place), now))
-
-        previous_group, previous_partitions = previous
-        for partition in previous_partitions:
-            place = previous_group, partition
-            self._consumer_counts[place] -= 1
-            if not self._consumer_counts[place]:
-                self._gap_starts[place] = now
-
-    def of(self, group: str, start: int, now: int) -> dict[TopicPartition, int]:
-        """Return the time without a consumer since `start`, for each partition that the group has ever read, sorted."""
-        partitions = sorted(partition for name, partition in self._gaps if name == group)
-        return {partition: self._total_gap((group, partition), start, now) for partition in partitions}
-
-    def _total_gap(self, place: Place, start: int, now: int) -> int:
-        open_gap = self._gap_starts.get(place, now), now
-        gaps = (*self._gaps[place], open_gap)
-        return sum(end - max(begin, start) for begin, end in gaps if end > start)
+_NEW_ASSIGNMENT = (rules.STABLE_GROUP.id, rules.TARGET.id)
+"""The rules by which a coordinator makes a new assignment, in the classic protocol and with KIP-848."""
 
 
 class AcknowledgedRecord(NamedTuple):
@@ -136,7 +89,8 @@ class BrokerLedger:
         """By group: the total time that members were without partitions (us)."""
         self._unread = UnreadTimes()
         self._group_logs: dict[str, GroupLog] = {}
-        """By name: the groups that a simulated client has joined."""
+        self._log_of: dict[str, GroupLog] = {}
+        """By simulated client: the log of the group that it is in, or was in when it stopped."""
         self._fault_at: int | None = None
         """The time of a fault that is not processed yet. An injected fault is announced before it takes effect."""
 
@@ -150,7 +104,7 @@ class BrokerLedger:
                 return
             if observation.node in self._clients:
                 self._record_turn(observation)
-            elif self._group_logs:
+            else:
                 self._record_broker_turn(observation)
         elif isinstance(observation, Injected | Crashed):
             self._fault_at = observation.at
@@ -162,7 +116,7 @@ class BrokerLedger:
             consumer = None
             if machine is not None and not self._world.node(client).paused:
                 consumer = machine.consumer
-            self._unread.look(client, consumer, at)
+            self._follow_consumer(client, consumer, at)
 
             if self._world.machine(client, self._service) is None:
                 self._forget_member(client, at)
@@ -174,6 +128,8 @@ class BrokerLedger:
 
     def _record_turn(self, turn: Turn) -> None:
         """Record the commands that a client gets (`Asked`) or starts itself (`Invoke`), and their results."""
+        self._track_idle_time(turn)
+        log = self._log_of.get(turn.node)
         if type(turn.event) is Asked:
             self._record_request(turn.node, turn.event.request_id, turn.event.command)
         for effect in turn.effects:
@@ -181,18 +137,46 @@ class BrokerLedger:
                 self._record_request(turn.node, effect.request_id, effect.command)
             elif type(effect) is Answer:
                 self._record_result(turn, effect.request_id, effect.result)
+            elif type(effect) is Note and effect.rule == rules.POLL_LIMIT.id and log is not None:
+                log.overdue_members.add(turn.node)
         self.received.observe(turn)
-        self._track_idle_time(turn)
 
     def _record_broker_turn(self, turn: Turn) -> None:
-        machine = self._world.nodes[turn.node].machines.get(self._service)
-        if isinstance(machine, BrokerMachine):
-            for log in self._group_logs.values():
-                log.observe(machine.state, turn.at)
+        if self._group_logs:
+            machine = self._world.nodes[turn.node].machines.get(self._service)
+            if isinstance(machine, BrokerMachine):
+                for log in self._group_logs.values():
+                    log.observe(machine.state, turn)
+        for effect in turn.effects:
+            if type(effect) is Note and effect.rule in _NEW_ASSIGNMENT and effect.words is not None:
+                self._group_log(effect.words.values["group"], formed_at=turn.at).count_assignment()
+
+    def _group_log(self, group: str, formed_at: int | None) -> GroupLog:
+        """Return the log of a group. `formed_at` applies if the group is new."""
+        if group not in self._group_logs:
+            self._group_logs[group] = GroupLog(group, self._unread, formed_at)
+        return self._group_logs[group]
+
+    def _follow_consumer(self, client: str, consumer: Consumer | None, now: int) -> None:
+        """Record what a client is reading. `consumer` is None if the client is down or paused."""
+        has_changed = self._unread.look(client, consumer, now)
+        log = self._log_of.get(client)
+        if log is None:
+            return
+        if has_changed:
+            log.commits.end(client, now)
+        if log.formed_at is None:
+            log.follow_start(client, consumer, now)
 
     def group_histories(self) -> list[GroupHistory]:
-        """Return the coordinators and rebalances so far of each group that a simulated client has joined."""
-        return [log.history() for log in self._group_logs.values()]
+        """Return the history so far of each group."""
+        image = newest_image(self._world, self._service)
+        topics = image.topics if image is not None else None
+        return [log.history(self._world.now, topics) for log in self._group_logs.values()]
+
+    def rebalance_count(self) -> int:
+        """Count the rebalances of all groups, except for those of the cluster's start."""
+        return sum(log.rebalance_count for log in self._group_logs.values())
 
     def _record_request(self, client: str, request_id: int, command: Record) -> None:
         """Count the records that a command produces, and keep the command until its result arrives."""
@@ -201,6 +185,8 @@ class BrokerLedger:
             records = (command,) if isinstance(command, ProduceRecord) else command.records
             for record in records:
                 self._sent.append((record.topic, record.value or "", 1))
+        if type(command) is CommitOffsets and client in self._log_of:
+            self._log_of[client].commits.begin(client, request_id, self._world.now)
         if isinstance(command, ExternalProduce):
             for index in command.retries:
                 retry = command.records[index]
@@ -209,6 +195,8 @@ class BrokerLedger:
     def _record_result(self, turn: Turn, request_id: int, result: Record) -> None:
         command = self._pending_commands.pop((turn.node, request_id), None)
         if command is None:
+            if log := self._log_of.get(turn.node):
+                log.commits.take_result(turn.node, request_id, turn.at, is_success=type(result) is OffsetsCommitted)
             return
         for record, produced in acknowledged_by(command, result):
             self._acknowledge(turn, record, produced)
@@ -241,11 +229,14 @@ class BrokerLedger:
             return
         consumer = machine.consumer
         client = turn.node
-        self._unread.look(client, consumer, turn.at)
-
         group = consumer.group
-        if group and group not in self._group_logs:
-            self._group_logs[group] = GroupLog(group)
+        if group and (client not in self._log_of or self._log_of[client].group != group):
+            # Only the workload's consumers subscribe without a command, and they do so at the cluster's start.
+            log = self._group_log(group, formed_at=turn.at if type(turn.event) is Asked else None)
+            log.process_time = max(log.process_time, machine.session.settings.process_time)
+            self._log_of[client] = log
+        self._follow_consumer(client, consumer, turn.at)
+
         has_partitions = consumer.partition_count > 0
         if self._group_of.get(client, group) != group:  # The client has left its group.
             self._forget_member(client, turn.at)

@@ -25,16 +25,12 @@ from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.state.service import BrokerState
 
-RECOVERY = {
-    rules.STABLE_GROUP.id: "rebalances",
-    rules.TARGET.id: "rebalances",
-    rules.FINISH_REASSIGNMENT.id: "reassignments",
-}
+RECOVERY = {rules.FINISH_REASSIGNMENT.id: "reassignments"}
 """The kind of recovery work that each of these algorithm rules completes, by the rule's id."""
 
 
 def recovery_in(turn: Turn) -> list[str]:
-    """Return "rebalances" for each new group assignment in this turn, and "reassignments" for each finished move."""
+    """Return "reassignments" for each move that finishes in this turn. The ledger counts the rebalances."""
     return [RECOVERY[effect.rule] for effect in turn.effects if type(effect) is Note and effect.rule in RECOVERY]
 
 

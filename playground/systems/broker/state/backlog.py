@@ -26,6 +26,7 @@ from algorithms.machine import Answer
 from nodes.observation import Turn
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.causes import Cause
+from playground.status.lag_history import LagHistory, LagRecorder
 from playground.status.phases import Phases
 from playground.status.slow_threshold import LONG
 from playground.status.state import Past
@@ -69,6 +70,7 @@ class _Reader:
         """How often each cause of lag was sampled since the group last kept up."""
         self.phases: Phases[Cause | LagCause] = Phases()
         """The same causes in the order of time."""
+        self.first_seen: dict[Cause | LagCause, int] = {}
 
     @property
     def lag(self) -> int:
@@ -112,6 +114,7 @@ class GroupBacklog:
         """The members whose last poll had mostly records that their group had read already."""
 
         self._peak_lags: dict[str, int] = {}
+        self._lag_recorders: dict[str, LagRecorder] = {}
         self._longest_waits: dict[str, Unread] = {}
         """By group: the longest wait that has ended."""
         self._long_waits: deque[Unread] = deque(maxlen=MOST_WAITS)
@@ -128,6 +131,11 @@ class GroupBacklog:
     def peak_lags(self) -> Mapping[str, int]:
         """By group: the most records that were unread at one moment."""
         return self._peak_lags
+
+    def lag_history(self, group: str) -> LagHistory:
+        """Return the lag of a group over time."""
+        recorder = self._lag_recorders.get(group)
+        return recorder.history() if recorder is not None else LagHistory()
 
     def waits(self, now: int) -> list[Unread]:
         """Return the waits of `LONG_UNREAD` or more, each group's longest, and those that have not ended."""
@@ -148,7 +156,9 @@ class GroupBacklog:
         if not reader.causes:
             return wait
         from playground.systems.broker.narration.lag import lag_in_words
+        from playground.systems.broker.state.lag_causes import first_fault
 
+        why, why_at = first_fault(reader.causes, reader.first_seen)
         main_cause = max(reader.causes, key=reader.causes.__getitem__)
         first_cause = next(iter(reader.causes))
         return replace(
@@ -156,6 +166,8 @@ class GroupBacklog:
             cause=lag_in_words(main_cause),
             first_cause=lag_in_words(first_cause),
             phases=reader.phases.told(main_cause, with_first=True, words=lag_in_words),
+            why=why,
+            why_at=why_at,
         )
 
     # ------------------------------------------------------------ sampling
@@ -202,7 +214,9 @@ class GroupBacklog:
 
     def _note_subscriptions(self, name: str, client: BrokerClient) -> None:
         group = client.consumer.group
-        self._peak_lags.setdefault(group, 0)
+        if group not in self._peak_lags:
+            self._peak_lags[group] = 0
+            self._lag_recorders[group] = LagRecorder()
         members = self._members.setdefault(group, {})
         members[name] = None
         for topic in client.consumer.topics:
@@ -269,14 +283,17 @@ class GroupBacklog:
                     reader.position = max(reader.position, consumed.position)
 
     def _update_lags(self, now: int) -> None:
-        """End the waits of the records that have been read, and raise each group's peak lag."""
+        """End the waits of the records that have been read, and record each group's lag."""
         lags = dict.fromkeys(self._peak_lags, 0)
         for key, reader in self._readers.items():
             if reader.marks:
                 self._end_waits(key, reader, now)
                 group, _ = key
                 lags[group] += reader.lag
-        self._peak_lags = {group: max(peak, lags[group]) for group, peak in self._peak_lags.items()}
+        for group, lag in lags.items():
+            self._lag_recorders[group].add(lag, now)
+            if lag > self._peak_lags[group]:
+                self._peak_lags[group] = lag
 
     def _end_waits(self, key: _GroupPartition, reader: _Reader, now: int) -> None:
         """Drop the marks that the reader has passed, and record the wait of the oldest."""
@@ -294,6 +311,7 @@ class GroupBacklog:
             reader.marks.popleft()
         if not self._is_behind(reader, now):
             reader.causes.clear()
+            reader.first_seen.clear()
             reader.phases = Phases()
 
     def _is_behind(self, reader: _Reader, now: int) -> bool:
@@ -317,4 +335,5 @@ class GroupBacklog:
             members = Members(group, present, self._members[group], self._rereading)
             cause = why_unread(state, members, partition)
             reader.causes[cause] += 1
+            reader.first_seen.setdefault(cause, now)
             reader.phases.add(cause, now)

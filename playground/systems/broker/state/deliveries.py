@@ -21,8 +21,9 @@ from algorithms.broker.view import ConsumedPartition
 from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unknown
 from nodes.observation import Observation, Turn, Watch
 from playground.io.amounts import write_bytes
-from playground.status.backlog import NEVER_READ, READ_TWICE, Misread
+from playground.status.backlog import BEFORE_START, NEVER_READ, READ_TWICE, DeliveryAnomaly, Misread
 from playground.status.words import lasting
+from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import brokers, client_of, leading_replica
 from playground.systems.broker.narration.ledger import AcknowledgedRecord, BrokerLedger
 
@@ -32,6 +33,10 @@ if TYPE_CHECKING:
 NOTED = frozenset((rules.EXPIRED_OFFSETS.id, rules.RETENTION.id, rules.DELETE_RECORDS.id))
 WRITTEN_TWICE = "a producer retry wrote them twice"
 CUT_BACK = "the log was truncated below the group's offset"
+RECENT_RECORDS = 1_000
+"""The dashboard remembers at least this many of the records that a group has read in each partition."""
+LATEST_ACKNOWLEDGEMENT = 2_000_000
+"""A record that a group has jumped over may be acknowledged to its producer this much later (us)."""
 
 
 class Gap(NamedTuple):
@@ -40,6 +45,7 @@ class Gap(NamedTuple):
     offsets: range
     start: int
     cause: str
+    at: int = 0
 
 
 class Deletion(NamedTuple):
@@ -80,6 +86,16 @@ class Progress:
     """The member that has last been given a record."""
     owner: str = ""
     """The member that has last taken the partition over."""
+    jumps: int = 0
+    """How often a member has started at a position."""
+    redeliveries: dict[tuple[int, str], DeliveryAnomaly] = field(default_factory=dict)
+    """The `repeats` with their times, by the number of the jump and the cause."""
+    before_start: Gap | None = None
+    """The offsets before `first`, if the group had no committed offset and started at the end of the log."""
+
+
+def _reset_to(policy: str) -> str:
+    return f"started from the {'oldest' if policy == 'earliest' else 'newest'} record (auto.offset.reset: {policy})"
 
 
 def _why_again(progress: Progress, reader: str) -> str:
@@ -89,9 +105,10 @@ def _why_again(progress: Progress, reader: str) -> str:
 
 
 class GroupDeliveries:
-    """Implements `status.backlog.Deliveries`."""
+    """Implements `status.backlog.Deliveries`. With `most`, it forgets all but that many records of each partition."""
 
-    def __init__(self, session: Session, service: str) -> None:
+    def __init__(self, session: Session, service: str, most: int | None = None) -> None:
+        self._most = most
         self._timeline = session.timelines[service]
         self._servers = self._timeline.servers
         self._world = session.world
@@ -113,7 +130,13 @@ class GroupDeliveries:
         self._expired: set[str] = set()
         """The groups whose committed offsets have expired."""
         self._deletions: dict[TopicPartition, list[Deletion]] = {}
-        session.world.add_observer(Watch(self._observe, service))
+        self._missed: tuple[object, list[DeliveryAnomaly]] = (None, [])
+        """The last result of `_missed_records`, after a summary of all that it depends on."""
+        self.attach()
+
+    def attach(self) -> None:
+        """Observe the world. A copy of one has no observers."""
+        self._world.add_observer(Watch(self._observe, self._servers.service))
 
     # ------------------------------------------------------------ observing
 
@@ -214,10 +237,15 @@ class GroupDeliveries:
         self._prefetched.pop((client.session.name, view.partition), None)
         progress = self._progress_in(client, view.partition, view.position)
         progress.owner = client.session.name
+        progress.jumps += 1
+        start = self._start_of(view.partition)
+        if progress.jumps == 1 and view.committed == UNKNOWN and start < progress.first:
+            policy = client.session.settings.auto_offset_reset
+            progress.before_start = Gap(range(start, progress.first), start, _reset_to(policy), self._world.now)
         if view.position < progress.next:
             progress.why_back = cause
         elif view.position > progress.next:
-            progress.gaps.append(Gap(range(progress.next, view.position), self._start_of(view.partition), cause))
+            progress.gaps.append(Gap(range(progress.next, view.position), start, cause, self._world.now))
             progress.next = view.position
 
     def _progress_in(self, client: BrokerClient, partition: TopicPartition, position: int) -> Progress:
@@ -235,11 +263,20 @@ class GroupDeliveries:
         reader = Reader(name, self._world.node(name).life)
         for record in records:
             progress = self._progress_in(client, record.partition, record.offset)
-            if record.offset in progress.got and progress.got[record.offset] == record.value:
-                progress.repeats.setdefault(record.offset, _why_again(progress, name))
+            is_repeat = record.offset in progress.got and progress.got[record.offset] == record.value
+            if is_repeat and record.offset not in progress.repeats:
+                self._add_repeat(progress, client.consumer.group, record, _why_again(progress, name))
             progress.got[record.offset] = record.value
             progress.next = max(progress.next, record.offset + 1)
             progress.reader = reader
+            if self._most is not None and len(progress.got) > 2 * self._most:
+                progress.got = dict(list(progress.got.items())[-self._most :])
+
+    def _add_repeat(self, progress: Progress, group: str, record: Consumed, cause: str) -> None:
+        progress.repeats[record.offset] = cause
+        none_yet = DeliveryAnomaly(group, write_partition(record.partition), READ_TWICE, self._world.now, 0, cause)
+        so_far = progress.redeliveries.get((progress.jumps, cause), none_yet)
+        progress.redeliveries[progress.jumps, cause] = so_far._replace(records=so_far.records + 1)
 
     def _topic_id(self, partition: TopicPartition) -> int:
         image = self._timeline.memory
@@ -256,10 +293,7 @@ class GroupDeliveries:
     def _why_there(self, client: BrokerClient, view: ConsumedPartition) -> str:
         """Why a member begins where it does."""
         group = client.consumer.group
-        policy = client.session.settings.auto_offset_reset
-        reset = (
-            f"started from the {'oldest' if policy == 'earliest' else 'newest'} record (auto.offset.reset: {policy})"
-        )
+        reset = _reset_to(client.session.settings.auto_offset_reset)
         if view.committed == UNKNOWN and group in self._expired:
             return f"{self._timeline.decided_by('its offsets expired', 'offsets_retention')}, so it {reset}"
         progress = self._progress.get((group, view.partition, self._topic_id(view.partition)))
@@ -299,8 +333,42 @@ class GroupDeliveries:
 
     def misread(self) -> list[Misread]:
         sent = self._ledger.times_sent()
-        counts = Counter((*self._never_read(sent), *self._read_twice(sent)))
+        never_read = [(group, NEVER_READ, cause) for group, _, cause in self._never_read(sent)]
+        counts = Counter((*never_read, *self._read_twice(sent)))
         return [Misread(group, kind, count, cause) for (group, kind, cause), count in counts.most_common()]
+
+    def anomalies(self) -> list[DeliveryAnomaly]:
+        """Return the records that each jump of a position has skipped or repeated, in the order of time."""
+        repeated = [anomaly for *_, progress in self._present() for anomaly in progress.redeliveries.values()]
+        gaps = [gap for *_, progress in self._present() for gap in (*progress.gaps, progress.before_start) if gap]
+        if gaps:
+            # Counting reads all acknowledged records, which is too slow for every frame of the dashboard.
+            inputs = len(gaps), min(self._world.now, max(gap.at for gap in gaps) + LATEST_ACKNOWLEDGEMENT)
+            if inputs != self._missed[0] or self._most is None:
+                self._missed = inputs, self._missed_records()
+            repeated += self._missed[1]
+        return sorted(repeated, key=lambda anomaly: anomaly.at)
+
+    def _missed_records(self) -> list[DeliveryAnomaly]:
+        """Count the acknowledged records in each gap."""
+        progresses = {(group, partition): progress for group, partition, progress in self._present()}
+        counts: Counter[tuple[str, TopicPartition, str, int, str]] = Counter()
+        for group, record, cause in self._never_read(self._ledger.times_sent()):
+            gaps = progresses[group, record.partition].gaps
+            if gap := next((gap for gap in gaps if record.offset in gap.offsets), None):
+                counts[group, record.partition, NEVER_READ, gap.at, cause] += 1
+
+        acknowledged = self._acknowledged()
+        for (group, partition), progress in progresses.items():
+            if gap := progress.before_start:
+                offsets = [record.offset for record in acknowledged.get(partition, ())]
+                missed = sum(offset in gap.offsets and offset not in progress.got for offset in offsets)
+                counts[group, partition, BEFORE_START, gap.at, f"it {gap.cause}"] = missed
+        return [
+            DeliveryAnomaly(group, write_partition(partition), kind, at, count, cause)
+            for (group, partition, kind, at, cause), count in counts.items()
+            if count
+        ]
 
     def _present(self) -> Iterator[tuple[str, TopicPartition, Progress]]:
         """Without the topics that have been deleted."""
@@ -308,11 +376,16 @@ class GroupDeliveries:
             if topic_id == self._topic_id(partition):
                 yield group, partition, progress
 
-    def _never_read(self, sent: Counter[tuple[str, str]]) -> Iterator[tuple[str, str, str]]:
+    def _acknowledged(self) -> dict[TopicPartition, list[AcknowledgedRecord]]:
         acknowledged: dict[TopicPartition, list[AcknowledgedRecord]] = {}
         for record in self._ledger.acknowledged:
             if record.topic_id in (NO_TOPIC_ID, self._topic_id(record.partition)):
                 acknowledged.setdefault(record.partition, []).append(record)
+        return acknowledged
+
+    def _never_read(self, sent: Counter[tuple[str, str]]) -> Iterator[tuple[str, AcknowledgedRecord, str]]:
+        """Yield each record that a group will never get, with the group and the cause."""
+        acknowledged = self._acknowledged()
         for group, partition, progress in self._present():
             # A member still delivers what it has fetched, even if the log has deleted that since.
             deleted = range(max(progress.next, self._fetched(group, partition)), self._start_of(partition))
@@ -324,7 +397,7 @@ class GroupDeliveries:
                 was_read = (record.offset, record.value) in read
                 is_owed = record.offset >= progress.first and not (was_read or has_copy)
                 if is_owed and (cause := self._why_never_read(record, progress, deleted)):
-                    yield group, NEVER_READ, cause
+                    yield group, record, cause
 
     def _why_never_read(self, record: AcknowledgedRecord, progress: Progress, deleted: range) -> str:
         """Empty if the group may still get it, or if it is gone from the log for another reason."""

@@ -67,11 +67,13 @@ class _Held:
         if not self.causes:
             return wait
         from playground.systems.broker.narration.lag import lag_in_words
+        from playground.systems.broker.state.lag_causes import first_fault
 
+        why, why_at = first_fault(self.causes, {cause: first for cause, (first, _) in self.times.items()})
         main = max(self.causes, key=self.causes.__getitem__)
         cause = lag_in_words(main)
         phases = (Phase(cause, *self.times[main]),) if len(self.causes) > 1 else ()
-        return replace(wait, cause=cause, phases=phases)
+        return replace(wait, cause=cause, phases=phases, why=why, why_at=why_at)
 
 
 class HeldBack:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum, auto
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
@@ -12,8 +12,9 @@ from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.groups.group import REBALANCING
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
-from playground.status.causes import Cause
-from playground.status.servers import LinkGap, UnavailableNodes
+from playground.status.causes import Cause, Missing, Reason
+from playground.status.phases import LEAST_SHARE
+from playground.status.servers import CUT_OFF, LinkGap, UnavailableNodes
 from playground.status.state import WHOLE
 from playground.status.unavailability import Unavailability, Work
 from playground.systems.broker.language.verbs import write_partition
@@ -37,6 +38,7 @@ class LagReason(Enum):
     INITIAL_DELAY = auto()
     REBALANCE = auto()
     UNKNOWN_PARTITION = auto()
+    UNKNOWN_PARTITION_SKIPPED = auto()
     UNOWNED = auto()
     # Its owner does not keep up.
     LEADER_OUT_OF_REACH = auto()
@@ -80,6 +82,36 @@ class Members(NamedTuple):
     """The clients whose last poll had mostly records that their group had read already."""
 
 
+_CauseT = TypeVar("_CauseT", bound=Cause | Unavailability | LagCause)
+
+
+def first_fault(samples: Mapping[_CauseT, int], first_seen: Mapping[_CauseT, int]) -> tuple[Cause | None, int]:
+    """Return the first cause of a lag that names nodes and has a good part of the `samples`, and when it started."""
+    least = LEAST_SHARE * sum(samples.values())
+    for cause, count in samples.items():
+        why = _as_cause(cause)
+        if count >= least and why is not None and why.missing:
+            return why, first_seen[cause]
+    return None, 0
+
+
+def _as_cause(cause: Cause | Unavailability | LagCause) -> Cause | None:
+    if isinstance(cause, Cause):
+        return cause
+    if isinstance(cause, Unavailability):
+        return cause.why
+
+    missing: list[Missing] = []
+    for fault in cause.faults:
+        if isinstance(fault, LinkGap):
+            missing.append(Missing(fault.node, CUT_OFF, fault.others))
+        else:
+            missing += [Missing(node, fault.trouble) for node in fault.nodes]
+    if cause.reason is LagReason.MEMBER_RESTARTED:
+        missing += [Missing(member, "down") for member in cause.awaited]
+    return Cause(Reason.STATED, tuple(missing))
+
+
 def why_unread(state: BrokerState, members: Members, partition: TopicPartition) -> Cause | LagCause:
     """What keeps a group from readable records. If their partition is down, that is the cause of its outage."""
     down = state.causes[True]
@@ -116,7 +148,9 @@ def _why_unowned(state: BrokerState, members: Members, running: Sequence[str], p
     if _is_rebalancing(known, clients):
         return LagCause(LagReason.REBALANCE, timeout=timeout(_pace_of_rebalance(clients[0]), running[0]))
     if _awaits_metadata(clients, partition):
-        return LagCause(LagReason.UNKNOWN_PARTITION, timeout=timeout("client.metadata_max_age", running[0]))
+        skips = clients[0].session.settings.auto_offset_reset == "latest"
+        reason = LagReason.UNKNOWN_PARTITION_SKIPPED if skips else LagReason.UNKNOWN_PARTITION
+        return LagCause(reason, timeout=timeout("client.metadata_max_age", running[0]))
     return LagCause(LagReason.UNOWNED)
 
 

@@ -1,0 +1,159 @@
+"""Builds the record of each consumer group from its history. Times are microseconds of true time.
+
+Member events, rebalances and pauses that follow one another without a break form an *episode*. Those of an episode
+that have the same trigger are one interruption, so a join during another member's outage is reported by itself.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from algorithms.units import MS, SECOND
+from playground.figures.experience import Experience
+from playground.figures.measure.intervals import joined
+from playground.runs.incidents.fault_index import FaultIndex
+from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord
+from playground.runs.incidents.group_triggers import GroupTriggers
+from playground.runs.incidents.trigger import Trigger
+from playground.status.backlog import BEFORE_START, LONG_UNREAD, NEVER_READ, READ_TWICE, DeliveryAnomaly, Unread
+from playground.status.group_history import CommitStall, GroupHistory, MemberEvent, Pause
+
+EPISODE_BREAK = 300 * MS
+"""Members act on a new assignment within this time of the end of its rebalance."""
+FIRST_POLL = 2 * SECOND
+"""A member receives its first records within this time of taking over a partition."""
+_KINDS = {
+    READ_TWICE: GroupIncidentKind.DUPLICATES,
+    NEVER_READ: GroupIncidentKind.SKIPPED,
+    BEFORE_START: GroupIncidentKind.LATE_START,
+}
+
+
+def group_records(experience: Experience, index: FaultIndex) -> list[GroupRecord]:
+    """Build the record of each group that has simulated consumers."""
+    histories = [history for history in experience.groups if history.group in experience.figures.groups]
+    lags = experience.times_behind() if histories else []
+    return [_GroupBuilder(history, experience, index).build(lags) for history in histories]
+
+
+class _GroupBuilder:
+    """The inputs from which the record of one group is built."""
+
+    def __init__(self, history: GroupHistory, experience: Experience, index: FaultIndex) -> None:
+        self._history = history
+        self._experience = experience
+        self._index = index
+        self._now = experience.log.until
+        self._triggers = GroupTriggers(history, index, experience.slow_threshold)
+
+    def build(self, lags: Sequence[Unread]) -> GroupRecord:
+        """Build the record. `lags` are those of all groups."""
+        group = self._history.group
+        incidents = list(self._interruptions())
+        pauses = [(pause, incident.trigger) for incident in incidents for pause in incident.pauses]
+        pauses.sort(key=lambda pair: pair[0].since)
+
+        waits = [(GroupIncidentKind.LAG, lag) for lag in lags if lag.group == group]
+        if held_back := self._experience.figures.groups[group].held_back:
+            waits.append((GroupIncidentKind.HELD_BACK, held_back))
+        for kind, wait in waits:
+            trigger = self._triggers.of_wait(wait, pauses if kind is GroupIncidentKind.LAG else ())
+            incidents.append(GroupIncident(group, kind, wait.since, wait.until, wait.is_open, trigger, wait=wait))
+
+        incidents += [*self._anomalies(incidents), *self._stalled_commits()]
+        incidents.sort(key=lambda incident: incident.since)
+        long_waits = [wait for wait in self._experience.unread if wait.group == group and wait.length >= LONG_UNREAD]
+        return GroupRecord(self._history, incidents, long_waits, self._now)
+
+    # ------------------------------------------------------------ interruptions
+
+    def _interruptions(self) -> Iterator[GroupIncident]:
+        history = self._history
+        if history.formed_at is None:
+            return
+        events = [event for event in history.member_events if event.at >= history.formed_at]
+        pauses = [pause for pause in history.pauses(self._now) if not self._is_part_of_start(pause)]
+
+        times = [range(event.at, event.at + 1) for event in events]
+        times += [range(pause.since, pause.until + 1) for pause in pauses]
+        for since, until in history.rebalances:
+            times.append(range(since, 1 + (self._now if until is None else until)))
+        for episode in joined(times, pause=EPISODE_BREAK):
+            own_events = [event for event in events if event.at in episode]
+            own_pauses = [pause for pause in pauses if pause.since in episode]
+            yield from self._of_episode(episode, own_events, own_pauses)
+
+    def _is_part_of_start(self, pause: Pause) -> bool:
+        formed_at = self._history.formed_at
+        return formed_at is not None and pause.since < formed_at and pause.until <= formed_at
+
+    def _of_episode(
+        self, episode: range, events: Sequence[MemberEvent], pauses: Sequence[Pause]
+    ) -> Iterator[GroupIncident]:
+        events_of: dict[Trigger | None, list[MemberEvent]] = {}
+        for event in events:
+            events_of.setdefault(self._triggers.of_events[event], []).append(event)
+        pauses_of: dict[Trigger | None, list[Pause]] = {}
+        for pause in pauses:
+            pauses_of.setdefault(self._triggers.of_pause(pause, events, episode), []).append(pause)
+
+        for trigger in events_of | pauses_of:
+            own_events = events_of.get(trigger, [])
+            own_pauses = pauses_of.get(trigger, [])
+            instants = [event.at for event in own_events]
+            instants += [at for pause in own_pauses for at in (pause.since, pause.until)]
+            since = min(instants)
+            lanes = self._history.lanes.values()
+            yield GroupIncident(
+                group=self._history.group,
+                kind=GroupIncidentKind.INTERRUPTION,
+                since=since,
+                until=max(instants),
+                lasts=not all(pause.successor for pause in own_pauses),
+                trigger=trigger,
+                pauses=own_pauses,
+                member_events=own_events,
+                partition_count=sum(lane[0].since < episode.stop + EPISODE_BREAK for lane in lanes),
+            )
+
+    # ------------------------------------------------------------ skipped and repeated records
+
+    def _anomalies(self, incidents: Sequence[GroupIncident]) -> list[GroupIncident]:
+        """Add up the anomalies that have the same kind, trigger and cause. `incidents` may have led to them."""
+        formed_at = self._history.formed_at
+        alike: dict[tuple[str, Trigger | None, str], list[DeliveryAnomaly]] = {}
+        for anomaly in self._history.anomalies:
+            is_at_start = formed_at is None or anomaly.at <= formed_at
+            if anomaly.kind != BEFORE_START or not is_at_start:
+                alike.setdefault((anomaly.kind, self._behind(anomaly, incidents), anomaly.cause), []).append(anomaly)
+
+        found = []
+        for (kind, trigger, cause), own in alike.items():
+            incident = GroupIncident(self._history.group, _KINDS[kind], own[0].at, own[-1].at, False, trigger)
+            found.append(incident._replace(records=sum(anomaly.records for anomaly in own), cause=cause))
+        return found
+
+    def _behind(self, anomaly: DeliveryAnomaly, incidents: Sequence[GroupIncident]) -> Trigger | None:
+        """Return the trigger of the partition's last pause, or else that of another incident at the time."""
+        near = [incident for incident in incidents if incident.since <= anomaly.at <= incident.until + FIRST_POLL]
+        of_partition = [it for it in near if any(pause.partition == anomaly.partition for pause in it.pauses)]
+        if candidates := of_partition or near:
+            return max(candidates, key=lambda incident: incident.since).trigger
+        return self._index.preceding(anomaly.at)
+
+    # ------------------------------------------------------------ commits
+
+    def _stalled_commits(self) -> Iterator[GroupIncident]:
+        """Join the overlapping stalls of the members."""
+        stalls: list[CommitStall] = sorted(self._history.commit_stalls, key=lambda stall: stall.since)
+        for time in joined(range(stall.since, stall.until) for stall in stalls):
+            own = [stall for stall in stalls if stall.since in time]
+            yield GroupIncident(
+                group=self._history.group,
+                kind=GroupIncidentKind.STALLED_COMMITS,
+                since=time.start,
+                until=time.stop,
+                lasts=any(stall.is_open for stall in own),
+                trigger=self._triggers.of_stall(own[0]),
+                members=sorted({stall.member for stall in own}),
+            )

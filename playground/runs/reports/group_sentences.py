@@ -1,0 +1,172 @@
+"""Words the incidents of consumer groups, for every view. Times are microseconds."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from algorithms.machine import counted
+from playground.figures.words.moves import FEW, Dated
+from playground.figures.words.outages import instant
+from playground.figures.words.sentences import behind_words, held_back_words
+from playground.io.escaping import visible
+from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord, unread_times
+from playground.status.group_history import Change, LaneState, MemberEvent, Pause
+from playground.status.words import at_least, lasting, listed, with_capital_article
+
+SIMILAR = 0.9
+"""Pauses share one duration if the shortest is at least this fraction of the longest."""
+MOST_TOLD = 4
+"""The most member events of one interruption, and interruptions of one step, that get a sentence of their own."""
+_CHANGES = {
+    Change.JOINED: "{member} joins {group}",
+    Change.LEFT: "{member} leaves {group}",
+    Change.EXPIRED: "the session of {member} expires after {timeout}, and it is removed from {group}",
+    Change.EVICTED: "{member} exceeds max.poll.interval.ms, and leaves {group}",
+    Change.DROPPED: "{member} misses the rebalance timeout, and is removed from {group}",
+}
+
+
+def unread_phrases(pauses: Sequence[Pause], total: int, verb: str = "", *, with_noun: bool = True) -> list[str]:
+    """Describe the pauses of `total` partitions, as in "all 6 partitions unread for 772 ms"; empty without any.
+
+    Partitions that paused less than half as long get a second phrase. `verb` is "are" or "were", if one is wanted.
+    """
+    times = unread_times(pauses)
+    if not times:
+        return []
+    longest = max(times.values())
+    long = {partition: time for partition, time in times.items() if 2 * time >= longest}
+    short = {partition: time for partition, time in times.items() if partition not in long}
+    unended = {pause.partition for pause in pauses if not pause.successor}
+
+    subject = f"all {total:,}" if 1 < total == len(long) else f"{len(long):,} of {total:,}"
+    if with_noun:
+        subject += " partition" if total == 1 else " partitions"
+    if verb:
+        subject += f" {_singular(verb) if len(long) == 1 else verb}"
+    phrases = [f"{subject} unread {_duration(long, unended)}"]
+    if short:
+        phrases.append(f"{len(short):,} more {_duration(short, unended)}")
+    return phrases
+
+
+def _singular(verb: str) -> str:
+    return "is" if verb == "are" else "was"
+
+
+def _duration(times: dict[str, int], unended: set[str]) -> str:
+    longest = max(times.values())
+    if min(times.values()) < SIMILAR * longest:
+        return f"for up to {lasting(longest)}{' so far' if unended.intersection(times) else ''}"
+    if unended.intersection(times):
+        return f"for at least {at_least(min(times.values()))}"
+    return f"for {lasting(longest)}"
+
+
+def group_title(group: str) -> str:
+    """Name a group within a sentence."""
+    return f'the group "{visible(group)}"'
+
+
+def event_clause(event: MemberEvent, group: str) -> str:
+    """Describe a change of a group's members in the present tense."""
+    member = f"the old {event.member}" if event.is_former else event.member
+    timeout = lasting(event.session_timeout)
+    return _CHANGES[event.change].format(member=member, group=group_title(group), timeout=timeout)
+
+
+def dated_incidents(incidents: Sequence[GroupIncident]) -> Iterator[Dated]:
+    """Describe the group incidents of one step. Beyond the first few of a group, interruptions are only counted."""
+    interruptions: dict[str, list[GroupIncident]] = {}
+    for incident in incidents:
+        if incident.kind is GroupIncidentKind.INTERRUPTION:
+            interruptions.setdefault(incident.group, []).append(incident)
+    for group, own in interruptions.items():
+        told = own if len(own) <= MOST_TOLD else own[: MOST_TOLD - 1]
+        for incident in told:
+            yield from _interruption(incident)
+        if further := own[len(told) :]:
+            count = f"{len(further):,} more times, last at {instant(further[-1].since)}"
+            yield _dated(further[0].since, f"{group_title(group)} is interrupted {count}")
+
+    for incident in incidents:
+        if incident.kind is not GroupIncidentKind.INTERRUPTION:
+            yield _dated(incident.since, _clause(incident))
+
+
+def _dated(at: int, clause: str) -> Dated:
+    return Dated(at, f"{with_capital_article(clause.removesuffix('.'))}.")
+
+
+def _interruption(incident: GroupIncident) -> Iterator[Dated]:
+    """Yield the member events and the pause, each at its own time. At one displayed time, they share a sentence."""
+    events = list(incident.member_events[:MOST_TOLD])
+    if further := incident.member_events[MOST_TOLD:]:
+        count = f"{counted(len(further), 'more time')}, last at {instant(further[-1].at)}"
+        yield _dated(further[0].at, f"the members of {group_title(incident.group)} change {count}")
+
+    effect = _effect(incident)
+    at = min((pause.since for pause in incident.pauses), default=incident.since)
+    opening = next((event for event in events if instant(event.at) == instant(at)), None)
+    for event in events:
+        clause = event_clause(event, incident.group)
+        yield _dated(event.at, f"{clause}: {effect}" if effect and event is opening else clause)
+    if effect and opening is None:
+        yield _dated(at, f"In {group_title(incident.group)}, {effect}")
+
+
+def _effect(incident: GroupIncident) -> str:
+    """Describe the pauses of an interruption, and the partitions that have another member afterwards."""
+    phrases = unread_phrases(incident.pauses, incident.partition_count, "are")
+    text = ", and ".join(phrases)
+    if absent := sorted({pause.member for pause in incident.pauses if pause.state is LaneState.ABSENT}):
+        keeps = "is absent, and keeps its" if len(absent) == 1 else "are absent, and keep their"
+        has_expired = any(event.change is Change.EXPIRED for event in incident.member_events)
+        text += f" ({listed(absent)} {keeps} partitions{' until the session timeout' if has_expired else ''})"
+
+    reassigned = incident.reassigned
+    if not reassigned:
+        return text
+    moves = f"{counted(len(reassigned), 'partition')} {'is' if len(reassigned) == 1 else 'are'} reassigned"
+    if len(reassigned) <= FEW:
+        moves += f" ({visible(', '.join(f'{name} to {member}' for name, member in sorted(reassigned.items())))})"
+    return f"{text}. {moves}" if text else moves
+
+
+def _clause(incident: GroupIncident) -> str:
+    group = group_title(incident.group)
+    if incident.wait is not None:
+        is_lag = incident.kind is GroupIncidentKind.LAG
+        return behind_words(incident.wait) if is_lag else f"A{held_back_words(incident.wait)[1:]}"
+    if incident.kind is GroupIncidentKind.STALLED_COMMITS:
+        time = "until the end of the run" if incident.lasts else f"for {lasting(incident.length)}"
+        return f"In {group}, the offset commits of {listed(incident.members)} stall {time}"
+
+    records = counted(incident.records, "record")
+    what = {
+        GroupIncidentKind.DUPLICATES: f"receives {records} again",
+        GroupIncidentKind.SKIPPED: f"skips {records}",
+        GroupIncidentKind.LATE_START: f"misses {counted(incident.records, 'earlier record')}",
+    }[incident.kind]
+    cause = f": {visible(incident.cause)}" if incident.cause else ""
+    return f"{group} {what}{cause}"
+
+
+def group_headline(record: GroupRecord) -> Iterator[str]:
+    """Describe a group's worst interruption, its stalled commits and the records that precede its start."""
+    group = group_title(record.name)
+    interruptions = [it for it in record.of_kind(GroupIncidentKind.INTERRUPTION) if unread_times(it.pauses)]
+    if interruptions:
+        worst = max(interruptions, key=lambda incident: incident.impact.severity)
+        phrase = ", and ".join(unread_phrases(worst.pauses, worst.partition_count, "were"))
+        since = min(pause.since for pause in worst.pauses)
+        others = f" (the worst of {len(interruptions):,} interruptions)" if len(interruptions) > 1 else ""
+        yield f"In {group}, {phrase}, starting at {instant(since)}{others}."
+
+    if stalls := record.of_kind(GroupIncidentKind.STALLED_COMMITS):
+        longest = max(stalls, key=lambda incident: incident.length)
+        time = f"at least {at_least(longest.length)}" if longest.lasts else lasting(longest.length)
+        yield f"Offset commits {'' if interruptions else f'in {group} '}stalled for {time}."
+    if missed := record.count_records(GroupIncidentKind.LATE_START):
+        records = counted(missed, "earlier record")
+        yield with_capital_article(f"{group} started at the end of the log, and so missed {records}.")
