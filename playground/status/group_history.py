@@ -59,7 +59,7 @@ class Stretch(NamedTuple):
 
 
 class Pause(NamedTuple):
-    """A time in which no member was reading a partition."""
+    """A time in which no member was reading a partition. It is empty if a member took over without a break."""
 
     partition: str
     since: int
@@ -67,7 +67,7 @@ class Pause(NamedTuple):
     state: LaneState
     """The state in which it started."""
     member: str
-    """The member that had been reading."""
+    """The member that had been reading; empty at the start of a lane."""
     successor: str
     """The member that continued; empty if the pause has not ended."""
 
@@ -79,12 +79,15 @@ class Pause(NamedTuple):
 def pauses_in(lane: Sequence[Stretch], partition: str, now: int) -> Iterator[Pause]:
     """Yield the pauses of a lane in order. One that has not ended lasts until `now`."""
     first: Stretch | None = None
+    reader = ""
     for stretch in lane:
         if stretch.state is not LaneState.READ:
             first = first or stretch
-        elif first is not None:
-            yield Pause(partition, first.since, stretch.since, first.state, first.member, stretch.member)
-            first = None
+            continue
+        start = first or Stretch(stretch.since, LaneState.UNOWNED, reader)
+        yield Pause(partition, start.since, stretch.since, start.state, start.member, stretch.member)
+        first = None
+        reader = stretch.member
     if first is not None:
         yield Pause(partition, first.since, now, first.state, first.member, successor="")
 

@@ -51,7 +51,7 @@ class _GroupBuilder:
         group = self._history.group
         incidents = list(self._interruptions())
         pauses = [(pause, incident.trigger) for incident in incidents for pause in incident.pauses]
-        pauses.sort(key=lambda pair: pair[0].since)
+        pauses = sorted((pair for pair in pauses if pair[0].length), key=lambda pair: pair[0].since)
 
         waits = [(GroupIncidentKind.LAG, lag) for lag in lags if lag.group == group]
         if held_back := self._experience.figures.groups[group].held_back:
@@ -72,7 +72,10 @@ class _GroupBuilder:
         if history.formed_at is None:
             return
         events = [event for event in history.member_events if event.at >= history.formed_at]
-        pauses = [pause for pause in history.pauses(self._now) if not self._is_part_of_start(pause)]
+        pauses = []
+        for pause in history.pauses(self._now):
+            if pause.until > history.formed_at or not pause.successor:
+                pauses.append(pause._replace(since=max(pause.since, history.formed_at)))
 
         times = [range(event.at, event.at + 1) for event in events]
         times += [range(pause.since, pause.until + 1) for pause in pauses]
@@ -82,10 +85,6 @@ class _GroupBuilder:
             own_events = [event for event in events if event.at in episode]
             own_pauses = [pause for pause in pauses if pause.since in episode]
             yield from self._of_episode(episode, own_events, own_pauses)
-
-    def _is_part_of_start(self, pause: Pause) -> bool:
-        formed_at = self._history.formed_at
-        return formed_at is not None and pause.since < formed_at and pause.until <= formed_at
 
     def _of_episode(
         self, episode: range, events: Sequence[MemberEvent], pauses: Sequence[Pause]

@@ -99,38 +99,42 @@ def _dated(at: int, clause: str) -> Dated:
 
 
 def _interruption(incident: GroupIncident) -> Iterator[Dated]:
-    """Yield the member events and the pause, each at its own time. At one displayed time, they share a sentence."""
-    events = list(incident.member_events[:MOST_TOLD])
+    """Yield the member events and their effects, each at its own time. At one displayed time, they share a sentence."""
+    effects: dict[str, Dated] = {}
+    for at, effect in _effects(incident):
+        earlier = effects.get(instant(at))
+        effects[instant(at)] = Dated(at, f"{earlier.sentence}. {effect}" if earlier else effect)
+
+    group = group_title(incident.group)
+    for event in incident.member_events[:MOST_TOLD]:
+        clause = event_clause(event, incident.group)
+        if own := effects.pop(instant(event.at), None):
+            clause += f": {own.sentence}"
+        yield _dated(event.at, clause)
     if further := incident.member_events[MOST_TOLD:]:
         count = f"{counted(len(further), 'more time')}, last at {instant(further[-1].at)}"
-        yield _dated(further[0].at, f"the members of {group_title(incident.group)} change {count}")
-
-    effect = _effect(incident)
-    at = min((pause.since for pause in incident.pauses), default=incident.since)
-    opening = next((event for event in events if instant(event.at) == instant(at)), None)
-    for event in events:
-        clause = event_clause(event, incident.group)
-        yield _dated(event.at, f"{clause}: {effect}" if effect and event is opening else clause)
-    if effect and opening is None:
-        yield _dated(at, f"In {group_title(incident.group)}, {effect}")
+        yield _dated(further[0].at, f"the members of {group} change {count}")
+    yield from (Dated(at, f"In {group}, {effect}.") for at, effect in effects.values())
 
 
-def _effect(incident: GroupIncident) -> str:
-    """Describe the pauses of an interruption, and the partitions that have another member afterwards."""
-    phrases = unread_phrases(incident.pauses, incident.partition_count, "are")
-    text = ", and ".join(phrases)
-    if absent := sorted({pause.member for pause in incident.pauses if pause.state is LaneState.ABSENT}):
-        keeps = "is absent, and keeps its" if len(absent) == 1 else "are absent, and keep their"
-        has_expired = any(event.change is Change.EXPIRED for event in incident.member_events)
-        text += f" ({listed(absent)} {keeps} partitions{' until the session timeout' if has_expired else ''})"
+def _effects(incident: GroupIncident) -> Iterator[tuple[int, str]]:
+    """Yield the pauses at their start, and the partitions that have another member once the last of them has."""
+    if phrases := unread_phrases(incident.pauses, incident.partition_count, "are"):
+        text = ", and ".join(phrases)
+        if absent := sorted({pause.member for pause in incident.pauses if pause.state is LaneState.ABSENT}):
+            keeps = "is absent, and keeps its" if len(absent) == 1 else "are absent, and keep their"
+            has_expired = any(event.change is Change.EXPIRED for event in incident.member_events)
+            text += f" ({listed(absent)} {keeps} partitions{' until the session timeout' if has_expired else ''})"
+        yield min(pause.since for pause in incident.pauses if pause.length), text
 
-    reassigned = incident.reassigned
-    if not reassigned:
-        return text
-    moves = f"{counted(len(reassigned), 'partition')} {'is' if len(reassigned) == 1 else 'are'} reassigned"
-    if len(reassigned) <= FEW:
-        moves += f" ({visible(', '.join(f'{name} to {member}' for name, member in sorted(reassigned.items())))})"
-    return f"{text}. {moves}" if text else moves
+    if reassigned := incident.reassigned:
+        verb = "is" if len(reassigned) == 1 else "are"
+        what = "reassigned" if any(pause.member for pause in incident.pauses) else "assigned"
+        text = f"{len(reassigned):,} of {counted(incident.partition_count, 'partition')} {verb} {what}"
+        if len(reassigned) <= FEW:
+            owners = [f"{partition} to {member}" for partition, member in sorted(reassigned.items())]
+            text += f" ({visible(', '.join(owners))})"
+        yield max(pause.until for pause in incident.pauses if pause.partition in reassigned), text
 
 
 def _clause(incident: GroupIncident) -> str:
@@ -159,7 +163,7 @@ def group_headline(record: GroupRecord) -> Iterator[str]:
     if interruptions:
         worst = max(interruptions, key=lambda incident: incident.impact.severity)
         phrase = ", and ".join(unread_phrases(worst.pauses, worst.partition_count, "were"))
-        since = min(pause.since for pause in worst.pauses)
+        since = min(pause.since for pause in worst.pauses if pause.length)
         others = f" (the worst of {len(interruptions):,} interruptions)" if len(interruptions) > 1 else ""
         yield f"In {group}, {phrase}, starting at {instant(since)}{others}."
 

@@ -50,7 +50,12 @@ class Results(NamedTuple):
     latency_rises: Mapping[str, Sequence[LatencyRise]] = {}
 
     def group_panels(self) -> list[Panel]:
-        """Return a panel of lanes for each consumer group whose members changed or stopped."""
+        """Return a panel of lanes for each consumer group whose members changed or stopped.
+
+        A brief report that omits some steps has none, since it would not explain their pauses.
+        """
+        if self.events.omitted_faults:
+            return []
         panels = []
         for record in self.overview.incidents.values():
             for group in record.groups:

@@ -419,7 +419,7 @@ def _one_group(group: GroupRecord, figures: ServiceFigures) -> SummaryValue:
 def _unread_phrase(group: GroupRecord) -> list[str]:
     """Describe the time for which the group's partitions were unread in the whole run; empty if they never were."""
     phrases = unread_phrases(group.pauses, len(group.history.lanes))[:1]
-    is_sum = len(group.pauses) > len(unread_times(group.pauses))
+    is_sum = sum(pause.length > 0 for pause in group.pauses) > len(unread_times(group.pauses))
     return [f"{phrase} in total" for phrase in phrases] if is_sum else phrases
 
 
@@ -439,9 +439,14 @@ def _duplicates(service: _Service) -> SummaryValue:
         return _count("duplicates", None)
 
     written_twice = sum(check.total for check in checks if check.holds is False)
+    consumed_twice = consumed_twice or 0
     late = service.figures.read_twice_in_healing
-    in_time = (consumed_twice or 0) - late
-    kinds = {"written twice": written_twice, "consumed twice": in_time}
+    details = []
+    if late == consumed_twice > 0:
+        details.append("consumed after the last step" if written_twice else "all after the last step")
+    elif late:
+        details.append(f"{late:,} more after the last step")
+
+    kinds = {"written twice": written_twice, "consumed twice": consumed_twice - late or late}
     parts = [f"{count:,} {kind}" for kind, count in kinds.items() if count]
-    details = (f"{late:,} {'more' if in_time else 'consumed twice'} after the last step",) if late else ()
-    return SummaryValue("duplicates", ", ".join(parts) or "0", written_twice + in_time + late, details)
+    return SummaryValue("duplicates", ", ".join(parts) or "0", written_twice + consumed_twice, tuple(details))

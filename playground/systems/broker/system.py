@@ -225,9 +225,9 @@ class BrokerInspection(Inspection):
         """Return the history of each consumer group."""
         return ledger.group_histories()
 
-    def recovery_recorded(self, ledger: BrokerLedger) -> dict[str, int]:
+    def recovery_recorded(self, ledger: BrokerLedger | None) -> dict[str, int]:
         """Count the rebalances. A slow consumer causes some without any command."""
-        return {"rebalances": ledger.rebalance_count()}
+        return {"rebalances": ledger.rebalance_count()} if ledger else {}
 
     def recent_deliveries(self, session: Any, service: str) -> GroupDeliveries:
         """Create the `deliveries` for a run without an end."""

@@ -25,6 +25,7 @@ class Watched:
         self.system = system_of
         state = system_of(kind).inspection.state
         self.timelines = {kind: SimpleNamespace(kind=state, elected=list(elected), shards=shards or {})}
+        self.ledgers = {}
         self.work = RecoveryWork(self, kind)
 
     def watch(self, service, observer, only_servers):

@@ -19,7 +19,6 @@ from playground.status.group_history import (
     Change,
     Coordinator,
     GroupHistory,
-    LaneState,
     MemberEvent,
     Rebalance,
 )
@@ -84,9 +83,9 @@ class GroupLog:
         self._end_start_if_settled(now)
 
     def _end_start_if_settled(self, now: int) -> None:
-        if self._is_rebalancing or not all(self._is_settled.values()):
+        if self._record is None or self._is_rebalancing or not all(self._is_settled.values()):
             return
-        if self._lanes.states(self.group) == {LaneState.READ}:
+        if 0 < self._lanes.count_read(self.group) == len(self._record.assigned()):
             self.formed_at = now
 
     # ------------------------------------------------------------ the brokers

@@ -81,9 +81,9 @@ class UnreadTimes:
         lanes = self._lanes.get(group, {})
         return {partition: tuple(lanes[partition]) for partition in sorted(lanes)}
 
-    def states(self, group: str) -> set[LaneState]:
-        """Return the present states of the group's lanes."""
-        return {lane[-1].state for lane in self._lanes.get(group, {}).values()}
+    def count_read(self, group: str) -> int:
+        """Count the partitions that the group is reading now."""
+        return sum(lane[-1].state is LaneState.READ for lane in self._lanes.get(group, {}).values())
 
     def of(self, group: str, start: int, now: int) -> dict[TopicPartition, int]:
         """Return the time without a consumer since `start`, for each partition that the group has ever read, sorted."""

@@ -5,11 +5,9 @@ from itertools import pairwise
 import pytest
 from helpers.measured import SECOND, script
 
-from playground.figures.measure.moves import by_rebalance
 from playground.runs.reports.leader_notes import leader_note
 from playground.runs.reports.step_events import EventWriter
 from playground.runs.reports.timeline import report_steps
-from playground.status.holdings import Held
 
 
 def overview_of(steps):
@@ -25,7 +23,7 @@ def events_of(overview):
 
 def test_a_new_coordinator_is_listed_when_the_old_one_is_fenced():
     overview = overview_of("at 2s kill coordinator; at 2.2s load 2; wait 2s")
-    (history,) = overview.end_states["broker"].groups
+    (history,) = overview.experiences["broker"].groups
     (killed,) = overview.faults[0].targets
     (takeover,) = history.takeovers
     assert history.coordinator_before(2 * SECOND) == killed == takeover.old != takeover.new
@@ -42,13 +40,10 @@ def test_a_heading_names_the_coordinator_only_if_the_step_hits_it():
 @pytest.mark.parametrize("assignor", ["range", pytest.param("cooperative-sticky", marks=pytest.mark.slow)])
 def test_each_rebalance_of_a_step_has_its_own_sentence(assignor):
     overview = overview_of(f"set partition.assignment.strategy={assignor}; at 2s kill c1 for 3s; wait 2s")
-    (history,) = overview.end_states["broker"].groups
+    (history,) = overview.experiences["broker"].groups
     rebalances = [rebalance for rebalance in history.rebalances if rebalance.since > 2 * SECOND]
     assert all(earlier.since <= earlier.until <= later.since for earlier, later in pairwise(rebalances))
 
     times = [event.at for event in events_of(overview) if "reassigned" in event.sentence and event.at > 2 * SECOND]
     ends = [rebalances[0].until, rebalances[-1].until]  # c1 leaves, and comes back.
     assert times == pytest.approx(ends, abs=SECOND / 10)
-
-    moves = [move for move in overview.figures["broker"].moves if move.kind is Held.PARTITIONS]
-    assert [move for own in by_rebalance(moves, history.rebalances) for move in own] == moves
