@@ -97,7 +97,7 @@ class BrokerLedger:
     def observe(self, observation: Observation) -> None:
         """Record a turn. After a fault, update the clients' state at the next observation."""
         if self._fault_at is not None:
-            self._forget_crashed(self._fault_at)
+            self._forget_crashed(self._fault_at, acting=observation.node if type(observation) is Turn else "")
             self._fault_at = None
         if type(observation) is Turn:
             if observation.service != self._service:
@@ -109,14 +109,18 @@ class BrokerLedger:
         elif isinstance(observation, Injected | Crashed):
             self._fault_at = observation.at
 
-    def _forget_crashed(self, at: int) -> None:
-        """Update the clients after a fault: a crashed one waits for no partitions, and its requests never end."""
+    def _forget_crashed(self, at: int, acting: str) -> None:
+        """Update the clients after a fault: a crashed one waits for no partitions, and its requests never end.
+
+        The `acting` node has had a turn since the fault, so its present state belongs to that turn.
+        """
         for client in self._clients:
             machine = client_of(self._world, client, self._service)
             consumer = None
             if machine is not None and not self._world.node(client).paused:
                 consumer = machine.consumer
-            self._follow_consumer(client, consumer, at)
+            if client != acting or consumer is None or not consumer.group:
+                self._follow_consumer(client, consumer, at)
 
             if self._world.machine(client, self._service) is None:
                 self._forget_member(client, at)
