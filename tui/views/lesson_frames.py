@@ -62,6 +62,7 @@ class _Painting(NamedTuple):
 
     paper: Paper
     marks: set[Hashable]
+    words: Counter[str]
 
 
 class FramePainter:
@@ -83,7 +84,7 @@ class FramePainter:
         for columns in PHONE_COLUMNS if is_still else (self._phone_columns,):
             self._phone_columns = columns
             narrow = _painting(self._narrow_board, run, view, columns, seconds, focus)
-            if wide.marks <= narrow.marks and _words(wide.paper) <= _words(narrow.paper):
+            if wide.marks <= narrow.marks and wide.words <= narrow.words:
                 break
         return Frame(self._stored(wide.paper), self._stored(narrow.paper))
 
@@ -100,9 +101,6 @@ def _painting(
     pane = focus.below or LowerPane()
     rows_below = pane_rows(pane, run, view, PANE_ROWS)
     paper = Paper(columns, ROWS + rows_below, ink(DARK.text, DARK.panel))
-    if rows_below:
-        paper.paste(paint_pane(pane, picture, (columns, rows_below), _LOOK).page, 0, ROWS)
-
     marks: set[Hashable] = set()
     for name, region in with_strip(columns, _HEADER_ROWS + ROWS, view, rows=0).items():
         if not region.area:
@@ -111,7 +109,11 @@ def _painting(
         paper.paste(canvas.page, region.x, region.y - _HEADER_ROWS)
         marks.update(canvas.marks.legend)
         marks.update((target.kind, target.value) for target in canvas.marks.targets)
-    return _Painting(paper, marks)
+
+    words = _words(paper)  # The pane shortens its text to fit, which must not make a phone's picture smaller.
+    if rows_below:
+        paper.paste(paint_pane(pane, picture, (columns, rows_below), _LOOK).page, 0, ROWS)
+    return _Painting(paper, marks, words)
 
 
 def _words(paper: Paper) -> Counter[str]:
