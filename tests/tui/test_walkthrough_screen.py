@@ -6,7 +6,7 @@ from helpers.screen.readers import SIZES, reading, written
 from playground.teaching.lessons import Stage
 from playground.teaching.walkthroughs import WalkthroughSession, walkthrough_of
 from tui.screens.lesson_keys import LessonControl
-from tui.views.lesson_pane import LOWER_PANE
+from tui.views.lesson_layout import LOWER_PANE
 
 pytestmark = pytest.mark.slow
 

@@ -39,8 +39,8 @@ from tui.live.live import LiveRun
 from tui.views import lesson_layout
 from tui.views.dashboard import DashboardView
 from tui.views.guidance import TILES, TIME
-from tui.views.lesson_layout import TUTOR
-from tui.views.lesson_pane import LOWER_PANE, paint_pane, pane_of, pane_rows, with_pane
+from tui.views.lesson_layout import LOWER_PANE, TUTOR, room_for_pane
+from tui.views.lesson_pane import paint_pane, pane_of, pane_rows
 from tui.views.lesson_stage import choose_pane, hide_details, hide_for_step, spotlight_of, staging_of, staging_of_step
 from tui.widgets.part import Part
 from tui.widgets.tutor import Captions, Passages, Tutor
@@ -422,27 +422,15 @@ class LessonView:
         elif view.is_full:
             regions = lesson_layout.alone(width, height)
         else:
-            regions = self._place_slide(width, height, view, band_rows)
+            previous_slide = self._slides[self.index - 1] if self.index else None
+            slide = self._shown_slide
+            rows = pane_rows(self._pane, self._board.past or self.run, view, room_for_pane(width, height, view, slide))
+            regions = lesson_layout.with_pane(width, height, view, band_rows, slide, previous_slide, rows)
 
         has_events = self._staging is not None and self._staging.has_events
         if has_events and view.staging is None and not view.is_full and view.zoom != layout.EVENTS:
             regions = with_events(regions)
         return regions | {layout.HEADER: Region(0, 0, width, 1)}
-
-    def _place_slide(self, width: int, height: int, view: Viewpoint, band: int) -> dict[str, Region]:
-        """Return the regions for an open caption. The pane below the tiles may take rows that the band leaves empty."""
-        slide = self._shown_slide
-        previous_slide = self._slides[self.index - 1] if self.index else None
-        rows = 0
-        if view.staging is not None and self._pane != LowerPane():
-            least_band = max(lesson_layout.SMALLEST_BAND, lesson_layout.rows_of(slide.passages, width))
-            room = height - least_band - lesson_layout.ABOVE_A_PANE
-            rows = pane_rows(self._pane, self._board.past or self.run, view, room)
-            if rows:
-                band = max(least_band, band - rows)
-
-        place = partial(lesson_layout.for_slide, width, view=view, band=band, slide=slide, before=previous_slide)
-        return with_pane(place, width, height, rows)
 
     def _paint_pane(self, _: str, size: Size, look: Look) -> Canvas:
         run = self._board.past or self.run

@@ -21,7 +21,8 @@ from tui.dashboard.spotlight import places_of
 from tui.drawing.style import Look
 from tui.live.lesson import LessonRun, LessonScript
 from tui.live.pace import Pace
-from tui.views.lesson_layout import TUTOR, band_rows, for_slide, rows_of
+from tui.views.lesson_layout import TUTOR, band_rows, room_for_pane, rows_of, with_pane
+from tui.views.lesson_pane import pane_of, pane_rows
 from tui.views.lesson_stage import choose_pane, hide_details, staging_of
 
 # The smallest screen, without its footer.
@@ -68,7 +69,8 @@ def _on_page(run: LessonRun, band: int) -> Iterator[str]:
             continue
         hide_details(view, player, slide)
         view.staging = staging_of(player, slide, later=0)
-        placed = for_slide(WIDTH, HEIGHT, view, band, slide, before)
+        rows_below = pane_rows(pane_of(player, slide), shown, view, room_for_pane(WIDTH, HEIGHT, view, slide))
+        placed = with_pane(WIDTH, HEIGHT, view, band, slide, before, rows_below)
         caption = brief(" ".join((slide.subject or slide.text[0].text).split()))
         if slide.kind != "goal" and (rows := rows_of(slide.text, WIDTH)) > band:
             yield f'"{caption}" does not fit below the picture at 80x24: it needs {rows} rows, and has {band}'

@@ -19,6 +19,7 @@ from tui.drawing.wrapping import wrap
 from tui.widgets.tutor import line_width
 
 TUTOR = "tutor"
+LOWER_PANE = "lower-pane"
 
 STRIP = 6
 """The least rows of the band."""
@@ -81,6 +82,31 @@ def for_slide(
         if needs_screen or has_table or width < layout.MIN_SIDE_BY_SIDE_WIDTH
         else with_column(width, height, view)
     )
+
+
+def room_for_pane(width: int, height: int, view: Viewpoint, slide: Slide) -> int:
+    """Return the most rows that the impact table or the client panel can have below the tiles."""
+    if view.staging is None:
+        return 0
+    return height - ABOVE_A_PANE - _least_band(slide, width)
+
+
+def _least_band(slide: Slide, width: int) -> int:
+    return max(SMALLEST_BAND, rows_of(slide.passages, width))
+
+
+def with_pane(
+    width: int, height: int, view: Viewpoint, band: int, slide: Slide, before: Slide | None, rows: int
+) -> dict[str, Region]:
+    """Like `for_slide`, with a pane of `rows` below the picture. It first takes the rows that the band leaves empty."""
+    if not rows:
+        return for_slide(width, height, view, band, slide, before)
+
+    placed = for_slide(width, height - rows, view, max(_least_band(slide, width), band - rows), slide, before)
+    caption = placed[TUTOR]
+    if caption.y == 1:  # The caption no longer fits below the picture, which matters more than the pane.
+        return for_slide(width, height, view, band, slide, before)
+    return placed | {LOWER_PANE: Region(0, caption.y, width, rows), TUTOR: caption.translate((0, rows))}
 
 
 def depends_on(slide: Slide, before: Slide, view: Viewpoint) -> bool:

@@ -5,10 +5,7 @@ The terminal and the web page share this.
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 from msgspec.structs import replace
-from textual.geometry import Region
 
 from playground.teaching.lessons import LessonPlayer
 from playground.teaching.lessons.lesson import LowerPane
@@ -22,10 +19,6 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
 from tui.drawing.style import Look
 from tui.live.live import LiveRun
-from tui.views.lesson_layout import TUTOR
-
-LOWER_PANE = "lower-pane"
-"""The pane's name in a layout."""
 
 MOST_ACTIONS = 4
 """The most rows for actions in the impact table. It collapses older ones."""
@@ -48,20 +41,6 @@ def pane_rows(pane: LowerPane, run: LiveRun, view: Viewpoint, room: int) -> int:
     elif pane.name == "clients" and (requests := view.client_panel.responses(run).rows(view.cost_table_services)):
         wanted = FULL_PANEL if room >= FULL_PANEL else PANEL_BORDERS + len(requests)
     return min(wanted, room) if room >= SMALLEST_PANE else 0
-
-
-def with_pane(place: Callable[[int], dict[str, Region]], width: int, height: int, rows: int) -> dict[str, Region]:
-    """Add a pane of so many rows below the picture. `place` returns the other regions for a given height."""
-    regions = place(height - rows)
-    if not rows:
-        return regions
-
-    caption = regions[TUTOR]
-    if caption.width < width:  # The caption stands beside the picture.
-        return regions | {LOWER_PANE: Region(0, height - rows, width, rows)}
-    if set(regions) <= {TUTOR, layout.STORY}:  # The caption has displaced the picture.
-        return place(height)
-    return regions | {LOWER_PANE: Region(0, caption.y, width, rows), TUTOR: caption.translate((0, rows))}
 
 
 def paint_pane(pane: LowerPane, picture: Picture, size: tuple[int, int], look: Look) -> Canvas:
