@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -51,36 +51,59 @@ def written_value(record: Record, name: str) -> str:
     return _written(msgspec.to_builtins(value))
 
 
-def set_lines(spec: Spec) -> Iterator[str]:
-    """A `set` line for every setting of the cluster. A comment gives the real system's name."""
+class ActiveSetting(NamedTuple):
+    """A setting of a cluster under its full name, with its value as a `set` line has it."""
+
+    key: str
+    value: str
+    service: str = ""
+    """The service that it belongs to; empty if it is one of the whole cluster."""
+    real_name: str = ""
+
+
+def active_settings(spec: Spec) -> Iterator[ActiveSetting]:
+    """Yield every setting of the cluster that has a value, and then those of each service."""
     tables = {"preset", *(service.name for service in spec.services)}
     for key, value in cluster_table(spec).items():
         if key in tables:
             continue
         settings = {f"{key}.{name}": item for name, item in value.items()} if isinstance(value, dict) else {key: value}
-        yield from (f"set {name}={_written(item)}" for name, item in settings.items())
+        yield from (ActiveSetting(name, _written(item)) for name, item in settings.items())
     for service in spec.services:
-        yield ""
-        yield from _lines_of_service(service)
+        yield from _settings_of_service(service)
         if work := spec.work(service.name):
-            names = (name for name in work.__struct_fields__ if name != "service")
-            yield from (f"set workload.{service.name}.{name}={written_value(work, name)}" for name in names)
+            for name in work.__struct_fields__:
+                if name != "service":
+                    yield ActiveSetting(f"workload.{service.name}.{name}", written_value(work, name), service.name)
 
 
-def _lines_of_service(service: ServiceSpec) -> Iterator[str]:
+def set_lines(spec: Spec) -> Iterator[str]:
+    """A `set` line for every setting of the cluster. A comment gives the real system's name."""
+    settings = list(active_settings(spec))
+    for service in ("", *(service.name for service in spec.services)):
+        if service:
+            yield ""
+        for setting in settings:
+            if setting.service == service:
+                line = f"set {setting.key}={setting.value}"
+                yield f"{line}  # {setting.real_name}" if setting.real_name else line
+
+
+def _settings_of_service(service: ServiceSpec) -> Iterator[ActiveSetting]:
     if service.members:
-        yield f"set {service.name}.members={_written(service.members)}"
+        yield ActiveSetting(f"{service.name}.members", _written(service.members), service.name)
     for table, record in (("", service.settings), (CLIENT, service.client)):
         for name in record.__struct_fields__:
             if getattr(record, name) is None:  # No line can say that.
                 continue
-            line = f"set {service.name}.{table}{name}={written_value(record, name)}"
             default = real_default(service.kind, table + name)
-            yield f"{line}  # {default.real_name}" if default and default.real_name else line
+            real_name = default.real_name if default else ""
+            yield ActiveSetting(f"{service.name}.{table}{name}", written_value(record, name), service.name, real_name)
     for special in service.special:
         for name in special.settings.__struct_fields__:
             if getattr(special.settings, name) != getattr(service.client, name):
-                yield f"set {service.name}.client.{special.client}.{name}={written_value(special.settings, name)}"
+                key = f"{service.name}.client.{special.client}.{name}"
+                yield ActiveSetting(key, written_value(special.settings, name), service.name)
 
 
 def _written(value: Any) -> str:

@@ -12,7 +12,7 @@ from textual.actions import SkipAction
 from tui.control.following import FollowControl
 from tui.control.playback import Playback
 from tui.control.voice import Voice
-from tui.dashboard.client_requests import application_clients, read_commands, readers, send, write_commands
+from tui.dashboard.client_requests import application_clients, readers, send, write_commands
 from tui.dashboard.client_rows import selected_response, visible_rows
 from tui.dashboard.layout import CLIENTS, STORY
 from tui.dashboard.picture import Viewpoint
@@ -53,7 +53,7 @@ class ClientControl:
     def _write(self) -> None:
         self._open()
         panel = self.view.client_panel
-        self._send(write_commands(self._responses, self._services, panel.acks), [panel.client])
+        self._send({panel.client: write_commands(self._responses, self._services, panel.acks)})
 
     def action_client_read(self) -> None:
         """Read the value from every visible system, on the current client and on one other."""
@@ -62,18 +62,21 @@ class ClientControl:
     def _read(self) -> None:
         self._open()
         clients = readers(self._playback.run.session, self.view.client_panel.client)
-        self._send(read_commands(self._responses, self._services), clients)
+        self._send({client: self._responses.read_commands(self._services, client) for client in clients})
 
-    def _send(self, commands: dict[str, str], clients: Sequence[str]) -> None:
-        """Send each service's command from each of the clients that is up. Raises CannotNow if nothing can be sent."""
+    def _send(self, commands: dict[str, dict[str, str]]) -> None:
+        """Send the commands, by client and service, of each client that is up. Raises CannotNow if there are none."""
         run = self._playback.run
+        clients = list(commands)
         running = [client for client in clients if run.session.world.node(client).up]
         if not running:
             raise CannotNow(f"{clients[0]} is down. Press {self.view.keys['client_switch']} to use another client.")
-        if not commands:
+        if not any(commands.values()):
             raise CannotNow("The visible systems cannot store a value now: the broker has no topic.")
 
-        send(run, commands, running)
+        with run.one_action():
+            for client in running:
+                send(run, commands[client], [client])
         self.view.client_panel.selected = None
         self._voice.say("")
 

@@ -144,6 +144,7 @@ class ConsoleControl:
 
     def answer(self, text: str) -> str:
         """Carry out a line, and return the answer. Raises BadInput."""
+        from playground.runs.advice.typed_settings import remark_on_name
         from playground.runs.narration.console import carry_out
 
         self._playback.run.arrive(within=AWAITED)
@@ -154,6 +155,8 @@ class ConsoleControl:
         situation = self._situation()
         with run.one_action():
             answer = carry_out(situation, text, run.do, run.run_to)
+        if remark := remark_on_name(situation, text):
+            answer += f"\nThis wrote a key. {remark}"
         self._voice.say("")  # It was about the cluster as it was before.
         return f"{run.now / 1e6:.3f} s  {answer}{self.afterword()}"
 

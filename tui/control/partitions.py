@@ -35,7 +35,7 @@ class Partitions:
         """Open the choice of a partition. In the tour, a minority is already selected."""
         from playground.runs.commands.topology import side_label, voting
         from tui.dashboard.picture import machines_of, topology_on_screen
-        from tui.dashboard.sides import Sides, classic_choices, groups_of
+        from tui.dashboard.sides import Sides, classic_choices, groups_of, leader_minority
         from tui.dialogs.partition import PartitionWindow
 
         session = self._playback.run.session
@@ -60,7 +60,12 @@ class Partitions:
         if tour is not None and tour.opened("partition") and sides.present is None:
             sides.across = tour.minority(self._playback.run, leader or servers[0])
         cut = partial(sides.command, session)
-        self._screen.app.push_screen(PartitionWindow(sides, machines, self._glyphs, cut, self._picked))
+        tip = ""
+        if leader and len(servers) > 2 and self._selection.service_for_action("elect"):
+            minority = leader_minority(session, leader)
+            if session.state(service).has_quorum([name for name in servers if name not in minority]):
+                tip = f"put leader {leader} in the minority, to elect a new one."
+        self._screen.app.push_screen(PartitionWindow(sides, machines, self._glyphs, cut, self._picked, tip))
 
     def _picked(self, choice: Choice | None) -> None:
         for command in choice.command.splitlines() if choice is not None else ():

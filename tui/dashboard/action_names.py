@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from itertools import product
 
-from nodes.faults import Cut, Duplicate, LinkFault, Partition, kinds_that
+from msgspec.structs import replace
+
+from nodes.faults import Cut, Duplicate, Fault, LinkFault, Partition, kinds_that
 from nodes.touches import Harm, Target
-from playground.runs.narration.story.actions import action_lines
+from playground.runs.narration.story.actions import action_line, action_lines
 from playground.session.events.faults import link_words
 from playground.status.values import Line
 from playground.status.words import listed
@@ -19,13 +22,21 @@ SHORT_LINK_FAULTS: dict[type, str] = {
 """Phrases without an amount, for a narrow column. `{}` stands for the links."""
 
 
-def names_of_actions(lines: Sequence[Line], servers: Collection[str]) -> tuple[str, ...]:
-    """Turn the lines on actions that came together into phrases, from long to short."""
+def names_of_actions(
+    lines: Sequence[Line],
+    servers: Collection[str],
+    zones: Mapping[str, Collection[str]] | None = None,
+    hidden: Collection[str] = (),
+) -> tuple[str, ...]:
+    """Turn the lines on actions that came together into phrases, from long to short.
+
+    `zones` has the servers of each zone. The links of the `hidden` machines, which are not on the screen, do not count.
+    """
     if all(line.faults for line in lines):
         # Keys that were pressed while time stood have a line each, and may fit into one.
         faults = [fault for line in lines for fault in line.faults]
         lines = action_lines(lines[0].at, faults, list(servers))
-    wordings = [list(_wordings(line, servers)) for line in lines]
+    wordings = [_of_zone(line, servers, zones or {}) or list(_wordings(line, servers, hidden)) for line in lines]
     if len(wordings) == 1:
         return tuple(wordings[0])
     longest = "; ".join(own[0] for own in wordings)
@@ -35,17 +46,46 @@ def names_of_actions(lines: Sequence[Line], servers: Collection[str]) -> tuple[s
     return longest, "; ".join(briefest), f"{main} +{others} more", f"{main} +{others}", f"{len(wordings)} actions"
 
 
-def _wordings(line: Line, servers: Collection[str]) -> Iterator[str]:
+def _of_zone(line: Line, servers: Collection[str], zones: Mapping[str, Collection[str]]) -> list[str]:
+    """Return the phrases for an action on exactly the servers of a zone, if that has several, and otherwise none."""
+    for zone, members in zones.items():
+        inside = {*members}
+        if not line.faults or not 1 < len(inside) < len(servers):
+            continue
+        if _cuts_off(line.faults, inside, {*servers}):
+            return [f"cut zone {zone} ({listed(list(members))}) off", f"cut zone {zone} off"]
+        if {*line.nodes} == inside and hasattr(line.faults[0], "node"):
+            on_zone = replace(line.faults[0], node=f"zone {zone}")
+            return [_phrase(action_line(line.at, [on_zone], list(servers)))]
+    return []
+
+
+def _cuts_off(faults: Sequence[Fault], inside: set[str], servers: set[str]) -> bool:
+    """Return whether the faults separate the servers `inside` from all the others, and cut no other of their links."""
+    outside = servers - inside
+    if isinstance(faults[0], Partition):
+        sides = [servers.intersection(group) for group in faults[0].groups]
+        return sides in ([inside, outside], [outside, inside])
+    cuts = {(fault.source, fault.target) for fault in faults if isinstance(fault, Cut)}
+    between_servers = cuts.intersection(product(servers, servers))
+    return between_servers == {*product(inside, outside), *product(outside, inside)}
+
+
+def _phrase(line: Line) -> str:
+    """Return the line's sentence without its capital and its full stop."""
+    return line.text[0].lower() + line.text[1:].removesuffix(".")
+
+
+def _wordings(line: Line, servers: Collection[str], hidden: Collection[str]) -> Iterator[str]:
     """Yield the line's own sentence as a phrase, and then shorter ones."""
-    sentence = line.text[0].lower() + line.text[1:]
-    phrase = sentence.removesuffix(".")
+    phrase = _phrase(line)
     yield phrase
 
     first = line.faults[0] if line.faults else None
     if isinstance(first, Partition):
         yield from _of_partition(first.groups, servers)
     elif isinstance(first, LinkFault):
-        yield from _of_links([fault for fault in line.faults if isinstance(fault, LinkFault)], servers)
+        yield from _of_links([fault for fault in line.faults if isinstance(fault, LinkFault)], servers, hidden)
     else:
         yield line.brief or phrase.replace(" the ", " ")
 
@@ -77,8 +117,9 @@ def _cut_off(names: Sequence[str]) -> Iterator[str]:
         yield f"cut {len(names)} nodes off"
 
 
-def _of_links(faults: Sequence[LinkFault], servers: Collection[str]) -> Iterator[str]:
+def _of_links(faults: Sequence[LinkFault], servers: Collection[str], hidden: Collection[str]) -> Iterator[str]:
     """Word one kind of fault on these links. The two directions between two nodes count as one link."""
+    faults = [fault for fault in faults if fault.source not in hidden and fault.target not in hidden] or faults
     first = faults[0]
     links = {frozenset((fault.source, fault.target)) for fault in faults}
     if isinstance(first, Cut) and (isolated := _isolated(faults, servers)):
@@ -91,8 +132,14 @@ def _of_links(faults: Sequence[LinkFault], servers: Collection[str]) -> Iterator
         subjects = [f"{name}'s links" for name in frozenset.intersection(*links)]
         subjects.append(f"{len(links)} links")
 
-    change = link_words(first)
+    change = link_words(first) if len(links) == 1 else _in_plural(link_words(first))
     for subject in subjects:
         yield f"cut {subject}" if isinstance(first, Cut) else f"{subject} {change}"
     if template := SHORT_LINK_FAULTS.get(type(first)):
         yield from map(template.format, subjects)
+
+
+def _in_plural(predicate: str) -> str:
+    """Make a predicate such as "loses 50%" agree with several links. One such as "slower by 5 ms" has no verb."""
+    verb, space, rest = predicate.partition(" ")
+    return verb.removesuffix("s") + space + rest.replace("its ", "their ")

@@ -16,9 +16,11 @@ from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.validity import ADD_NODE, REMOVE_NODE
 from playground.session.language.values import Calm, SetLoad, names_in
 from playground.session.session import Session
+from playground.session.zones import nodes_in, zone_names
 from playground.status.values import Line
 from playground.status.words import listed
 from tui.dashboard.action_names import names_of_actions
+from tui.input.actions import idle_clients
 
 if TYPE_CHECKING:
     from playground.runs.reports.incident import Step
@@ -53,7 +55,8 @@ def names_of_step(session: Session, step: Step) -> tuple[str, ...]:
             case _:
                 lines += action_lines(recorded.at, faults_of(command), servers)
     if lines:
-        return names_of_actions(lines, servers)
+        zones = {zone: nodes_in(session.spec, zone, tuple(servers)) for zone in zone_names(session.spec)}
+        return names_of_actions(lines, servers, zones, hidden=idle_clients(session))
     if spans:
         return ("; ".join(span.in_words for span in spans.values()),)
     return ("; ".join(f"end of {span.in_words}" for span in step.ended),)

@@ -82,6 +82,15 @@ class Step(NamedTuple):
     """Whether the step is omitted unless the user has written a value with the client panel."""
 
 
+def _partition_sight(now: Situation) -> Sight | None:
+    """Describe the sides of a partition, starting with the new leader if the majority has elected one."""
+    sight = sights.partition(now)
+    leader = now.state.leader
+    if sight is None or not leader or now.old_leader in ("", leader):
+        return sight
+    return sight._replace(sentence=f"{leader} has replaced {now.old_leader} as leader. {sight.sentence}")
+
+
 STEPS = (
     Step(
         number=1,
@@ -107,8 +116,8 @@ STEPS = (
         number=5,
         action="partition",
         does="partition the network",
-        ask="A network partition splits the nodes into groups that cannot reach each other.",
-        sight=sights.partition,
+        ask="A network partition splits the nodes into two sides. What if the Raft leader is in the minority?",
+        sight=_partition_sight,
     ),
     Step(5, "client_write", "write a value from the minority side", sight=client_sights.written, side="minority"),
     Step(5, "client_write", "write another value from the majority side", sight=client_sights.written, side="majority"),
@@ -201,7 +210,7 @@ class Tour:
         self._last_load = 1.0
         """The load factor as last seen, to tell an increase from a decrease."""
         self._old_leader = ""
-        """The last leader at the time of the kill that the tour prompted for."""
+        """The last leader at the time of the kill or the partition that the tour prompted for."""
         self._killed: list[str] = []
         """The nodes that the user has killed during the tour."""
 
@@ -272,7 +281,7 @@ class Tour:
             self._skip_if_done(run)
             return
 
-        if action == "kill":
+        if action in ("kill", "partition"):
             leadership = run.session.timelines[self._service].seat
             self._old_leader = leadership.last
         self._start_watching(index, at)
@@ -371,15 +380,14 @@ class Tour:
     def minority(self, run: LiveRun, leader: str) -> set[str]:
         """Return the nodes to suggest as the minority of a partition. `leader` is the Raft leader.
 
-        To show a lost write, the minority needs the broker that leads the partition of the panel's key, and none of its
-        followers. It has the Raft leader too, unless that is such a follower.
+        The minority has that leader, so that the majority elects a new one. To show a lost write, it also needs the
+        broker that leads the partition of the panel's key. That broker's followers stay in the majority if they can.
         """
         columns = self._panel.responses(run).columns.values()
         replicas = next(filter(None, (column.replica_set() for column in columns)), ())
-        if not replicas:
-            return leader_minority(run.session, leader)
-        servers = (leader, *reversed(run.session.state(self._service).voters))
-        return leader_minority(run.session, replicas[0], preferred=[name for name in servers if name not in replicas])
+        others = [name for name in reversed(run.session.state(self._service).voters) if name not in replicas]
+        preferred = [name for name in (*replicas[:1], *others) if name != leader]
+        return leader_minority(run.session, leader, preferred)
 
     def writer(self, run: LiveRun) -> str:
         """Return the client from which the user's next write should come, or "" if no write is upcoming."""

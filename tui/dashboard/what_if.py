@@ -1,4 +1,4 @@
-"""Draws the answer to a question "what if": a sentence, and the requests of both runs."""
+"""Draws the answer to a question "what if": a sentence, and the quantity that differs or the requests of both runs."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.figures.measure.history import Quality, RequestHistory
+from playground.session.timelines import title_of
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
 from tui.dashboard.picture import draw_box, draw_hint
@@ -19,6 +20,8 @@ from tui.live.effects import Effect
 from tui.systems.what_if import LastFault, Question
 
 WIDTH = 78
+WIDE = 60
+"""From this width on, a chart has room for the values of the two runs."""
 MARGIN = 3
 MOST_ROWS = 4
 """For a question or a sentence."""
@@ -30,10 +33,19 @@ BEFORE = 8
 
 def draw_answer(canvas: Canvas, answer: Answer) -> int:
     """Returns how many rows the window needs."""
-    draw_box(canvas, "what if", canvas.colors.sky, is_selected=True)
+    # A question about the whole cluster is answered for the service that differs most.
+    about = "" if answer.question.service else f": effect on {title_of(answer.branch.spec, answer.service)}"
+    draw_box(canvas, f"what if{about}", canvas.colors.sky, is_selected=True)
     inner = _inside(canvas)
     y = 2 + draw_sentence(inner.part(0, 2, inner.width, inner.height), answer) + 1
-    y += _draw_strips(inner.part(0, y, inner.width, inner.height), answer)
+    chart = inner.part(0, y, inner.width, inner.height)
+    main = answer.differences[0] if answer.differences else None
+    if main is not None and main.sizes is not None:
+        y += _draw_bars(chart, answer.question, main.sizes, main.amounts)
+    else:
+        y += _draw_strips(chart, answer)
+    if answer.question.note:
+        y = _paragraph(inner, y + 1, answer.question.note, canvas.colors.dim, bold=False)
     if not answer.is_same_fault and (remarks := answer.repetition.remarks):
         y = _paragraph(inner, y + 1, f"In the new run, {'; '.join(remarks)}.", canvas.colors.dim, bold=False)
     draw_hint(canvas, canvas.height - 1, "Enter: watch both", "W: ask again", "Esc: close", after=0)
@@ -51,10 +63,31 @@ def run_names(question: Question) -> list[str]:
     return [f"{run}: {value}" if value else run for run, value in zip(RUNS, question.values, strict=True)]
 
 
+def _draw_bars(canvas: Canvas, question: Question, sizes: tuple[float, float], amounts: tuple[str, str]) -> int:
+    """Draw a bar for each run, on one scale that starts at zero. Return how many rows they take."""
+    values = question.values if canvas.width >= WIDE else ("", "")
+    left = len(RUNS[0]) + 2 + _room_for(values)
+    room = max(0, canvas.width - left - _room_for(amounts))
+    for place, size in enumerate(sizes):
+        y = 2 * place
+        color = _draw_run_name(canvas, y, place, values[place])
+        length = max(1, round(room * size / max(sizes))) if size else 0
+        end = canvas.text(left, y, canvas.look.glyphs.sparks[-1] * length, color)
+        canvas.text(end + 1 if length else end, y, amounts[place], color, bold=True)
+    return 3
+
+
+def _draw_run_name(canvas: Canvas, y: int, place: int, value: str) -> str:
+    """Draw the name of a run and the value that it has, and return the run's colour."""
+    color = canvas.colors.gold if place else canvas.colors.text
+    canvas.text(0, y, RUNS[place])
+    canvas.text(len(RUNS[0]) + 2, y, value, color, bold=True)
+    return color
+
+
 def _draw_strips(canvas: Canvas, answer: Answer) -> int:
     """Both strips have the fault in the same column, although it may have come later in the new run."""
-    colors = canvas.colors
-    is_wide = canvas.width >= 60
+    is_wide = canvas.width >= WIDE
     values = answer.question.values if is_wide else ("", "")
     amounts = answer.differences[0].amounts if answer.differences and is_wide else ("", "")
     left = len(RUNS[0]) + 2 + _room_for(values)
@@ -64,9 +97,7 @@ def _draw_strips(canvas: Canvas, answer: Answer) -> int:
     seen: set[Quality] = set()
     for place, effect in enumerate(answer.effects):
         y = 1 + 2 * place
-        color = colors.gold if place else colors.text
-        canvas.text(0, y, RUNS[place])
-        canvas.text(len(RUNS[0]) + 2, y, values[place], color, bold=True)
+        color = _draw_run_name(canvas, y, place, values[place])
         history = _with_unread(effect) if answer.is_about_reading else effect.history
         span = (effect.since - before, effect.since + after)
         seen |= draw_strip(canvas.part(left, y, width, 1), history, *span)

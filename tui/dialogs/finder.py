@@ -35,9 +35,10 @@ class Entry:
 
 
 class Finder(Modal[None]):
-    """The base of help. `below` is the screen on which entries act."""
+    """The base of help and of the search for settings. `below` is the screen on which entries act."""
 
     CSS_PATH = Path(__file__).with_suffix(".tcss")  # A relative one would be looked for beside each subclass.
+    PLACEHOLDER = "Type to find any action by name."
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "dismiss", "Out", show=False, priority=True),
         Binding("down", "move(1)", "Down", show=False, priority=True),
@@ -81,7 +82,7 @@ class Finder(Modal[None]):
         with Vertical(id="finder") as box:
             box.border_title = self._title
             yield Static(self._about, id="about", markup=False)
-            search = TypingLine(placeholder="Type to find any action by name.", compact=True)
+            search = TypingLine(placeholder=self.PLACEHOLDER, compact=True)
             search.cursor_blink = False
             yield search
             yield Lines(compact=True)

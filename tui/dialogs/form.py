@@ -8,6 +8,7 @@ from typing import ClassVar
 from textual.binding import BindingType
 
 from tui.dashboard.form import AFRESH, AROUND, WIDTH, Form, draw_form
+from tui.dashboard.picture import draw_hint
 from tui.dialogs.window import MOVES, Window, pressing
 from tui.drawing.canvas import Canvas, Target
 from tui.drawing.glyphs import Glyphs
@@ -18,9 +19,12 @@ STEPS = {"right": 1, "plus": 1, "equals_sign": 1, "left": -1, "minus": -1}
 
 
 class FormWindow(Window):
-    """`start` gets the result, or `ask` gets it with the changes as a question. Neither does while the form refuses."""
+    """`start` gets the result, or `ask` gets it with the changes as a question. Neither does while the form refuses.
 
-    BINDINGS: ClassVar[list[BindingType]] = pressing(*STEPS, "backspace")
+    `search` opens the list of all settings.
+    """
+
+    BINDINGS: ClassVar[list[BindingType]] = pressing(*STEPS, "backspace", "slash")
 
     def __init__(
         self,
@@ -28,14 +32,18 @@ class FormWindow(Window):
         glyphs: Glyphs,
         start: Callable[[WhatIf], None],
         ask: Callable[[WhatIf, Question], None],
+        search: Callable[[], None] | None = None,
     ) -> None:
         super().__init__(WIDTH, glyphs)
         self.form = form
         self._start = start
         self._ask = ask
+        self._search = search
 
     def draw(self, canvas: Canvas) -> int:
         draw_form(canvas, self.form)
+        if self._search is not None:
+            draw_hint(canvas, 0, "/: search all settings")
         return AROUND + len(self.form.fields)
 
     def press(self, key: str) -> None:
@@ -44,6 +52,9 @@ class FormWindow(Window):
             self.dismiss()
         elif key in ("enter", AFRESH):
             self._accept(is_afresh=key == AFRESH or not form.has_faults)
+        elif key in ("slash", "/") and self._search is not None:
+            self.dismiss()
+            self._search()
         elif key in MOVES:
             form.select(form.selected + MOVES[key])
         elif key in STEPS:

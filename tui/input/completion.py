@@ -7,6 +7,7 @@ from collections.abc import Callable
 from nodes.world import World
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.landmarks import UNITS
+from playground.runs.advice.typed_settings import SET_FORM
 from playground.runs.scenarios.built_in import all_names
 from playground.session.language import COMMANDS, Form, complete
 from playground.session.language.table import language
@@ -121,5 +122,7 @@ def last_word(text: str) -> str:
 def hint(text: str) -> Form | None:
     """The form of the command being typed, if its verb is known."""
     words = text.replace(":", ": ").split()
+    if words[:1] == [SET_FORM.verb] and not "".join(words[1:]).startswith("/"):  # A path is a znode's.
+        return SET_FORM
     verbs = words[1:2] if words and words[0].endswith(":") else words[:1]
     return next((form for form in console_forms() if form.verb in verbs), None)

@@ -84,8 +84,10 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
     """
     old = branches.current
     services = [question.service] if question.service else concerned(old.spec, spec, shown)
-    repeat = partial(branches.repetition, session, question.settings, False, services[0], spec)
-    fault = question.episode.fault if question.episode else last_fault(old.interventions, old.spec)
+    repeat = partial(branches.repetition, session, question.settings, False, services[0], spec, is_what_if=True)
+    fault = question.fault or last_fault(old.interventions, old.spec)
+    if question.episode:
+        fault = question.episode.fault
     since = old.end if fault.kind is FaultKind.NONE else fault.at
     longest = _longest_watch(question, fault, old, spec)
     known = _known_effect(question, since, longest)
@@ -127,7 +129,7 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
         effects=effects[service],
         differences=found[service],
         sentence=sentence(*effects[service], found[service]),
-        is_same_fault=repeated.kind is fault.kind,
+        is_same_fault=repeated.kind in (fault.kind, last_fault(old.interventions, old.spec).kind),
     )
 
 

@@ -53,6 +53,8 @@ class Difference(NamedTuple):
     amounts: tuple[str, str] = ("", "")
     """Of the old and the new run, if a strip of requests cannot show them."""
     weight: Weight = Weight.CHANGE
+    sizes: tuple[float, float] | None = None
+    """The `amounts` as numbers, if they are one quantity. The answer then draws them instead of the requests."""
 
 
 def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Difference]:
@@ -128,13 +130,15 @@ def _harm(old: Effect, new: Effect) -> Iterator[Difference]:
     for before, after, noun, harm, weight in kinds:
         if bool(before) != bool(after) or _differ(before, after, LEAST_COUNT):
             amounts = (f"{before:,} {harm}", f"{after:,} {harm}")
+            sizes: tuple[int, int] | None = (before, after)
             if _trades_stale_reads(old, new):
+                sizes = None
                 amounts = (
                     f"{amounts[0]}, {old.figures.failed:,} failed",
                     f"{amounts[1]}, {new.figures.failed:,} failed",
                 )
             clause = _count_change(before, after, f"{harm} {noun}s")
-            yield Difference(Topic.HARM, clause, after > before, amounts, weight)
+            yield Difference(Topic.HARM, clause, after > before, amounts, weight, sizes)
 
 
 def _trades_stale_reads(old: Effect, new: Effect) -> bool:
@@ -190,7 +194,7 @@ def _throughput(old: LoadWindow, new: LoadWindow) -> Difference:
     contrast = "in both runs" if round(new.peak) == round(old.peak) else f"instead of {old.peak:,.0f}%"
     clause = f"{served}. The highest utilization is {new.peak:,.0f}% {contrast}"
     before, after = (f"{load.served:,.0f} of {load.asked:,.0f} req/s" for load in (old, new))
-    return Difference(Topic.WAITING, clause, is_worse, (before, after))
+    return Difference(Topic.WAITING, clause, is_worse, (before, after), sizes=(old.served, new.served))
 
 
 def _reading(old: Effect, new: Effect) -> Iterator[Difference]:
@@ -213,7 +217,7 @@ def _latency(old: Effect, new: Effect) -> Iterator[Difference]:
     if before and after and _differ(before, after, LEAST_LATENCY):
         clause = f"median latency is {lasting(after)} instead of {lasting(before)}"
         amounts = f"{lasting(before)} each", f"{lasting(after)} each"
-        yield Difference(Topic.LATENCY, clause, after > before, amounts, Weight.DELAY)
+        yield Difference(Topic.LATENCY, clause, after > before, amounts, Weight.DELAY, (before, after))
 
 
 def _moved(old: Effect, new: Effect) -> Difference:
@@ -227,7 +231,8 @@ def _moved(old: Effect, new: Effect) -> Difference:
         clause = f"about as many replicas {verb}: {after} instead of {before}"
     else:
         clause = f"no replicas move within {lasting(new.length)} in either run"
-    return Difference(Topic.RECOVERY, clause, after > before, (counted(before, "replica"), counted(after, "replica")))
+    amounts = counted(before, "replica"), counted(after, "replica")
+    return Difference(Topic.RECOVERY, clause, after > before, amounts, sizes=(before, after))
 
 
 def _recovery(old: Effect, new: Effect, count: Count) -> Iterator[Difference]:
@@ -237,15 +242,15 @@ def _recovery(old: Effect, new: Effect, count: Count) -> Iterator[Difference]:
         if before and after:
             other = "in both runs" if before == after else f"instead of {before}%"
             clause = f"the largest node holds {after}% {count.noun} {other}"
-            yield Difference(Topic.RECOVERY, clause, after > before, (f"largest {before}%", f"largest {after}%"))
+            amounts = f"largest {before}%", f"largest {after}%"
+            yield Difference(Topic.RECOVERY, clause, after > before, amounts, sizes=(before, after))
     elif _differ(before, after, 1 if count.kind == STOPPED else LEAST_COUNT):
         subject = f"{after or 'no'} {count.noun} {count.verb}"
         clause = (
             f"{'1 partition stops' if (count.kind, after) == (STOPPED, 1) else subject} instead of {before or 'none'}"
         )
-        yield Difference(
-            Topic.RECOVERY, clause, after > before, (f"{before:,} {count.noun}", f"{after:,} {count.noun}")
-        )
+        amounts = f"{before:,} {count.noun}", f"{after:,} {count.noun}"
+        yield Difference(Topic.RECOVERY, clause, after > before, amounts, sizes=(before, after))
 
 
 # ---------------------------------------------------------------- comparing and wording

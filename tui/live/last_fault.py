@@ -60,9 +60,20 @@ def last_fault(commands: Sequence[Intervention], spec: Spec) -> LastFault:
     return found
 
 
+def first_fault(commands: Sequence[Intervention], spec: Spec, since: int = 0) -> LastFault:
+    """Return the first fault at or after the instant `since`. Of simultaneous ones, it is the last."""
+    for at in dict.fromkeys(command.at for command in commands if command.at >= since):
+        fault = last_fault([command for command in commands if command.at <= at], spec)
+        if fault.kind is not FaultKind.NONE and fault.at >= since:
+            return fault
+    return LastFault()
+
+
 def _of_request(command: Ask, at: int) -> LastFault | None:
     if (row := request_of(type(command.request))) is None:
         return None
+    if row.verb == "consume" and not getattr(command.request, "group", ""):
+        return None  # A read without a group changes no membership.
     if row.verb in OF_CONSUMERS:
         return LastFault(FaultKind.CONSUMER, at, f"consumer {command.client} {OF_CONSUMERS[row.verb]}")
     if row.makes_node or row.verb == "remove node":

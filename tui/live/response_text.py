@@ -1,6 +1,7 @@
 """The text for a response in the client panel: its cell, its client's label, and one sentence of explanation.
 
-Each verdict has one term, which every wording of its cell contains.
+Each verdict has one term, which every wording of its cell contains. A read is called stale only if its value was
+overwritten. Any other read that lacks an acknowledged write has *missed* it.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ TONES: dict[Verdict, Tone] = {
     Verdict.OK: "good",
     Verdict.CONCURRENT: "good",
     Verdict.WAITING: "plain",
+    Verdict.BEHIND: "waiting",
     Verdict.EMPTY: "waiting",
     Verdict.CONFLICT: "waiting",
     Verdict.STALE: "waiting",
@@ -29,6 +31,8 @@ TONES: dict[Verdict, Tone] = {
     Verdict.LOST: "bad",
 }
 _UNSUCCESSFUL = (Verdict.WAITING, Verdict.FAILED, Verdict.UNKNOWN, Verdict.TIMED_OUT)
+_USUAL_LATENCY = 100_000
+"""A request that has been pending for longer (us) is waiting for more than the run to resume."""
 
 
 def cell_wordings(response: Response, now: int) -> tuple[str, ...]:
@@ -54,8 +58,10 @@ def _cell_wordings(response: Response, now: int) -> tuple[str, ...]:
             return f"? outcome unknown{in_setting}", f"? unknown{in_setting}"
         case Verdict.LOST:
             return f"✕ acked, then lost{in_setting}", f"✕ lost{in_setting}"
-        case Verdict.STALE:
+        case Verdict.STALE if response.is_overwritten:
             return (f"! {values} (stale)",)
+        case Verdict.STALE | Verdict.BEHIND:
+            return (f"! {values} (missed {response.detail or 'a write'})",)
         case Verdict.CONFLICT:
             return f"! {values} (conflict)", f"! {len(response.values)} values (conflict)", "! (conflict)"
         case Verdict.EMPTY:
@@ -122,7 +128,8 @@ def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str
     read = f"{client} read {listed(response.values) if response.values else 'nothing'}"
     match response.verdict:
         case Verdict.WAITING:
-            pause = "the run is paused" if responses.run.paused else ""
+            is_just_sent = responses.run.now - response.sent_at < _USUAL_LATENCY
+            pause = "the run is paused" if responses.run.paused and is_just_sent else ""
             return f"{request} has no response yet", _obstacle(responses, response) or pause
         case Verdict.FAILED:
             return f"{request} failed", _cause_of_failure(responses, response)
@@ -138,8 +145,8 @@ def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str
             return read, "no writer had read the others' values, so the store keeps them all (siblings)"
         case Verdict.CONFLICT:
             return read, "neither writer had read the other's value, so the store keeps both (siblings)"
-        case Verdict.EMPTY:
-            return read, column.why_empty()
+        case Verdict.EMPTY | Verdict.BEHIND:
+            return f"{read} and missed {_missed_write(responses, response)}", _why_missed(responses, response)
         case Verdict.CONCURRENT:
             return f"{read}, which is not stale", f"the read started before {response.detail} was acknowledged"
         case _ if response.is_slow and lacked_majority(responses, response):
@@ -151,11 +158,20 @@ def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str
 
 
 def _missed_write(responses: Responses, read: Response) -> str:
-    """Name the acknowledged write that a stale read does not show, such as `app1's berry`."""
+    """Name the acknowledged write that a read does not show, such as `app1's berry`."""
     if not read.detail:
         return "an acknowledged write"
     writers = [write.client for write in responses.of((read.service,)) if write.operation.written == read.detail]
     return f"{writers[-1]}'s {read.detail}" if writers else read.detail
+
+
+def _why_missed(responses: Responses, read: Response) -> str:
+    """Return a clause on why a read that is not stale does not show an acknowledged write."""
+    loss = responses.run.monitor.services[read.service].harm.traced_losses.get(read.detail)
+    if loss is not None and loss.at <= read.sent_at:
+        return "that write had been lost"
+    column = responses.columns[read.service]
+    return column.why_behind() if read.values else column.why_empty()
 
 
 def _unconfirmed(responses: Responses, write: Response) -> str:

@@ -40,15 +40,17 @@ class Verdict(IntEnum):
     CONCURRENT = 1
     """A read that does not show a write which overlapped it. That is correct, but looks stale."""
     WAITING = 2
-    EMPTY = 3
+    BEHIND = 3
+    """A read that returned an earlier value than an acknowledged write's, and that no checker considers stale."""
+    EMPTY = 4
     """A read that found nothing after an acknowledged write, and that no checker considers stale."""
-    FAILED = 4
-    UNKNOWN = 5
+    FAILED = 5
+    UNKNOWN = 6
     """A write that may have taken effect, and ended for another reason than a timeout."""
-    TIMED_OUT = 6
-    CONFLICT = 7
-    STALE = 8
-    LOST = 9
+    TIMED_OUT = 7
+    CONFLICT = 8
+    STALE = 9
+    LOST = 10
 
 
 class Response(NamedTuple):
@@ -68,9 +70,11 @@ class Response(NamedTuple):
     values: tuple[str, ...] = ()
     """What a read returned."""
     detail: str = ""
-    """The error of a failure, the cause of a loss, or the value that a stale or concurrent read does not show."""
+    """The error of a failure, the cause of a loss, or the value of the write that a read does not show."""
     started_at: int | None = None
     """When the client started the request, which is later than `sent_at` if it was busy or paused."""
+    is_overwritten: bool = False
+    """For a stale read: whether the write that it missed came after those whose values it returned."""
 
     @property
     def is_read(self) -> bool:
@@ -115,6 +119,11 @@ class Responses:
         """Return those of the services that have a column."""
         return [service for service in services if service in self.columns]
 
+    def read_commands(self, services: Sequence[str], client: str) -> dict[str, str]:
+        """Return the command with which the client reads the value, for each service that can store one now."""
+        commands = {service: self.columns[service].read_command_for(client) for service in services}
+        return {service: command for service, command in commands.items() if command}
+
     def all_rows(self) -> list[Row]:
         """Return the requests to any service, whether or not it is visible."""
         return self.rows(tuple(self.columns))
@@ -136,7 +145,8 @@ class Responses:
         responses = []
         for service in services:
             own = [response for response in received if response.service == service]
-            responses += _with_verdicts(own, self.run.monitor.services[service].harm)
+            can_be_behind = service in self.columns and bool(self.columns[service].why_behind())
+            responses += _with_verdicts(own, self.run.monitor.services[service].harm, can_be_behind)
         return sorted(responses, key=lambda response: response.number)
 
     def cause_of(self, response: Response) -> Cause | None:
@@ -223,7 +233,7 @@ def _with_outcome(response: Response, outcome: Record, column: PanelColumn) -> R
     return response._replace(verdict=Verdict.TIMED_OUT if has_timed_out else Verdict.UNKNOWN, detail=outcome.reason)
 
 
-def _with_verdicts(responses: Sequence[Response], harm: Harm) -> list[Response]:
+def _with_verdicts(responses: Sequence[Response], harm: Harm, can_be_behind: bool = False) -> list[Response]:
     """Add the findings of one service's checkers to its responses."""
     writes = [response for response in responses if response.was_acknowledged]
     causes = {}
@@ -238,26 +248,35 @@ def _with_verdicts(responses: Sequence[Response], harm: Harm) -> list[Response]:
         if response.number in causes:
             checked.append(response._replace(verdict=Verdict.LOST, detail=causes[response.number]))
         elif response.is_read and response.verdict is Verdict.OK:
-            checked.append(_classify_read(response, writes, harm))
+            checked.append(_classify_read(response, writes, harm, can_be_behind))
         else:
             checked.append(response)
     return checked
 
 
-def _classify_read(read: Response, writes: Sequence[Response], harm: Harm) -> Response:
+def _classify_read(read: Response, writes: Sequence[Response], harm: Harm, can_be_behind: bool) -> Response:
     """Classify a successful read. `writes` are the service's acknowledged writes."""
     ended_at = read.ended_at or read.sent_at
+    earlier = [write for write in writes if (write.ended_at or 0) < read.sent_at]
+    shown = [write for write in writes if write.operation.written in read.values and write.sent_at <= ended_at]
+    shown_until = max((write.ended_at or 0 for write in shown), default=0)
+    newer = [write.operation.written or "" for write in earlier if write.sent_at >= shown_until]
+
     missed = harm.traced_stale_reads.get((read.client, ended_at))
     if missed is not None:
-        return read._replace(verdict=Verdict.STALE, detail=missed)
+        # A checker that names no value has found the read stale by the order of the writes.
+        is_overwritten = bool(read.values)
+        if missed:
+            is_overwritten = bool(shown) and missed in newer
+        return read._replace(verdict=Verdict.STALE, detail=missed, is_overwritten=is_overwritten)
     if len(read.values) > 1:
         return read._replace(verdict=Verdict.CONFLICT)
+    if newer and not read.values:
+        return read._replace(verdict=Verdict.EMPTY, detail=newer[-1])
+    if newer and shown and can_be_behind:
+        return read._replace(verdict=Verdict.BEHIND, detail=newer[-1])
 
-    earlier = [write for write in writes if (write.ended_at or 0) < read.sent_at]
-    if earlier and not read.values:
-        return read._replace(verdict=Verdict.EMPTY)
     overlapping = [write for write in writes if write.number < read.number and write not in earlier]
-    shown = [write for write in writes if write.operation.written in read.values]
     for write in reversed(overlapping):
         # A write that the returned value has replaced is not missing.
         is_replaced = any((write.ended_at or 0) <= (other.ended_at or 0) for other in shown)

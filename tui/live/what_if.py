@@ -17,16 +17,17 @@ from playground.session.default_cluster import LIMITED_SCREEN, is_screen_load
 from playground.session.editions import LOAD_EDITION
 from playground.session.spec import Spec
 from playground.session.variation import USE, as_options, format_for_title, key_of, values_by_key, varied
-from tui.live.last_fault import last_fault
+from tui.live.last_fault import first_fault
 from tui.live.live import LiveRun
 from tui.live.load_questions import load_questions
+from tui.live.loss_questions import loss_questions
 from tui.systems.what_if import LastFault, Question, SeenEpisode, Situation
 
 WHAT_IF = "what if"
 """How a heading with changes begins, and all that a narrow header keeps of it."""
 
 OFFERED = 3
-"""How many questions are offered, unless a script compares more designs, or more are about full servers."""
+"""How many questions are offered, unless a script compares more designs, or there are more mitigations."""
 MOST_OFFERED = 9
 """Each has a digit as its key."""
 
@@ -74,26 +75,27 @@ def spec_of(what: Spec | Scenario) -> Spec:
 
 
 def suggestions(run: LiveRun, present: WhatIf, fault: LastFault, services: Sequence[str]) -> list[Question]:
-    """The other designs that a script compares, cures for full servers, the best question of each service, and so on.
+    """Return a script's other designs, mitigations of lost writes and overload, and each service's best questions.
 
-    No two lead to the same cluster, except that each full service has its own answer to more nodes.
+    No two lead to the same cluster, except for the mitigations: each saturated service has its own answer to more
+    nodes, and the user's writes may have overruled the cluster's setting.
     """
     compared = list(_compared_designs(present))
-    on_load = list(load_questions(run, fault, services))
+    mitigations = [*loss_questions(run, services), *load_questions(run, fault, services)]
     in_turn = chain.from_iterable(zip_longest(*(_questions(run, fault, name) for name in services)))
     offered: list[Question] = []
     clusters = [run.session.spec]
     of_systems = sorted(filter(None, in_turn), key=lambda question: not question.is_about_stale_reads)
-    for question in (*compared, *on_load, *of_systems):
+    for question in (*compared, *mitigations, *of_systems):
         try:
             cluster = spec_of(present.with_further(question.settings).applied())
         except BadInput:
             continue
-        is_new = cluster not in clusters or question in on_load
+        is_new = cluster not in clusters or question in mitigations
         if is_new and all(question.words != suggestion.words for suggestion in offered):
             clusters.append(cluster)
             offered.append(question)
-    needed = sum(suggestion in compared or suggestion in on_load for suggestion in offered)
+    needed = sum(suggestion in compared or suggestion in mitigations for suggestion in offered)
     return offered[: min(max(OFFERED, needed), MOST_OFFERED)]
 
 
@@ -127,11 +129,8 @@ def _seen_episode(run: LiveRun, service: str, cost: Cost) -> SeenEpisode:
     from playground.runs.reports.so_far import incidents_since  # The first screen needs nothing of the reports.
 
     watched = run.monitor.services[service]
-    commands = run.session.interventions
     # An episode can begin with an action that is no fault, such as a change of the load.
-    instants = (command.at for command in commands if command.at >= cost.since)
-    faults = (last_fault([command for command in commands if command.at <= at], run.session.spec) for at in instants)
-    first = next((fault for fault in faults if fault.at >= cost.since), LastFault())
+    first = first_fault(run.session.interventions, run.session.spec, cost.since)
     history = replace(watched.measurement.history(run.now), until=run.monitor.episode.until or run.now)
     return SeenEpisode(first, cost, history, incidents_since(run.session, run.monitor, service, cost.since))
 

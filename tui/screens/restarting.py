@@ -33,6 +33,9 @@ if TYPE_CHECKING:
 MOST_EARLIER = 5
 """Runs that stay in memory after another has taken their place. Each has its keyframes."""
 
+MORE = Choice("m", "More: change the main settings", "")
+SEARCH = Choice("s", "Search all settings", "")
+
 
 class Shown(Struct, frozen=True, eq=False):
     """A run with what its screen knew of it. `what_if` is None unless it has changed settings."""
@@ -68,6 +71,7 @@ class Restarting:
         self._voice = controls.voice
         self.what_if: WhatIf | None = None
         """How the cluster on the screen came about, if it has changed settings."""
+        controls.console.readers.append(self._read_settings)
 
     # ------------------------------------------------------------ other numbers
 
@@ -81,10 +85,7 @@ class Restarting:
 
         run = self._controls.run
         spec = run.session.spec
-        if self._tools.irreplaceable:
-            raise CannotNow(f"Settings cannot be changed here: {self._tools.irreplaceable}.")
-        if is_hosted(spec) or programs_of(spec):
-            raise CannotNow('This cluster runs your own code. To change its settings, use "playground play --set".')
+        self._reject_fixed_settings()
         run.update_branch()
         present = self._present()
         fault = last_fault(run.branches.current.interventions, spec)
@@ -97,13 +98,45 @@ class Restarting:
         def ask(choice: Choice) -> None:
             if question := by_key.get(choice.key):
                 self._ask(present.with_further(question.settings), question)
+            elif choice == SEARCH:
+                self._open_search()
             else:
                 self._open_form()
 
         choices = [Choice(key, f"{question.words}?", "") for key, question in by_key.items()]
-        more = Choice("m", "More: change any setting", "")
         opening = f"{_capitalised(fault.words)}. What if ..." if fault.words else "What if ..."
-        self._controls.menus.open("what if", (*choices, more), ask, opening=opening)
+        self._controls.menus.open("what if", (*choices, MORE, SEARCH), ask, opening=opening)
+
+    def _reject_fixed_settings(self) -> None:
+        """Raise CannotNow if this screen cannot run its cluster with other settings."""
+        spec = self._controls.run.session.spec
+        if self._tools.irreplaceable:
+            raise CannotNow(f"Settings cannot be changed here: {self._tools.irreplaceable}.")
+        if is_hosted(spec) or programs_of(spec):
+            raise CannotNow('This cluster runs your own code. To change its settings, use "playground play --set".')
+
+    def _read_settings(self, text: str) -> str | None:
+        """Answer a console line `set SETTING=VALUE ...`, or return None for any other line. Raises BadInput."""
+        from playground.runs.advice.typed_settings import settings_in
+
+        run = self._controls.run
+        settings = settings_in(text, run.session.spec)
+        if not settings:
+            return None
+        from tui.live.own_question import own_question
+
+        self._reject_fixed_settings()
+        run.update_branch()
+        present = self._present()
+        question = own_question(run, present, settings)
+        return self._compare(present.with_further(settings), question, is_typed=True)
+
+    def _open_search(self) -> None:
+        from tui.dialogs.setting_search import SettingSearch
+
+        controls = self._controls
+        search = SettingSearch(controls.screen, controls.run.session.spec, controls.console.action_console)
+        controls.screen.app.push_screen(search)
 
     def _open_form(self) -> None:
         from tui.dashboard.form import Form
@@ -112,7 +145,8 @@ class Restarting:
         run = self._controls.run
         has_faults = bool(run.branches.current.interventions) and run.can_go_back
         form = Form(self._present(), run.monitor.title, self._inquiry.shown_services(), has_faults)
-        self._controls.screen.app.push_screen(FormWindow(form, self._glyphs, self._start_afresh, self._ask))
+        window = FormWindow(form, self._glyphs, self._start_afresh, self._ask, self._open_search)
+        self._controls.screen.app.push_screen(window)
 
     @property
     def _glyphs(self) -> Glyphs:
@@ -129,7 +163,13 @@ class Restarting:
         return WhatIf(spec if scenario is None else replace(scenario, spec=spec))
 
     def _ask(self, what_if: WhatIf, question: Question) -> None:
-        """Repeat this run's faults in a branch that has the question's settings, and show the answer."""
+        self._voice.attempt(lambda: self._compare(what_if, question))
+
+    def _compare(self, what_if: WhatIf, question: Question, is_typed: bool = False) -> str:
+        """Repeat this run's faults in a branch that has the question's settings, and show the answer.
+
+        Return the console's response. That of a question which `is_typed` has the answer too, so that it stays.
+        """
         from tui.dialogs.what_if import AnswerWindow
         from tui.live.answering import answer_to
         from tui.live.what_if import spec_of
@@ -143,9 +183,9 @@ class Restarting:
         def show(answer: Answer) -> str:
             window = AnswerWindow(answer, self._glyphs, partial(self._watch, answer), self.action_what_if)
             self._controls.screen.app.push_screen(window)
-            return ""
+            return answer.sentence if is_typed else ""
 
-        self._voice.attempt(lambda: self._controls.jobs.work_out("simulating both runs", work, show))
+        return self._controls.jobs.work_out("simulating both runs", work, show)
 
     def _watch(self, answer: Answer) -> None:
         from tui.screens.watching import Watching, first_glimpses

@@ -107,3 +107,7 @@ class Question(Struct, frozen=True):
     """Without one, the answer lasts from the last fault until the runs have differed and recovered."""
     watch_for: int = 0
     """For how long after the fault the runs go on, if they need not recover, as under an overload (us)."""
+    fault: LastFault | None = None
+    """The fault from which the runs are compared, if that is neither the last one nor the first of the `episode`."""
+    note: str = ""
+    """A sentence that the answer needs in order not to mislead."""

@@ -11,7 +11,7 @@ from itertools import count
 
 from playground.debug.travel.chronicle import Chronicle
 from playground.debug.travel.keyframes import Keyframes
-from playground.debug.travel.same_faults import SameFaults
+from playground.debug.travel.same_faults import SameFaults, acks_set_by
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import Scenario
@@ -135,12 +135,22 @@ class Branches:
         return new
 
     def repetition(
-        self, session: Session, settings: Sequence[str], as_decided: bool, service: str = "", spec: Spec | None = None
+        self,
+        session: Session,
+        settings: Sequence[str],
+        as_decided: bool,
+        service: str = "",
+        spec: Spec | None = None,
+        is_what_if: bool = False,
     ) -> Repetition:
-        """Begin the branch of `with_settings`, for a caller that watches it. It is not yet among the branches."""
+        """Begin the branch of `with_settings`, for a caller that watches it. It is not yet among the branches.
+
+        With `is_what_if`, the clients may differ, and a setting of `acks` also applies to a person's writes that have a
+        value of their own.
+        """
         old = self.current
         spec = spec or varied(old.spec, settings, "setting")
-        if _outline(spec) != _outline(old.spec):
+        if _services(spec) != _services(old.spec) or (spec.clients != old.spec.clients and not is_what_if):
             way_out = hint("; `playground diff` can change those", "")
             raise BadInput(f"all branches have the same clients and services{way_out}")
         new = self._child(spec, Intervention(0, " ".join(settings)))
@@ -151,7 +161,8 @@ class Branches:
             new.script = Script(again, scenario.lines, scenario.where, scenario.fault_schedule(session.seed))
         else:
             new.steps_until = -1
-        return Repetition(old, new, again, None if as_decided else SameFaults(session, again, service))
+        overruled = acks_set_by(settings, spec) if is_what_if else ()
+        return Repetition(old, new, again, None if as_decided else SameFaults(session, again, service, overruled))
 
     def rename(self, name: str) -> None:
         """Name the current branch. Raises BadInput if the name is taken."""
@@ -178,8 +189,8 @@ class Branches:
                 yield from self.tree(branch, depth + 1)
 
 
-def _outline(spec: Spec) -> object:
-    return spec.clients, [(service.name, service.kind) for service in spec.services]
+def _services(spec: Spec) -> list[tuple[str, str]]:
+    return [(service.name, service.kind) for service in spec.services]
 
 
 class Repetition:

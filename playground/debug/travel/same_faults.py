@@ -6,7 +6,9 @@ lead, and there may be more nodes or fewer.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+
+from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import add_everywhere, adds_node, free_name
@@ -14,14 +16,24 @@ from playground.session.language import Ask, Command, parse, write
 from playground.session.language.requests import nodes_of
 from playground.session.language.resolve import affected_nodes, bind
 from playground.session.language.values import Group, Named, OnLinks, Partition, names_in
+from playground.session.plugin.spelling import CLIENT
+from playground.session.product_names import replace_product_names
 from playground.session.recording import Intervention
 from playground.session.session import Session
+from playground.session.setting_names import meanings_of
+from playground.session.spec import Spec
+from playground.session.variation import key_of
 
 
 class SameFaults:
-    """Carries commands of the session `old` over to `new`. The leader that counts is that of `service`."""
+    """Carries commands of the session `old` over to `new`. The leader that counts is that of `service`.
 
-    def __init__(self, old: Session, new: Session, service: str) -> None:
+    `overruled` has pairs of a service and a client whose writes take `acks` from the new cluster's settings, even if
+    their commands have a value of their own.
+    """
+
+    def __init__(self, old: Session, new: Session, service: str, overruled: Collection[tuple[str, str]] = ()) -> None:
+        self._overruled = overruled
         self._old = old
         self._new = new
         with_roles = [
@@ -52,6 +64,8 @@ class SameFaults:
                 self._add(given, decided, following)
             else:
                 command = self._carried_over(parse(typed), given.at)
+                if isinstance(command, Ask) and (acks := new_acks(decided, self._new.spec, self._overruled)):
+                    command = replace(command, request=replace(command.request, acks=acks))
                 done = parse(self._new.do(command).text)
                 for old, new in zip(names_in(affected_nodes(decided)), names_in(affected_nodes(done)), strict=False):
                     if new not in self._counterparts.values():
@@ -110,6 +124,27 @@ class SameFaults:
 
     def _count_servers(self, group: Group) -> int:
         return sum(name not in self._new.spec.clients for name in names_in(group))
+
+
+def acks_set_by(settings: Sequence[str], spec: Spec) -> set[tuple[str, str]]:
+    """Return the pairs of a service and a client for which these settings choose `acks`."""
+    pairs: set[tuple[str, str]] = set()
+    for setting in replace_product_names(spec, settings):
+        for meaning in meanings_of(key_of(setting), spec):
+            if meaning.path == f"{CLIENT}acks":
+                clients = [meaning.client] if meaning.client else spec.clients
+                pairs.update((meaning.service.name, client) for client in clients)
+    return pairs
+
+
+def new_acks(recorded: Command, spec: Spec, overruled: Collection[tuple[str, str]]) -> str:
+    """Return the `acks` of `spec` that replaces a recorded write's own value, or "" if the command stays as it is."""
+    if not isinstance(recorded, Ask) or (recorded.service, recorded.client) not in overruled:
+        return ""
+    service = next(service for service in spec.services if service.name == recorded.service)
+    acks: str = getattr(service.client_settings(recorded.client or ""), "acks", "")
+    own = getattr(recorded.request, "acks", "")
+    return acks if own and own != acks else ""
 
 
 def _named(command: Command) -> tuple[str, ...]:

@@ -10,12 +10,13 @@ import re
 from collections.abc import Iterator
 
 from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief
+from playground.io.escaping import brief
 from playground.io.problems import Problem, problem_of
 from playground.runs.advice.closest_commands import about_load, from_the_table, keeps_meaning, setting_in, ways_to_stop
 from playground.runs.advice.help_command import nowhere, synonym_of, usable_forms, usage
 from playground.runs.advice.intents import INTENTS, KEY, ON_REBALANCING, Intent
 from playground.runs.advice.situation import Advice, Situation, capital, sentence
+from playground.runs.advice.typed_settings import can_replay, remark_on_name, settings_in, way_to_set
 from playground.runs.commands.implied_targets import read
 from playground.runs.conditions.unknown_names import declared_names
 from playground.session.language import Ask, affected_nodes, parse, write, write_who
@@ -51,7 +52,8 @@ def advise(situation: Situation, typed: str, mistake: BadInput) -> str:
 def _advice(situation: Situation, typed: str, told: Problem) -> Advice:
     verb = typed.partition(" ")[0]
     as_told = Advice(sentence(str(told)))
-    if len(typed) > LONGEST or verb == "help" or told.kind == "comma":
+    is_setting = can_replay(situation) and settings_in(typed, situation.session.spec)
+    if len(typed) > LONGEST or verb == "help" or told.kind == "comma" or is_setting:
         return as_told
     usual_load, load = about_load(typed, situation.session.spec)
     if usual_load and situation.accepts(load):
@@ -66,8 +68,8 @@ def _advice(situation: Situation, typed: str, told: Problem) -> Advice:
         return _by_intent(situation, typed, told) or as_told
     if not (problem := _problem(situation, typed)):  # It was refused for a reason outside the language.
         return as_told
-    if setting := setting_in(typed, situation.session.spec):
-        return Advice(f"A setting applies to the whole run. Start the playground with --set {as_argument(setting)}")
+    if remark := _on_setting(situation, typed):
+        return Advice(f"{NOT_SO} {remark}")
     if (ways := ways_to_stop(tidied(situation, typed))) and all(map(situation.accepts, ways)):
         return Advice(f"{NOT_SO}\nTo stop it gracefully: `{ways[0]}`\nTo crash it: `{ways[1]}`", ways)
     if advice := _one_at_a_time(situation, typed) or _on_rebalancing(situation, typed, problem):
@@ -77,6 +79,12 @@ def _advice(situation: Situation, typed: str, told: Problem) -> Advice:
         return advice
     meant = next(filter(situation.accepts, from_the_table(tidied(situation, typed), situation.machines)), "")
     return _meant(situation, meant) if meant else advice
+
+
+def _on_setting(situation: Situation, typed: str) -> str:
+    """Return advice for a line that seems to be meant as a setting, and otherwise ""."""
+    setting = setting_in(typed, situation.session.spec)
+    return way_to_set(situation, setting) if setting else remark_on_name(situation, typed)
 
 
 def _on_rebalancing(situation: Situation, typed: str, problem: Problem) -> Advice | None:

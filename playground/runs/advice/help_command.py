@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.runs.advice.situation import Advice, Situation, example_of, sentence
+from playground.runs.advice.typed_settings import SET_FORM, can_replay
 from playground.session.language import Ask, Form, verb_of, wire
 from playground.session.language.names import typo_of
 from playground.session.language.spellings import VERBS
@@ -43,6 +44,8 @@ def explain(situation: Situation, word: str) -> str:
         advice = f"Did you mean `help {meant}`?" if meant else "`help all` lists the commands."
         raise BadInput(f'Unknown command "{brief(word)}". {advice}')
     lines = [f'"{first}" is an alias for "{verb}".'] if verb != first else []
+    if first == "set" and can_replay(situation):
+        lines.insert(0, f'{SET_FORM.form}: {SET_FORM.help}, as in "{SET_FORM.example}"')
     for form in situation.forms_of(verb):
         lines.append(f"{form.form}: {form.help}{_as_in(situation, form, _working_example(situation, form))}")
     return "\n".join(lines)

@@ -66,6 +66,10 @@ class PanelColumn:
         """Return the command that reads the latest value, in the same form."""
         return f"get {KEY}"
 
+    def read_command_for(self, client: str) -> str:
+        """Return the command with which this client reads the latest value that it can see."""
+        return self.read_command()
+
     def operation(self, ask: Ask) -> Operation | None:
         """Classify a request that was sent to the service. Return None unless it reads or writes `KEY`."""
         match ask.request:
@@ -109,6 +113,10 @@ class PanelColumn:
 
     def why_empty(self) -> str:
         """State how a read can return nothing, and yet not be stale, after a write was acknowledged."""
+        return ""
+
+    def why_behind(self) -> str:
+        """State how a read can return an earlier value, and yet not be stale; "" if that cannot happen."""
         return ""
 
 

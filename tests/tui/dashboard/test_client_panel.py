@@ -24,7 +24,7 @@ from playground.session.plugin.client_panel import Operation
 from playground.session.session import Session
 from playground.status.cause_words import in_words
 from playground.systems.broker import lookup
-from tui.dashboard.client_requests import read_commands, send, write_commands
+from tui.dashboard.client_requests import send, write_commands
 from tui.dashboard.client_rows import next_value, visible_rows
 from tui.live.pacer import FASTEST
 from tui.live.response_text import cell_wordings, explanation
@@ -50,7 +50,8 @@ class Panel(Watched):
         self.do(then=then)
 
     def read(self, *clients, then=4 * SECOND):
-        send(self.run, read_commands(self.responses, self.services), clients)
+        for client in clients:
+            send(self.run, self.responses.read_commands(self.services, client), [client])
         self.do(then=then)
 
     def column(self, service):
@@ -121,6 +122,54 @@ def test_the_reason_for_a_failure_is_a_cause_in_the_record():
         assert in_words(cause) in explanation(panel.responses, write)
 
 
+@pytest.mark.slow
+def test_only_an_overwritten_value_is_called_stale():
+    with closing(Panel()) as panel:
+        panel.do(SPLIT)
+        panel.write("app2")
+        panel.write("app1")
+        panel.read("app1", "app2")
+    cells = [cell_wordings(read, 0)[0] for read in panel.column("ring")[2:]]
+    assert cells == ["! berry (missed apple)", "! apple (stale)"]
+
+
+@pytest.mark.slow
+def test_a_consumer_in_the_minority_reads_what_its_own_side_has_committed():
+    with closing(Panel()) as panel:
+        panel.write("app1")
+        panel.do(SPLIT, then=2 * SECOND)
+        panel.write("app1")
+        panel.write("app1")
+        panel.read("app1", "app2")
+    majority, minority = panel.column("broker")[-2:]
+    assert (majority.values, majority.verdict) == (("fig",), Verdict.OK)
+    assert (minority.values, minority.verdict, minority.detail) == (("apple",), Verdict.BEHIND, "fig")
+
+
+@pytest.mark.slow
+def test_a_read_that_lacks_an_uncommitted_record_says_so():
+    with closing(Panel()) as panel:
+        panel.write("app1")
+        panel.do("pause n1 n2")  # They are the followers of the key's partition.
+        panel.write("app1", acks="1", then=100 * MS)
+        panel.read("app1", then=100 * MS)
+        read = panel.column("broker")[-1]
+        assert (read.values, read.verdict, read.detail) == (("apple",), Verdict.BEHIND, "berry")
+        assert "only committed records" in explanation(panel.responses, read)
+
+
+@pytest.mark.slow
+def test_a_pause_is_the_reason_only_for_a_request_that_has_just_been_sent():
+    with closing(Panel()) as panel:
+        panel.do("isolate app2", then=SECOND)
+        panel.write("app2", then=1_500 * MS)
+        panel.write("app1", then=0)
+        panel.run.paused = True
+        blocked, just_sent = panel.column("ring")
+        assert in_words(panel.responses.cause_of(blocked)) in explanation(panel.responses, blocked)
+        assert "paused" in explanation(panel.responses, just_sent)
+
+
 def sent_write(number, written, sent_at, verdict=Verdict.OK):
     return Response(number, "broker", "app1", Operation(written), sent_at, sent_at + MS, None, verdict)
 
@@ -170,7 +219,9 @@ def test_verdicts_match_the_checkers_on_drawn_faults_and_requests(seed):
     panel = drawn_run(seed)
     assert_verdicts_match_the_checkers(panel)
     for service in ("raft", "paxos"):  # They are linearizable.
-        assert not {Verdict.LOST, Verdict.STALE, Verdict.CONFLICT, Verdict.EMPTY} & {*panel.verdicts(service)}
+        assert not {Verdict.LOST, Verdict.STALE, Verdict.CONFLICT, Verdict.EMPTY, Verdict.BEHIND} & {
+            *panel.verdicts(service)
+        }
 
     # An acknowledged record is lost if, and only if, the final leader's log does not have it.
     logs = lookup.leading_replicas(panel.run.session.world, "broker", "orders").values()
@@ -184,6 +235,21 @@ def test_verdicts_match_the_checkers_on_drawn_faults_and_requests(seed):
         for read in (response for response in responses if response.verdict is Verdict.STALE):
             earlier = [write for write in responses if write.was_acknowledged and write.ended_at <= read.ended_at]
             assert any(write.operation.written not in read.values for write in earlier)
+        for read in (response for response in responses if response.values):
+            assert_cell_tells_whether_the_value_was_overwritten(read, responses)
+
+
+def assert_cell_tells_whether_the_value_was_overwritten(read, responses):
+    writes = [write for write in responses if not write.is_read]
+    shown = [write for write in writes if write.operation.written in read.values]
+    if not all(write.was_acknowledged for write in shown):
+        return  # A write without an acknowledgement may have taken effect at any time.
+    last_acknowledged = max(write.ended_at for write in shown)
+    later = [write for write in writes if write.was_acknowledged and write.sent_at >= last_acknowledged]
+    is_overwritten = any(write.ended_at < read.sent_at for write in later)
+    cell = cell_wordings(read, 0)[0]
+    assert not (is_overwritten and cell.startswith("✓")), read
+    assert is_overwritten or "stale" not in cell, read
 
 
 @pytest.mark.slow

@@ -8,11 +8,14 @@ from helpers.screen.started import at_work
 from helpers.tiers import cases
 
 from playground.session.default_cluster import showcase
-from tui.dashboard.client_requests import read_commands, readers, send, write_commands
+from tui.dashboard.client_requests import readers, send, write_commands
 from tui.dashboard.sides import leader_minority, partition_command
 from tui.dashboard.tour import TOUR_ACKS, Phase, Tour
 from tui.input.actions import add_machine
 from tui.input.keys import KEYS
+from tui.live.last_fault import last_fault
+from tui.live.what_if import WhatIf, suggestions
+from tui.systems.what_if import FaultKind
 
 MS, SECOND = 1_000, 1_000_000
 
@@ -46,7 +49,8 @@ class Toured(Watched):
         if key == "i":
             send(self.run, write_commands(responses, self.view.tiles, TOUR_ACKS), [self.tour.writer(self.run)])
         else:
-            send(self.run, read_commands(responses, self.view.tiles), readers(self.session, "app1"))
+            for client in readers(self.session, "app1"):
+                send(self.run, responses.read_commands(self.view.tiles, client), [client])
         for command in self.session.interventions[known:]:
             self.tour.acted(command.text, self.run, command.at)
         return self.result()
@@ -136,9 +140,11 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
 
         across = board.tour.minority(board.run, board.leading)
         minority = across & {*board.session.spec.nodes}
+        assert leader in minority
         board.user(partition_command(board.session, across))
         began = board.run.now
         assert "only the majority side commits" in board.result()
+        assert f"{board.leading} has replaced {leader}" in board.said
         assert all(board.raft(name).role != "leader" for name in minority)
         assert board.leading not in minority
         assert all(board.raft(name).commit_index < board.raft(board.leading).commit_index for name in minority)
@@ -152,8 +158,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         assert "The ring, Raft and the broker acknowledged" in board.use_panel("i")
         said = board.use_panel("g")
         assert "The ring stayed available" in said
-        assert "In Raft" in said
-        assert "read failed" in said
+        assert "In Raft, app2's read failed" in said
         board.user("heal")
         board.result()
         said = board.use_panel("g")
@@ -164,6 +169,10 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         board.tour.go_on(board.run)
         assert not board.tour.is_in_partition_steps
         assert board.tour.opened("what_if")
+        fault = last_fault(board.session.interventions, board.session.spec)
+        assert (fault.kind, {*fault.servers}) == (FaultKind.PARTITION, minority)
+        first, *_ = suggestions(board.run, WhatIf(board.session.spec), fault, board.view.tiles)
+        assert first.settings == ("broker.client.acks=all",)
         board.tour.closed(board.run)
 
         assert board.way_on == "u: raise the load."

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from algorithms.broker import replica as broker_replica
 from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Polled, ProduceRecord, ReadPartition
+from algorithms.broker.errors import Error
 from algorithms.broker.topics import INTERNAL, TopicPartition
-from algorithms.machine import Record
+from algorithms.machine import Failed, Record
 from nodes.world import World
 from playground.session.language.quoting import quote
 from playground.session.language.values import Ask
@@ -22,13 +23,14 @@ _GUARANTEES = {
     "acks=1": "only the partition's leader had to store it",
     "acks=all": "all in-sync replicas stored it",
 }
+_ONLY_COMMITTED = "consumers see only committed records"
 
 
 class BrokerColumn(PanelColumn):
     """The key's values are records in one partition of the first topic.
 
     A log has no read by key. A read therefore fetches from the offset of the key's latest committed record, as an
-    application would that keeps an index.
+    application would that keeps an index. In a network partition, it is the latest record on the reader's side.
     """
 
     has_acks = True
@@ -44,13 +46,23 @@ class BrokerColumn(PanelColumn):
         return f"produce {quote(partition.topic)} {KEY} {value} --acks {acks}"
 
     def read_command(self) -> str:
+        return self._read_command(self._logs())
+
+    def read_command_for(self, client: str) -> str:
+        blocked = self.world.network.blocked
+        logs = self._logs()
+        reachable = {name: log for name, log in logs.items() if not (blocked(client, name) or blocked(name, client))}
+        return self._read_command(reachable or logs)
+
+    def _read_command(self, logs: Mapping[str, broker_replica.Replica]) -> str:
+        """Return the command that reads the key's latest committed record in these logs, which are by broker."""
         partition = self._partition()
         if partition is None:
             return ""
-        # The leader's log decides. While there is no leader, the most recent follower's does.
-        logs = self._logs().values()
-        newest = max(logs, key=lambda replica: (replica.leader_epoch, replica.high_watermark), default=None)
-        newest = lookup.leading_replica(self.world, self.spec.name, partition) or newest
+        # A leader's log decides, even if it has been replaced unawares. Without one, the most recent follower's does.
+        states = lookup.brokers(self.world, self.spec.name)
+        leading = [log for name, log in logs.items() if states[name].leading(partition) is not None]
+        newest = max(leading or logs.values(), key=lambda log: (log.leader_epoch, log.high_watermark), default=None)
         offset = 0
         if newest is not None:
             committed = (offset for offset, _ in _records(newest) if offset < newest.high_watermark)
@@ -68,6 +80,8 @@ class BrokerColumn(PanelColumn):
                 return None
 
     def values_read(self, outcome: Record) -> tuple[str, ...] | None:
+        if isinstance(outcome, Failed) and outcome.reason.startswith(Error.OFFSET_OUT_OF_RANGE.name):
+            return ()  # Another broker has responded than the one whose log gave the offset.
         if not isinstance(outcome, Polled):
             return None
         values = [record.value for record in outcome.records if record.key == KEY and record.value is not None]
@@ -96,7 +110,10 @@ class BrokerColumn(PanelColumn):
         return _GUARANTEES[operation.setting]
 
     def why_empty(self) -> str:
-        return f"the broker that responded has no committed record of {KEY} at the requested offset"
+        return f"{_ONLY_COMMITTED}, and the responding broker had none for this key at the requested offset"
+
+    def why_behind(self) -> str:
+        return f"{_ONLY_COMMITTED}, and the responding broker had no newer one at the requested offset"
 
     def _client_settings(self, client: str) -> BrokerClientSettings:
         settings = self.spec.client_settings(client)

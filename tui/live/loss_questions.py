@@ -1,0 +1,42 @@
+"""The question "what if" about acknowledged writes that a broker has lost."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from algorithms.units import SECOND
+from tui.live.last_fault import last_fault
+from tui.live.live import LiveRun
+from tui.live.responses import Responses, Verdict
+from tui.systems.what_if import Question
+
+SAFEST = "acks=all"
+AFTER_LOSS = 2 * SECOND
+"""For how long both runs are watched after the loss, which may come a little later in the new one."""
+
+
+def loss_questions(run: LiveRun, services: Sequence[str]) -> Iterator[Question]:
+    """Yield acks=all for each service that has lost writes with a weaker setting, however long ago."""
+    responses = Responses(run)
+    for service in responses.with_columns(services):
+        watched = run.monitor.services[service]
+        if not (responses.columns[service].has_acks and watched.harm.lost and watched.losses.found_at):
+            continue
+        settings = [write.operation.setting for write in responses.of((service,)) if write.verdict is Verdict.LOST]
+        settings.append(f"acks={getattr(run.session.timelines[service].spec.client, 'acks', 'all')}")
+        weaker = next((setting for setting in settings if setting != SAFEST), None)
+        if weaker is None:
+            continue
+
+        lost_at = watched.losses.found_at[-1]
+        fault = last_fault(
+            [command for command in run.session.interventions if command.at <= lost_at], run.session.spec
+        )
+        yield Question(
+            words=f"writes to {run.monitor.title(service)} waited for all in-sync replicas ({SAFEST})",
+            settings=(f"{service}.client.{SAFEST}",),
+            values=(weaker, SAFEST),
+            service=service,
+            watch_for=lost_at - fault.at + AFTER_LOSS,
+            fault=fault,
+        )
