@@ -39,7 +39,7 @@ def own_question(run: LiveRun, present: WhatIf, settings: Sequence[str]) -> Ques
         raise BadInput(f'a replay needs the same services; start another cluster with "playground play{options}"')
 
     values = _changed_values(old, new)
-    services = concerned(old, new, names)
+    services = concerned(replace(old, clients=new.clients), new, names)  # A service's shorthand can add clients.
     if new == old:
         services = _services_with_other_acks(run, settings)
         if not services:
