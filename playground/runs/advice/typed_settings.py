@@ -9,7 +9,6 @@ from typing import NamedTuple
 from playground.io.escaping import as_argument, brief
 from playground.io.full_width import ascii_setting
 from playground.runs.advice.situation import Situation
-from playground.runs.scenarios.script_header import SETTLE
 from playground.session.capacity import KEYS as LOAD_KEYS
 from playground.session.language import Form
 from playground.session.language.names import typo_of
@@ -24,6 +23,8 @@ SET_FORM = Form("set", "set SETTING=VALUE ...", "replay your actions with these 
 LONGEST_LINE = 2_000
 """A longer line is not searched for settings."""
 
+_OF_A_SCRIPT = "expect."
+"""The prefix of the settings that belong to a script, and not to its cluster."""
 _NAME = r"[\w.-]+"
 _VALUE = r'(?:"[^"]*"|\[[^\]]*\]|[^"\[])*?'
 _SETTING = re.compile(rf"({_NAME})\s*=\s*({_VALUE}|.*)(?:[\s,]+(?={_NAME}\s*=)|$)")
@@ -41,14 +42,14 @@ class NamedSetting(NamedTuple):
 def all_settings(spec: Spec) -> Iterator[NamedSetting]:
     """Yield the settings that a cluster accepts, including shorthands and those that are off."""
     aliases: dict[str, list[str]] = {}
+    further = ["zones", "real_timings", *LOAD_KEYS]
     for service in spec.services:
+        further += (f"{service.name}.members", *system_of(service.kind).machines.shorthands)
         for real_name, path in real_names_of(service.kind).items():
             aliases.setdefault(f"{service.name}.{path}", []).append(real_name)
 
     values = {setting.key: setting.value for setting in active_settings(spec)}
-    shorthands = [name for service in spec.services for name in system_of(service.kind).machines.shorthands]
-    members = [f"{service.name}.members" for service in spec.services]
-    for key in dict.fromkeys((*values, *aliases, *members, *shorthands, "zones", "real_timings", *LOAD_KEYS)):
+    for key in dict.fromkeys((*values, *aliases, *further)):
         yield NamedSetting(key, values.get(key, ""), tuple(aliases.get(key, ())))
 
 
@@ -71,7 +72,7 @@ def settings_in(line: str, spec: Spec) -> list[str]:
 def is_known(spec: Spec, name: str, value: str) -> bool:
     """Return whether a script's `set` takes this name for a setting. The value need not be valid."""
     own_name = ProductNames(spec, {}).key(name)
-    if name == SETTLE or our_meaning(own_name, spec) or is_other_name_of_setting(spec, name):
+    if name.startswith(_OF_A_SCRIPT) or our_meaning(own_name, spec) or is_other_name_of_setting(spec, name):
         return True
     return is_setting(spec, own_name, value) or any(setting.key == own_name for setting in all_settings(spec))
 
@@ -111,9 +112,10 @@ def remark_on_name(situation: Situation, line: str) -> str:
 def _similar_setting(spec: Spec, name: str) -> str:
     """Return the setting that this name misspells, or puts into the wrong table; "" if there is none."""
     settings = list(all_settings(spec))
-    by_spelling = {plain(alias): alias for setting in settings for alias in (setting.key, *setting.aliases)}
+    by_spelling: dict[str, str] = {}
     by_field: dict[str, str] = {}
     for setting in settings:
+        by_spelling |= {plain(alias): alias for alias in (setting.key, *setting.aliases)}
         by_field.setdefault(setting.key.rpartition(".")[2], setting.key)
     names = by_field | by_spelling
 
