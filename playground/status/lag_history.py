@@ -43,7 +43,7 @@ class LagRecorder:
 
     def history(self) -> LagHistory:
         """Return a copy of the history so far."""
-        return LagHistory(self._times[:], self._lags[:])
+        return LagHistory(tuple(self._times), tuple(self._lags))
 
     def _merge_neighbours(self) -> None:
         """Drop at least a quarter of the samples, since half of all neighbours differ by no more than the median."""

@@ -149,7 +149,7 @@ def report_of(result: RunResult, verbose: bool = False) -> RunReport:
         metrics_table=_metrics_table(result) if verbose else (),
         holdings=_holdings(result, verbose=verbose),
         shown=list(shown_blocks(result, verbose=verbose)),
-        misread=list(why_lines(result)) if overview else (),
+        misread=list(why_lines(result, has_all_events=not results.events.omitted_faults)) if results else (),
         statistics=[visible(line) for line in statistics],
         checks=check_entries(result, verbose=verbose),
         passing_checks=passing_checks,

@@ -18,6 +18,7 @@ from playground.figures.words.sentences import of_misread
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
 from playground.runs.chaos.drawing import AT_THE_BUDGET
+from playground.runs.incidents.group_record import GroupIncidentKind
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import IDLE_CORE, LIVENESS, STEPS, RunResult
 from playground.runs.steps.line import Claim
@@ -142,11 +143,21 @@ def _load_in_toml(prerequisites: dict[str, str]) -> Iterator[str]:
         yield f"  Under [cluster.{name}], also add {prerequisites[name]}."
 
 
-def why_lines(result: RunResult) -> Iterator[str]:
-    """Yield each group's total of skipped and of repeated records, with their causes."""
+def why_lines(result: RunResult, *, has_all_events: bool = False) -> Iterator[str]:
+    """Yield each group's total of skipped and of repeated records, with their causes.
+
+    In a report that `has_all_events`, a total is omitted if its events account for all of it.
+    """
     for service, figures in result.figures.items():
-        yield from of_misread(service, figures, NEVER_READ)
-        yield from of_misread(service, figures, READ_TWICE)
+        record = result.overview.incidents.get(service) if result.overview and has_all_events else None
+        totals = (
+            (NEVER_READ, GroupIncidentKind.SKIPPED, figures.never_read),
+            (READ_TWICE, GroupIncidentKind.DUPLICATES, figures.read_twice),
+        )
+        for kind, incident_kind, total in totals:
+            dated = sum(group.count_records(incident_kind) for group in record.groups) if record else 0
+            if dated != total:
+                yield from of_misread(service, figures, kind)
 
 
 def design_lines(result: RunResult, accepted: bool) -> Iterator[str]:

@@ -223,7 +223,7 @@ class BrokerInspection(Inspection):
 
     def group_histories(self, ledger: BrokerLedger) -> Iterable[GroupHistory]:
         """Return the history of each consumer group."""
-        return ledger.group_histories()
+        return ledger.group_histories(write_partition)
 
     def recovery_recorded(self, ledger: BrokerLedger | None) -> dict[str, int]:
         """Count the rebalances. A slow consumer causes some without any command."""

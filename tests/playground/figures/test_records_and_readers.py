@@ -58,9 +58,8 @@ def test_records_that_retention_deletes_before_they_are_read_are_counted():
     assert RATE * (4 - 2.8) < len(deleted) < RATE * 4
     assert result.figures["broker"].never_read == len(deleted) == answer(run, "never-read(billing)")
     assert result.figures["broker"].lost_writes == 0
-    assert (
-        f"never received {len(deleted)} records. Cause: they were deleted before they were read (retention.ms: 1 s)"
-        in flowing(result)
+    assert f"skips {len(deleted)} records: they were deleted before they were read (retention.ms: 1 s)" in flowing(
+        result
     )
 
 
@@ -71,7 +70,7 @@ def test_a_group_whose_offsets_have_expired_reads_everything_again():
     assert RATE / 2 < twice <= RATE  # It had read for most of the first second.
     assert (result.figures["broker"].read_twice, result.figures["broker"].never_read) == (twice, 0)
     assert answer(run, "read-twice()") == twice
-    assert f"received {twice} records twice. Cause: its offsets expired" in flowing(result)
+    assert f"receives {twice} records again: its offsets expired" in flowing(result)
 
 
 @pytest.mark.slow

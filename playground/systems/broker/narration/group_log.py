@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from typing import NamedTuple
 
 from algorithms.broker import rules
@@ -22,7 +22,6 @@ from playground.status.group_history import (
     MemberEvent,
     Rebalance,
 )
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.narration.commit_log import CommitLog
 from playground.systems.broker.narration.lane_log import UnreadTimes
 
@@ -170,7 +169,9 @@ class GroupLog:
 
     # ------------------------------------------------------------ the result
 
-    def history(self, now: int, topics: Collection[str] | None) -> GroupHistory:
+    def history(
+        self, now: int, topics: Collection[str] | None, name_of: Callable[[TopicPartition], str]
+    ) -> GroupHistory:
         """Return the history so far, with the lanes of the `topics` that still exist, or of all if that is unknown."""
         lanes = self._lanes.lanes(self.group)
         kept = [partition for partition in lanes if topics is None or partition.topic in topics]
@@ -179,7 +180,7 @@ class GroupLog:
             coordinators=tuple(self._coordinators),
             rebalances=tuple(self._rebalances),
             member_events=tuple(self._member_events),
-            lanes={write_partition(partition): lanes[partition] for partition in kept},
+            lanes={name_of(partition): lanes[partition] for partition in kept},
             commit_stalls=self.commits.stalls(now),
             formed_at=self.formed_at,
             rebalance_count=self.rebalance_count,

@@ -12,7 +12,7 @@ microseconds, unaffected by the nodes' clock errors.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from algorithms.broker import rules
@@ -172,11 +172,11 @@ class BrokerLedger:
         if log.formed_at is None:
             log.follow_start(client, consumer, now)
 
-    def group_histories(self) -> list[GroupHistory]:
-        """Return the history so far of each group."""
+    def group_histories(self, name_of: Callable[[TopicPartition], str]) -> list[GroupHistory]:
+        """Return the history so far of each group. `name_of` formats a partition."""
         image = newest_image(self._world, self._service)
         topics = image.topics if image is not None else None
-        return [log.history(self._world.now, topics) for log in self._group_logs.values()]
+        return [log.history(self._world.now, topics, name_of) for log in self._group_logs.values()]
 
     def rebalance_count(self) -> int:
         """Count the rebalances of all groups, except for those of the cluster's start."""
