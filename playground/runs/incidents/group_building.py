@@ -36,6 +36,17 @@ def group_records(experience: Experience, index: FaultIndex) -> list[GroupRecord
     return [_GroupBuilder(history, experience, index).build(lags) for history in histories]
 
 
+def _first_of_each_step(triggers: Sequence[Trigger | None], margin: int) -> dict[Trigger | None, Trigger | None]:
+    """Map each trigger to the first of those that came together with it, as the removals of two consumers can."""
+    firsts: dict[Trigger | None, Trigger | None] = {None: None}
+    first = None
+    for trigger in sorted(filter(None, triggers), key=lambda trigger: (trigger.at, trigger.fault.place)):
+        if first is None or trigger.at - first.at >= margin or trigger.is_end != first.is_end:
+            first = trigger
+        firsts[trigger] = first
+    return firsts
+
+
 class _GroupBuilder:
     """The inputs from which the record of one group is built."""
 
@@ -89,12 +100,15 @@ class _GroupBuilder:
     def _of_episode(
         self, episode: range, events: Sequence[MemberEvent], pauses: Sequence[Pause]
     ) -> Iterator[GroupIncident]:
+        of_events = [self._triggers.of_events[event] for event in events]
+        of_pauses = [self._triggers.of_pause(pause, events, episode) for pause in pauses]
+        firsts = _first_of_each_step([*of_events, *of_pauses], self._experience.slow_threshold)
         events_of: dict[Trigger | None, list[MemberEvent]] = {}
-        for event in events:
-            events_of.setdefault(self._triggers.of_events[event], []).append(event)
+        for event, trigger in zip(events, of_events, strict=True):
+            events_of.setdefault(firsts[trigger], []).append(event)
         pauses_of: dict[Trigger | None, list[Pause]] = {}
-        for pause in pauses:
-            pauses_of.setdefault(self._triggers.of_pause(pause, events, episode), []).append(pause)
+        for pause, trigger in zip(pauses, of_pauses, strict=True):
+            pauses_of.setdefault(firsts[trigger], []).append(pause)
 
         for trigger in events_of | pauses_of:
             own_events = events_of.get(trigger, [])

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
+from playground.figures.measure.intervals import joined
 from playground.figures.words.moves import FEW, Dated
 from playground.figures.words.outages import instant
 from playground.figures.words.sentences import behind_words, held_back_words
@@ -159,18 +160,21 @@ def _clause(incident: GroupIncident) -> str:
 def group_headline(record: GroupRecord) -> Iterator[str]:
     """Describe a group's worst interruption, its stalled commits and the records that precede its start."""
     group = group_title(record.name)
-    interruptions = [it for it in record.of_kind(GroupIncidentKind.INTERRUPTION) if unread_times(it.pauses)]
-    if interruptions:
-        worst = max(interruptions, key=lambda incident: incident.impact.severity)
-        phrase = ", and ".join(unread_phrases(worst.pauses, worst.partition_count, "were"))
-        since = min(pause.since for pause in worst.pauses if pause.length)
-        others = f" (the worst of {len(interruptions):,} interruptions)" if len(interruptions) > 1 else ""
+    pauses = [pause for pause in record.pauses if pause.length]
+    times = joined((range(pause.since, pause.until) for pause in pauses), pause=1)
+    if times:
+        # Overlapping pauses count as one interruption here, whichever actions they are charged to.
+        by_time = [[pause for pause in pauses if pause.since in time] for time in times]
+        worst = max(by_time, key=lambda own: unread_times(own).total())
+        phrase = ", and ".join(unread_phrases(worst, len(record.history.lanes), "were"))
+        since = min(pause.since for pause in worst)
+        others = f" (the worst of {len(times):,} interruptions)" if len(times) > 1 else ""
         yield f"In {group}, {phrase}, starting at {instant(since)}{others}."
 
     if stalls := record.of_kind(GroupIncidentKind.STALLED_COMMITS):
         longest = max(stalls, key=lambda incident: incident.length)
         time = f"at least {at_least(longest.length)}" if longest.lasts else lasting(longest.length)
-        yield f"Offset commits {'' if interruptions else f'in {group} '}stalled for {time}."
+        yield f"Offset commits {'' if times else f'in {group} '}stalled for {time}."
     if missed := record.count_records(GroupIncidentKind.LATE_START):
         records = counted(missed, "earlier record")
         yield with_capital_article(f"{group} started at the end of the log, and so missed {records}.")

@@ -22,7 +22,7 @@ def test_the_table_and_the_bars_count_the_copies_that_a_new_node_has():
 def test_a_cell_leads_with_the_harm_once_clients_have_suffered():
     with alone("broker") as board:
         board.do("add consumer", then=SECOND // 2)
-        assert re.match(r"\d partitions unassigned", latest_cell(board, "broker"))
+        assert re.match(r"(all|\d of) 6 partitions unread", latest_cell(board, "broker"))
         board.do(then=3 * SECOND // 2)
         assert "3 partitions reassigned" in latest_cell(board, "broker")
         board.do("add consumer")

@@ -39,7 +39,7 @@ class GroupLog:
     """The history of one group, which is read from the brokers after their turns.
 
     A group whose consumers start with the cluster is *forming* until they all have their partitions, or until a member
-    is lost. Its rebalances until then are part of the cluster's start.
+    is added or lost. Its rebalances until then are part of the cluster's start.
     """
 
     def __init__(self, group: str, lanes: UnreadTimes, formed_at: int | None) -> None:

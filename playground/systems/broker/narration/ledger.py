@@ -236,7 +236,9 @@ class BrokerLedger:
         group = consumer.group
         if group and (client not in self._log_of or self._log_of[client].group != group):
             # Only the workload's consumers subscribe without a command, and they do so at the cluster's start.
-            log = self._group_log(group, formed_at=turn.at if type(turn.event) is Asked else None)
+            log = self._group_log(group, formed_at=None)
+            if log.formed_at is None and type(turn.event) is Asked:
+                log.formed_at = turn.at
             log.process_time = max(log.process_time, machine.session.settings.process_time)
             self._log_of[client] = log
         self._follow_consumer(client, consumer, turn.at)
