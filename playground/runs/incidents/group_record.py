@@ -58,7 +58,7 @@ class GroupIncident(NamedTuple):
         first_members: dict[str, str] = {}
         last_members: dict[str, str] = {}
         for pause in self.pauses:
-            first_members.setdefault(pause.partition, pause.member)
+            first_members[pause.partition] = first_members.get(pause.partition) or pause.member
             last_members[pause.partition] = pause.successor
         return {name: member for name, member in last_members.items() if member not in ("", first_members[name])}
 

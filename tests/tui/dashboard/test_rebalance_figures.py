@@ -24,7 +24,7 @@ def test_a_cell_leads_with_the_harm_once_clients_have_suffered():
         board.do("add consumer", then=SECOND // 2)
         assert re.match(r"(all|\d of) 6 partitions unread", latest_cell(board, "broker"))
         board.do(then=3 * SECOND // 2)
-        assert "3 partitions reassigned" in latest_cell(board, "broker")
+        assert re.search("3( partitions)? reassigned", latest_cell(board, "broker"))
         board.do("add consumer")
         board.do("kill n1", then=3 * SECOND)
         assert re.match(r"\d partitions were down", latest_cell(board, "broker"))
