@@ -64,6 +64,8 @@ LOAD_EDITION = "load_edition"
 ZONE_EDITION = "zone_edition"
 PRODUCTION_EDITION = "production_edition"
 """The key of the setting that chooses a row of `PRODUCTION`."""
+CONSUMER_RULES = "broker.client.rebalance_in_poll"
+"""The key by which a saved script chooses the presets' consumers. Scripts from before release 1.4.0 do not have it."""
 
 
 class ProductionRules(NamedTuple):
@@ -136,6 +138,8 @@ class ProductionRules(NamedTuple):
     """A Cassandra read queries at most one extra replica, in the order of the snitch, with or without a capacity."""
     publishes_members: bool = False
     """An etcd member accepts clients only after it has applied an entry of its own. Without it, a leader is enough."""
+    rebalances_in_poll: bool = False
+    """Kafka's consumer finishes its batch before it rebalances, and runs its listener under every protocol."""
 
 
 _OF_0_8 = ProductionRules(release="0.8.0")
@@ -183,6 +187,7 @@ _OF_1_4 = _OF_1_3._replace(
     has_replication_quotas=True,
     speculates_once=True,
     publishes_members=True,
+    rebalances_in_poll=True,
 )
 PRODUCTION = {
     PRODUCTION_1: _OF_0_8,

@@ -14,6 +14,9 @@ that the sender chose, such as "join", "offsets" or "commit 7". The offset `UNKN
 
 Only records that the application has finished processing are committed. Within one assignment, a record is delivered
 once. A new assignment resumes at the committed offset, so later records may be delivered again.
+
+Kafka's consumer rebalances inside `poll()`, and only its heartbeats have a thread of their own. So with
+`rebalance_in_poll`, every other step of a rebalance waits while `Delivery.is_blocked`.
 """
 
 from __future__ import annotations
@@ -103,6 +106,12 @@ class Consumer:
         """Whether the consumer is consuming: a `Consume` command has started it, and nothing has stopped it."""
         self._needs_offsets = False
         """Whether `step` should request the committed offsets of the partitions that have no position."""
+        self._is_commit_due = False
+        """Whether the auto-commit interval has expired during the current batch."""
+        self._queued: list[tuple[int, Consume | StopConsuming]] = []
+        """The commands that end the current subscription, and wait for `prepare_to_leave`, with their request ids."""
+        self._is_closing = False
+        """Whether the member has released its partitions in order to leave."""
 
     # ------------------------------------------------------------ state and transactions
 
@@ -181,6 +190,8 @@ class Consumer:
 
     def reading(self) -> list[TopicPartition]:
         """List the partitions that can deliver records now: those that have a position and are not revoked."""
+        if self._is_closing:
+            return []
         return [
             partition
             for partition, position in self._fetcher.positions.items()
@@ -196,6 +207,16 @@ class Consumer:
     def is_busy(self) -> bool:
         """Whether the application is still processing the records of its latest poll."""
         return self._delivery.is_busy
+
+    @property
+    def is_revoking(self) -> bool:
+        """Whether the application is running its rebalance listener, which also delays the partitions that it keeps."""
+        return self._delivery.is_revoking
+
+    @property
+    def is_stopping(self) -> bool:
+        """Whether a `StopConsuming` command is waiting for the application."""
+        return bool(self._queued) and isinstance(self._queued[-1][1], StopConsuming)
 
     @property
     def auto_store(self) -> bool:
@@ -227,13 +248,11 @@ class Consumer:
     def begin(self, request_id: int, command: Record) -> None:
         """Execute `Consume`, `ReadPartition`, `StopConsuming`, `CommitOffsets`, `Seek` or `StoreOffset`."""
         match command:
-            case Consume():
-                self._start_consuming(request_id, command)
+            case Consume() | StopConsuming():
+                self._queued.append((request_id, command))
+                self._change_subscription()
             case ReadPartition():
                 self._reads.begin(request_id, command)
-            case StopConsuming():
-                self._stop("consuming was stopped before the first assignment")
-                self._outcomes.answer(request_id, command, Ok())
             case CommitOffsets():
                 self._commits.asked(request_id, command)
             case Seek(partition, offset) if partition in self._fetcher.positions:
@@ -246,6 +265,30 @@ class Consumer:
                 self._outcomes.answer(request_id, command, Failed(f"{partition} is not assigned to this consumer"))
             case _:
                 raise AssertionError(f"a consumer cannot carry out {command}")
+
+    def _change_subscription(self) -> None:
+        """Execute the queued commands, as soon as the member is ready to leave its group."""
+        while self._queued and self.prepare_to_leave():
+            request_id, command = self._queued.pop(0)
+            if isinstance(command, Consume):
+                self._start_consuming(request_id, command)
+            else:
+                self._stop("consuming was stopped before the first assignment")
+                self._outcomes.answer(request_id, command, Ok())
+
+    def prepare_to_leave(self) -> bool:
+        """Finish the batch, commit, and run the rebalance listener (`onLeavePrepare`). Return whether that is done."""
+        if not self.group:
+            return True
+        if self._delivery.is_blocked:
+            return False
+        self._delivery.catch_up()
+        if self._fetcher.positions and not self._is_closing:
+            self._delivery.run_listener()
+            if self._delivery.is_revoking:
+                self._is_closing = True
+                self._commits.commit_before_leaving()
+        return not self._delivery.is_revoking
 
     def _start_consuming(self, request_id: int, command: Consume) -> None:
         """Subscribe to the command's topics, replacing any subscription. The command ends at the first assignment."""
@@ -291,6 +334,7 @@ class Consumer:
 
         # Reset the state last, because the final commit needs the positions and the member id.
         self._is_on = False
+        self._is_closing = False
         self._fetcher.positions = {}
         self._membership.forget()
         self._membership.group = ""
@@ -307,6 +351,8 @@ class Consumer:
     def step(self) -> None:
         """Do whatever is due at the end of a turn: join the group, look up offsets, deliver records and fetch more."""
         self._reads.step()
+        if self._queued:
+            self._change_subscription()
         if not self._is_on:
             return
         has_metadata = self._await_metadata()  # This stops the consumer if a topic turns out not to exist.
@@ -318,10 +364,12 @@ class Consumer:
             self._assign_all_partitions()
         elif self._reconciler is not None:
             self._reconciler.step()
-        elif self._membership.is_join_due and not self._commits.is_under_way:
-            self._join()
-        if self._needs_offsets and self.group and self._membership.state == "stable":
+        elif self._membership.must_join or self._membership.deferred:
+            self._continue_rebalance()
+        if self._needs_offsets and self.group and self._membership.state == "stable" and not self._delivery.is_blocked:
             self._request_committed_offsets()
+        if self._is_commit_due:
+            self._auto_commit()
 
         # Deliver buffered records, and refill the buffers.
         if not self._is_about_to_revoke():
@@ -339,13 +387,31 @@ class Consumer:
             self._stop("auto.offset.reset is none", Error.OFFSET_OUT_OF_RANGE)
 
     def _is_about_to_revoke(self) -> bool:
-        """Return whether delivery must pause because an eager member's final commit is in flight.
+        """Return whether delivery must pause because an eager member is waiting for its final commit.
 
         The partitions' next owners would receive any later records again. Kafka does the same in
         `ConsumerCoordinator.maybeMarkPartitionsPendingRevocation`.
         """
-        is_eager = self._reconciler is None and not self._membership.is_cooperative
-        return self._session.settings.exact_auto_commit and is_eager and self._commits.is_last_under_way
+        if self._reconciler is not None or self._membership.is_cooperative:
+            return False
+        if self._is_waiting_to_rejoin():
+            return True
+        return self._session.settings.exact_auto_commit and self._commits.is_last_under_way
+
+    def _is_waiting_to_rejoin(self) -> bool:
+        """Return whether a classic member will rejoin in its next poll."""
+        is_classic_member = self._reconciler is None and bool(self.group)
+        return self._membership.must_join and is_classic_member and self._session.settings.rebalance_in_poll
+
+    def _auto_commit(self) -> None:
+        """Commit because the interval has expired. Kafka's consumer checks that in `poll()`, after any rebalance."""
+        self._is_commit_due = self._session.settings.exact_auto_commit and self._delivery.is_blocked
+        if self._is_commit_due:
+            return
+        if self._is_waiting_to_rejoin():  # The join waits for commits, so a series of them could delay it forever.
+            self._commits.begin()
+        else:
+            self._commits.on_timer(is_on=self._is_on and not self._delivery.is_held)
 
     def _await_metadata(self) -> bool:
         """Refresh the metadata of unknown topics or give up on them, and return whether consuming can proceed.
@@ -385,6 +451,30 @@ class Consumer:
 
     # ------------------------------------------------------------ group membership
 
+    def _continue_rebalance(self) -> None:
+        """Take a classic member's next step in a rebalance, if the application is polling."""
+        membership = self._membership
+        if self._delivery.is_blocked:
+            return
+        self._delivery.catch_up()
+
+        if response := membership.deferred:
+            membership.deferred = None
+            self._handle_rebalance_response(response)
+        if membership.is_join_due and not self._commits.is_under_way and not self._delivery.is_revoking:
+            self._join()
+
+    def _handle_rebalance_response(self, response: JoinGroupResponse | SyncGroupResponse) -> None:
+        """Handle a successful JoinGroup or SyncGroup response."""
+        self._membership.is_asking = False
+        if isinstance(response, SyncGroupResponse):
+            self._apply_assignment(response.partitions)
+        elif self._fetcher.positions and self._membership.has_missed_one(response):
+            # A generation has passed unnoticed, in which others may have read this member's partitions.
+            self._rejoin_as_new_member(Error.ILLEGAL_GENERATION)
+        else:
+            self._membership.joined(response)
+
     def _join(self) -> None:
         """Join the group. An eager member first commits its processed records and gives up all its partitions.
 
@@ -398,6 +488,9 @@ class Consumer:
             self._fetcher.positions = {}
 
             revoke_time = self._session.settings.revoke_time
+            if revoke_time and self._session.settings.rebalance_in_poll:
+                self._delivery.run_listener()
+                return
             if revoke_time:
                 self._membership.back_off(revoke_time)
                 return
@@ -417,9 +510,11 @@ class Consumer:
         if self._session.settings.exact_auto_commit:
             self._commits.begin()  # The auto-commit interval restarts with each assignment.
         elif revoked:
+            self._delivery.catch_up()
             self._commits.give_up(tuple(revoked))
         if revoked:
             self._session.explain(rules.REVOKE, partitions=tuple(revoked))
+            self._delivery.run_listener()
             membership.must_join = membership.is_cooperative
 
         self._fetcher.positions = {}
@@ -547,15 +642,10 @@ class Consumer:
     def _handle_group_response(self, pending: Pending, response: Response) -> None:
         """Handle a successful JoinGroup, SyncGroup, OffsetFetch or Heartbeat response."""
         match response:
-            case JoinGroupResponse() if self._fetcher.positions and self._membership.has_missed_one(response):
-                # A generation has passed unnoticed, in which others may have read this member's partitions.
-                self._rejoin_as_new_member(Error.ILLEGAL_GENERATION)
-            case JoinGroupResponse():
-                self._membership.is_asking = False
-                self._membership.joined(response)
-            case SyncGroupResponse(partitions=partitions):
-                self._membership.is_asking = False
-                self._apply_assignment(partitions)
+            case JoinGroupResponse() | SyncGroupResponse() if self._delivery.is_blocked:
+                self._membership.defer(response)
+            case JoinGroupResponse() | SyncGroupResponse():
+                self._handle_rebalance_response(response)
             case OffsetFetchResponse():
                 assert isinstance(pending.request, OffsetFetchRequest)
                 self._apply_committed_offsets(response, pending.request.partitions)
@@ -567,7 +657,8 @@ class Consumer:
     def _handle_rejection(self, response: Response) -> None:
         """Handle a JoinGroup, SyncGroup, OffsetFetch or Heartbeat response that has an error."""
         if isinstance(response, JoinGroupResponse | SyncGroupResponse):
-            self._membership.refused(is_for_now=response.error in TRY_ELSEWHERE)
+            # The backoff shares its timer with the listener of a member that is closing.
+            self._membership.refused(is_for_now=response.error in TRY_ELSEWHERE and not self._is_closing)
         if isinstance(response, OffsetFetchResponse):
             # Request the offsets again only after the backoff, when `on_timer` sets `_needs_offsets`.
             self._schedule_retry()
@@ -632,7 +723,7 @@ class Consumer:
                 self._session.timer(timer, self._session.settings.heartbeat_interval)
                 if self._membership.state == "stable":
                     self._membership.heartbeat()
-            case "consumer rejoin":  # The delay before the next join is over.
+            case "consumer rejoin":  # The backoff or the rebalance listener is over.
                 self._membership.is_backing_off = False
             case "consumer busy":  # The application has processed its latest poll.
                 self._delivery.finished()
@@ -642,7 +733,7 @@ class Consumer:
                 self._leave_group()
                 self._rejoin_as_new_member(Error.UNKNOWN_MEMBER_ID)
             case "consumer commit":
-                self._commits.on_timer(is_on=self._is_on and not self._delivery.is_held)
+                self._auto_commit()
             case "consumer again" if self.group and self._membership.state == "stable":
                 self._needs_offsets = any(
                     position.position == UNKNOWN and not position.is_resetting

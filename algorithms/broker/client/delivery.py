@@ -2,6 +2,9 @@
 
 Within one assignment a record is delivered once. It is finished when the application has taken `process_time`
 for every record of its poll. Without `auto_store`, the application itself says when.
+
+The application has one thread, which also runs the rebalance listener. While it does either job it is not polling, so
+whatever Kafka's consumer does inside `poll()` has to wait.
 """
 
 from __future__ import annotations
@@ -26,6 +29,7 @@ class Delivery:
         self._outcomes = outcomes
         self._fetcher = fetcher
         self._busy_until = 0
+        self._revoking_until = 0
         self.is_held = False
         self.auto_store = True
         self.count = 0
@@ -36,9 +40,31 @@ class Delivery:
         """Whether the application is still processing its last poll."""
         return self._busy_until > self._session.now
 
+    @property
+    def is_revoking(self) -> bool:
+        """Whether the application is running its listener `onPartitionsRevoked`."""
+        return self._revoking_until > self._session.now
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether a rebalance has to wait for the application. That is never so without `rebalance_in_poll`."""
+        return self._session.settings.rebalance_in_poll and (self.is_busy or self.is_revoking)
+
+    def run_listener(self) -> None:
+        """Block the application for `revoke_time`. The timer causes a turn at the end."""
+        settings = self._session.settings
+        if settings.rebalance_in_poll and settings.revoke_time:
+            self._revoking_until = self._session.now + settings.revoke_time
+            self._session.timer("consumer rejoin", settings.revoke_time)
+
+    def catch_up(self) -> None:
+        """Count a batch as processed if its time is over, because its timer may be queued behind the current event."""
+        if self._session.settings.rebalance_in_poll and not self.is_busy:
+            self.finished()
+
     def poll(self, group: str, generation: int) -> None:
         """Deliver buffered records, unless the application is busy."""
-        if self.is_held or self.is_busy:
+        if self.is_held or self.is_busy or self.is_revoking:
             return
         positions = self._fetcher.positions
         buffered = [position for position in positions.values() if position.buffer]
@@ -55,7 +81,7 @@ class Delivery:
     def poll_again_soon(self) -> None:
         """Make another turn if records are left. A member that cannot choose its heartbeat interval has too few."""
         is_left = any(position.buffer and not position.is_revoked for position in self._fetcher.positions.values())
-        if is_left and not self.is_held and not self.is_busy:
+        if is_left and not (self.is_held or self.is_busy or self.is_revoking):
             self._session.timer("consumer poll", NEXT_POLL)
 
     def poll_now(self) -> tuple[Consumed, ...]:
@@ -90,7 +116,7 @@ class Delivery:
 
     def poll_for_transaction(self) -> tuple[Consumed, ...]:
         """Take buffered records, which stay unfinished until the transaction commits."""
-        records = self.poll_now()
+        records = () if self.is_revoking else self.poll_now()
         for record in records:
             self._fetcher.positions[record.partition].is_in_transaction = True
         return records

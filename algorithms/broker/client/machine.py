@@ -130,7 +130,7 @@ class BrokerClient(WallClock):
 
     def _close(self, request_id: int) -> None:
         """KafkaConsumer.close() after the application's last poll: commit, leave the group, and await the answers."""
-        if self.consumer.is_busy:
+        if self.consumer.is_busy or not self.consumer.prepare_to_leave():
             return
         if self.consumer.state_word:
             self.consumer.close()

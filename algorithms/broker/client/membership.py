@@ -16,6 +16,7 @@ from algorithms.broker.messages import (
     LeaveGroupRequest,
     Request,
     SyncGroupRequest,
+    SyncGroupResponse,
 )
 from algorithms.broker.messages.group import GroupProtocol, MemberAssignment, Subscription
 from algorithms.broker.topics import TopicPartition
@@ -42,6 +43,8 @@ class Membership:
         self.is_asking = False
         self.is_backing_off = False
         """Whether the timer `consumer rejoin` must run out before it joins."""
+        self.deferred: JoinGroupResponse | SyncGroupResponse | None = None
+        """A response that a cooperative member received during a batch, and handles in its next poll."""
         self._remembered: tuple[TopicPartition, ...] = ()
 
     @property
@@ -134,6 +137,20 @@ class Membership:
         self.is_asking = self.ask(SyncGroupRequest("", 0, *names, assignments), "sync")
         self.must_join = not self.is_asking
 
+    def defer(self, response: JoinGroupResponse | SyncGroupResponse) -> None:
+        """Keep a response for the application's next poll.
+
+        Kafka's heartbeat thread is off between JoinGroup and its response, so a batch that outlasts the session timeout
+        at that point ends the membership. After SyncGroup the heartbeats continue.
+        """
+        self.deferred = response
+        self.is_asking = False
+        if isinstance(response, JoinGroupResponse):
+            self.must_join = True
+        else:
+            self.state = "stable"
+            self._session.timer("consumer heartbeat", self._session.settings.heartbeat_interval)
+
     def _count(self, response: JoinGroupResponse) -> tuple[TopicCount, ...]:
         topics = dict.fromkeys(topic for member in response.members for topic in member.subscription.topics)
         for topic in topics:
@@ -180,3 +197,4 @@ class Membership:
         self._remembered = ()
         self.state = ""
         self.is_asking = False
+        self.deferred = None

@@ -1,7 +1,7 @@
 """A member's side of the consumer protocol: it sends heartbeats, and follows the assignments that it gets (KIP-848).
 
-A member reports a partition as its own until the application has finished with it and its offset is committed.
-It goes on reading all other partitions meanwhile.
+A member reports a partition as its own until the application has finished with it, its offset is committed and the
+rebalance listener has returned. It keeps all other partitions meanwhile.
 """
 
 from __future__ import annotations
@@ -39,6 +39,9 @@ class Reconciler:
         """What the coordinator knows that this member owns; None if the next heartbeat must be a full one."""
         self._attempts = 0
         self._may_commit = False
+        self._must_mark = False
+        """Whether the positions do not show yet which partitions are being revoked."""
+        self._has_run_listener = False
 
     def step(self) -> None:
         """At the end of a turn: finish a revocation if it can be finished, and send the heartbeat that is due."""
@@ -46,8 +49,12 @@ class Reconciler:
             self._held = ()
             self._revoking = ()
             self._reported = None
+            if self._delivery.is_blocked:  # A member that was removed rejoins in its next poll.
+                return
+        if self._must_mark:
+            self._mark_revoked()
         if self._revoking and self._is_done_with_revoked():
-            self._give_up()
+            self._finish_revocation()
         if self._membership.must_join and not self._session.is_asking("consumer", "heartbeat"):
             self._heartbeat()
 
@@ -83,13 +90,13 @@ class Reconciler:
         if revoking != self._revoking:
             self._revoking = revoking
             self._attempts = 0
+            self._has_run_listener = False
         gained = [entry for entry in assigned if entry.partition not in positions]
         for entry in gained:
             self._fetcher.assign(entry.partition)
             self._membership.must_join = True
         self._held = tuple(sorted((*self._held, *gained)))
-        for entry in self._held:
-            positions[entry.partition].is_revoked = entry in revoking
+        self._mark_revoked()
 
     def failed(self) -> None:
         """The member cannot know what the coordinator has heard or answered, so it tells and asks for everything."""
@@ -106,12 +113,20 @@ class Reconciler:
 
     # ------------------------------------------------------------ giving up partitions
 
+    def _mark_revoked(self) -> None:
+        """Stop reading the revoked partitions, from the application's next poll on (`maybeReconcile`)."""
+        self._must_mark = self._delivery.is_blocked
+        if not self._must_mark:
+            for entry in self._held:
+                self._fetcher.positions[entry.partition].is_revoked = entry in self._revoking
+
     def _is_done_with_revoked(self) -> bool:
         """Commit in the revoked partitions once the application is done. Returns whether nothing is left to do."""
         partitions = partitions_of(self._revoking)
         is_in_transaction = any(self._fetcher.positions[partition].is_in_transaction for partition in partitions)
-        if self._delivery.is_busy or is_in_transaction or self._commits.is_under_way:
+        if self._delivery.is_busy or self._delivery.is_revoking or is_in_transaction or self._commits.is_under_way:
             return False
+        self._delivery.catch_up()
         if self._attempts == COMMIT_ATTEMPTS or not self._commits.owes(partitions):
             return True
         if self._may_commit:
@@ -119,6 +134,14 @@ class Reconciler:
             self._attempts = self._attempts + 1
             self._commits.give_up(partitions)
         return False
+
+    def _finish_revocation(self) -> None:
+        """Run the rebalance listener, and give up the partitions when it has returned."""
+        if not self._has_run_listener:
+            self._has_run_listener = True
+            self._delivery.run_listener()
+        if not self._delivery.is_revoking:
+            self._give_up()
 
     def _give_up(self) -> None:
         partitions = partitions_of(self._revoking)

@@ -162,6 +162,13 @@ CORRECTIONS = (
         "production's throttles, speculative reads and etcd's readiness; production_edition=6 gives the run of 1.3.0",
         production_edition=editions.PRODUCTION_7,
     ),
+    # A join under a backlog paused a group for 25 ms and caused 166 duplicates, instead of 4 to 7 s and none.
+    Correction(
+        "1.4.0",
+        ("broker",),
+        "production's consumers that rebalanced during a batch; production_edition=6 gives the run of 1.3.0",
+        production_edition=editions.PRODUCTION_7,
+    ),
     # A run that lost a SQLite row passed, because the check searched the file's raw bytes.
     Correction("1.4.0", ("program",), "the check of output files that are databases or in another binary format"),
 )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import tomllib
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 
@@ -16,7 +17,7 @@ from playground.runs.commands.add_and_remove_nodes import adds_node, carry_out
 from playground.runs.commands.one_move_at_a_time import would_wait
 from playground.runs.scenarios.scenario import Scenario, read_scenario, script_scenario
 from playground.session.default_cluster import CLUSTERS, SCREENS, TILES, named_cluster
-from playground.session.editions import FAULT_EDITION, LOAD_EDITION, PRODUCTION_EDITION, ZONE_EDITION
+from playground.session.editions import CONSUMER_RULES, FAULT_EDITION, LOAD_EDITION, PRODUCTION_EDITION, ZONE_EDITION
 from playground.session.language import Ask, Command, Who, parse, write
 from playground.session.language.requests import nodes_of, request_of
 from playground.session.language.values import Choice, Group, Named, OnLinks, Partition, Some
@@ -46,6 +47,8 @@ def header_of(run: Recording, seen: Collection[str] = ()) -> str:
     name, settings = found
     stated = values_by_key(settings)
     pinned = [f"{key}={edition}" for key, edition in _editions_of(run.spec).items() if key not in stated]
+    if _has_preset_consumers(run.spec) and CONSUMER_RULES not in stated:
+        pinned.append(f"{CONSUMER_RULES}=true")
     settings = [*pinned, *settings]
     lines = (f"use {name}", *(f"set {setting}" for setting in settings), f"seed {run.seed}")
     return "".join(f"{line}\n" for line in lines) + "\n"
@@ -59,7 +62,10 @@ def as_file(run: Recording, path: str, seen: Collection[str] = ()) -> str:
         case (name, []):
             steps = _steps(run, header_of(run, seen))
             tables: dict[str, object] = {"title": TITLE, "use": name, "seed": run.seed, "steps": steps}
-            tables["cluster"] = _editions_of(run.spec)
+            cluster: dict[str, object] = {**_editions_of(run.spec)}
+            if _has_preset_consumers(run.spec):
+                cluster |= tomllib.loads(f"{CONSUMER_RULES}=true")
+            tables["cluster"] = cluster
             return tomli_w.dumps(tables, multiline_strings=True)
     return _as_full_scenario(run)
 
@@ -86,6 +92,11 @@ def _editions_of(spec: Spec) -> dict[str, int]:
     if zone_names(spec):
         editions[ZONE_EDITION] = spec.zone_edition
     return editions
+
+
+def _has_preset_consumers(spec: Spec) -> bool:
+    """Return whether a file must state `CONSUMER_RULES`, without which it would count as one of release 1.3.0."""
+    return not spec.production and any(service.name == "broker" for service in spec.services)
 
 
 def _cluster_of(run: Recording, seen: Collection[str]) -> tuple[str, list[str]] | None:

@@ -62,6 +62,7 @@ from playground.runs.scenarios.chaos_script import (
     with_waits,
 )
 from playground.runs.scenarios.compared_designs import Alternatives, first_design
+from playground.runs.scenarios.earlier_files import is_earlier_scenario, is_earlier_script
 from playground.runs.scenarios.single_fault import FAULT, SingleFault
 from playground.runs.scenarios.toml_tables import (
     NO_PROGRAMS,
@@ -75,7 +76,15 @@ from playground.runs.scenarios.toml_tables import (
 from playground.runs.steps.line import Line
 from playground.runs.steps.saved_steps import marked_as_saved
 from playground.session.default_cluster import CLUSTERS, named_cluster
-from playground.session.editions import FAULT_EDITION, FAULTS_1, LOAD_EDITION, PRODUCTION_EDITION, ZONE_EDITION, ZONES_1
+from playground.session.editions import (
+    CONSUMER_RULES,
+    FAULT_EDITION,
+    FAULTS_1,
+    LOAD_EDITION,
+    PRODUCTION_EDITION,
+    ZONE_EDITION,
+    ZONES_1,
+)
 from playground.session.language import Ask, write_step
 from playground.session.language.steps import requests
 from playground.session.language.validity import checks_of
@@ -88,7 +97,7 @@ from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_spec, with_workloads
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import USE, as_options, format_for_title, key_of, values_by_key
+from playground.session.variation import USE, as_options, format_for_title, key_of, values_by_key, varied
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_chaos", "read_scenario"]
 
@@ -287,7 +296,7 @@ def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
 def _pinned_settings(scenario: Scenario) -> list[str]:
     """Return the scenario's own settings that a profile's random draws must not override."""
     spec = scenario.spec
-    ignored_keys = [USE, "services", LOAD_EDITION]
+    ignored_keys = [USE, "services", LOAD_EDITION, CONSUMER_RULES]
     if spec.production:
         ignored_keys.append(PRODUCTION_EDITION)
     # Saved scripts pin these editions. A script that requests the first edition must keep its original draws.
@@ -511,6 +520,10 @@ def _read_script_file(source: str, path: str, settings: Sequence[str], edition: 
 def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = ()) -> Scenario:
     """Parse a chaos script into a scenario. Each `compare` setting takes its first value. Raises BadInput."""
     script = read_script(text, where, settings)
+    if not script.spec.production and is_earlier_script(text, script.settings):
+        preset = named_cluster(script.cluster, where, has_old_consumers=True)
+        changes = [setting for setting in script.settings if key_of(setting) != USE]
+        script = script._replace(spec=varied(preset, changes, where))
     settle = time_to_settle(script.spec, SETTLE) if script.settle is None else script.settle
     source = ScriptSource(text, tuple(settings), script.alternatives) if script.alternatives else None
 
@@ -550,7 +563,10 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
 
     # Translate product and setting names to the playground's own, and fill in defaults from the preset in `use`.
     # These calls modify `root`, so they must precede `_read_cluster`.
-    preset = named_cluster(root.one_of("use", CLUSTERS), where) if root.has("use") else None
+    preset = None
+    if root.has("use"):
+        is_earlier = is_earlier_scenario(source, pins_editions=pins_editions)
+        preset = named_cluster(root.one_of("use", CLUSTERS), where, has_old_consumers=is_earlier)
     translate_products(root, preset)
     stated = translate_table(root.table("cluster"), preset)
     switches = fill_in_cluster(root, preset, stated) if preset else []

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
+from msgspec.structs import replace
+
 from algorithms.broker.client.without_tcp import ClientWithoutTcp
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.tcp.broker import TcpBroker
@@ -30,6 +32,8 @@ def with_connections(factory: Factory, spec: Spec, seed: str) -> Factory:
         return partial(TcpBroker, name, nodes, settings, _phases(spec, seed, name), placement_seed)
     if is_broker:
         return partial(BrokerWithoutTcp, name, nodes, settings)
+    if spec.rules.rebalances_in_poll:
+        settings = replace(settings, rebalance_in_poll=True)
     if spec.has_tcp:
         # A rebalance starts the timers of all members together, so they share their phases.
         phases = _phases(spec, seed, settings.group_id or name)

@@ -33,6 +33,9 @@ SHOWING = Showing(
         "leader_imbalance_check_interval": 3_000_000,
         "offsets_topic_num_partitions": 1,
         "group_initial_rebalance_delay": 20_000,
+        # As for the classic protocol below, so that a comparison of the protocols is fair.
+        "group_consumer_session_timeout": 1_200_000,
+        "group_consumer_heartbeat_interval": 200_000,
     },
     client={
         "request_timeout": 400_000,
@@ -43,6 +46,7 @@ SHOWING = Showing(
         "rejoin_backoff": 100_000,
         # Without it a rebalance would be over before any record has had to wait.
         "revoke_time": 750_000,
+        "rebalance_in_poll": True,
         "auto_commit_interval": 250_000,
         # A consumer handles 25 records a second: two keep up with the usual load, and three with three times as much.
         "process_time": 40_000,

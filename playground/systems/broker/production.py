@@ -107,6 +107,7 @@ CLIENTS = {
     "retry_backoff_max": Default(SECOND, "retry.backoff.max.ms"),
     "keep_connections": Default(True),
     "exact_auto_commit": Default(True),
+    "rebalance_in_poll": Default(False, remark="`production` ignores it: the rule is always on from edition 7."),
     "linger": Default(5 * MS, "linger.ms"),
     "fetch_max_bytes": Default(50 << 20, "fetch.max.bytes"),
     "rejoin_backoff": Default(100 * MS, remark="Kafka's consumer waits for `retry.backoff.ms`."),

@@ -197,7 +197,8 @@ UNMODELLED = """
     client.id client.dns.lookup buffer.memory max.block.ms partitioner* check.crcs exclude.internal.topics
     api.version* batch.num.messages queue.buffering.max.messages queue.buffering.max.kbytes sticky.partitioning.*
     enable.auto.offset.store enable.partition.eof enable.gapless.guarantee fetch.*.backoff.ms statistics.interval.ms
-    topic.metadata.refresh.fast.* coordinator.query.* receive.message.max.bytes consumer_timeout_ms rebalance.*
+    topic.metadata.refresh.fast.* coordinator.query.* receive.message.max.bytes consumer_timeout_ms
+    rebalance.*.ms rebalance.max.retries
 """
 
 SPELLING = Spelling(

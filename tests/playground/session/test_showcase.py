@@ -135,7 +135,8 @@ def test_the_group_rebalances_soon_after_a_join_or_a_leave():
     assert session.do(actions.add_consumer(session)).text == "broker: consume orders --group billing on c3"
     assert within(session, REVOKING + 600 * MS, lambda: shares(session) == [2, 2, 2])
     session.do(actions.remove_consumer(session, "c1"))
-    assert within(session, REVOKING + 600 * MS, lambda: shares(session) == [3, 3])
+    # First the leaving member runs its listener, and then the others do.
+    assert within(session, 2 * REVOKING + 600 * MS, lambda: shares(session) == [3, 3])
     session.do("restart c1")
     wait(session, 100 * MS)
     assert names(session) == [("c2", True), ("c3", True)]

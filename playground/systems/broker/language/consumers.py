@@ -54,10 +54,13 @@ def settings_of(service: ServiceSpec, client: str) -> BrokerClientSettings:
 
 
 def _about_to_consume(world: World, service: ServiceSpec) -> dict[str, bool]:
-    """By client with a command that it has not taken yet: whether the last such command makes it a consumer."""
+    """By client with a command that it has not executed yet: whether the last such command makes it a consumer."""
     questions = queued_commands(world, service.name)
     changes = (question for question in questions if isinstance(question.command, Consume | StopConsuming))
-    return {question.node: isinstance(question.command, Consume) for question in changes}
+    stopping = {
+        name: False for name, client in lookup.clients(world, service.name).items() if client.consumer.is_stopping
+    }
+    return stopping | {question.node: isinstance(question.command, Consume) for question in changes}
 
 
 def next_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
