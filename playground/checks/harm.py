@@ -77,6 +77,12 @@ class Harm(Struct):
     """The writes of `TRACED_KEY` that are currently lost, by value."""
     traced_stale_reads: dict[tuple[str, int], str] = field(default_factory=dict)
     """The stale reads of `TRACED_KEY`, by client and time of response: the value that each missed, or "" if unknown."""
+    traced_keys: tuple[str, ...] = (TRACED_KEY, TRACED_PATH)
+    """The keys that count as `TRACED_KEY`. A lesson's client panel can show another key."""
+
+    def trace(self, key: str) -> None:
+        """Trace this key too from now on, also in the form of a path."""
+        self.traced_keys = (*self.traced_keys, key, f"/{key}")
 
     def lose(self, count: int, cause: str, *nodes: str) -> None:
         """So many more writes are lost."""
@@ -87,17 +93,17 @@ class Harm(Struct):
 
     def trace_loss(self, key: object, value: str, at: int) -> None:
         """Record which write the latest call of `lose` was about, if its key is traced."""
-        if key in (TRACED_KEY, TRACED_PATH):
+        if key in self.traced_keys:
             self.traced_losses[value] = TracedLoss(at, self.cause)
 
     def trace_recovery(self, key: object, value: str) -> None:
         """Record that a lost write is back, if its key is traced."""
-        if key in (TRACED_KEY, TRACED_PATH):
+        if key in self.traced_keys:
             self.traced_losses.pop(value, None)
 
     def trace_stale_read(self, key: object, client: str, at: int, missed: str = "") -> None:
         """Record that the response which `client` received at the instant `at` was stale, if its key is traced."""
-        if key in (TRACED_KEY, TRACED_PATH):
+        if key in self.traced_keys:
             self.traced_stale_reads[client, at] = missed
 
     def regain(self, count: int) -> None:

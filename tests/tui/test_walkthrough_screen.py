@@ -1,9 +1,11 @@
 """A walkthrough on the screen, and the pane below a scene's tiles."""
 
 import pytest
+from helpers.lesson_pages import scenes_in
 from helpers.screen.readers import SIZES, reading, written
 
-from playground.teaching.lessons import Stage
+from playground.teaching.lessons import Stage, load
+from playground.teaching.lessons.web import web_page
 from playground.teaching.walkthroughs import WalkthroughSession, walkthrough_of
 from tui.screens.lesson_keys import LessonControl
 from tui.views.lesson_layout import LOWER_PANE
@@ -59,3 +61,12 @@ async def test_a_lesson_keeps_its_pane_until_it_removes_it():
         assert "killed n1" in lower_pane(reader)
         await reader.press("enter")
         assert not lower_pane(reader)
+
+
+def test_the_panel_of_the_cap_lesson_shows_each_reaction_to_its_own_key():
+    scenes = scenes_in(web_page(load("one-cut-five-reactions")))
+    frames = {scene.caption: scene.resting_frame for scene in scenes}
+    for words, cell in (("The seat looks free", "free (stale)"), ("Raft turns Bob away", "failed")):
+        (frame,) = (frame for caption, frame in frames.items() if caption.startswith(words))
+        assert "put seat=Ada" in frame
+        assert cell in frame

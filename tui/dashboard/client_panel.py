@@ -14,7 +14,7 @@ from rich.cells import cell_len
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
-from playground.session.plugin.client_panel import KEY, PanelColumn, Replica
+from playground.session.plugin.client_panel import PanelColumn, Replica
 from playground.status.words import in_tenths
 from tui.capture.sent_requests import reach_of
 from tui.dashboard.about import wrapped
@@ -87,7 +87,7 @@ def draw_client_panel(canvas: Canvas, picture: Picture) -> None:
 
     y = 1 + heights.requests
     if heights.replicas:
-        inner.text(0, y, first_fit((f"{KEY} on the servers now", "on the servers"), edges[0]))
+        inner.text(0, y, first_fit((f"{responses.key} on the servers now", "on the servers"), edges[0]))
         for service, cell in zip(services, _cells(inner, y, heights.replicas, edges), strict=True):
             _draw_replicas(cell.part(_GAP, 0, cell.width, cell.height), responses.columns[service])
     if selected is not None:
@@ -154,7 +154,7 @@ def _lay_out(
         if first + sum(enough) <= width:
             break
     if is_wide:  # Leave room for a side, so that the columns do not move when a partition starts.
-        first = max(first, min(cell_len(f"10.0 s app1 (majority) put {KEY}=apple"), width - sum(needs)))
+        first = max(first, min(cell_len(f"10.0 s app1 (majority) put {responses.key}=apple"), width - sum(needs)))
 
     room = width - first
     can_be_equal = max(enough) * len(needs) <= room
@@ -189,7 +189,7 @@ def _label_wordings(responses: Responses, rows: Sequence[Row], services: Sequenc
     shortest = []
     for row, time, client in zip(rows, times, clients, strict=True):
         padded = client.ljust(client_width)
-        request = f"get {KEY}" if row.written is None else visible(f"put {KEY}={row.written}")
+        request = f"get {responses.key}" if row.written is None else visible(f"put {responses.key}={row.written}")
         with_time.append(f"{time.rjust(time_width)} {padded} {request}")
         with_key.append(f"{padded} {request}")
         shortest.append(f"{padded} get" if row.written is None else visible(f"{padded} put {row.written}"))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import Struct
 
-from playground.session.plugin.client_panel import Acks
+from playground.session.plugin.client_panel import KEY, Acks
 from tui.live.live import LiveRun
 from tui.live.responses import Responses
 
@@ -18,10 +18,11 @@ class ClientPanel(Struct):
     acks: Acks = "all"
     selected: int | None = None
     """The number of the response that the user has selected; None to select the most notable one."""
+    key: str = KEY
     _responses: Responses | None = None
 
     def responses(self, run: LiveRun) -> Responses:
         """Return the reader of the run's requests. Going back in time replaces the run, and with it the reader."""
-        if self._responses is None or self._responses.run is not run:
-            self._responses = Responses(run)
+        if self._responses is None or self._responses.run is not run or self._responses.key != self.key:
+            self._responses = Responses(run, self.key)
         return self._responses

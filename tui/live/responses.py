@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import Failed, Record, Unknown
 from playground.checks.harm import Harm
-from playground.session.plugin.client_panel import Operation, PanelColumn, column_of
+from playground.session.plugin.client_panel import KEY, Operation, PanelColumn, column_of
 from tui.capture.sent_requests import Reach
 from tui.live.live import LiveRun
 
@@ -103,10 +103,11 @@ class Row(NamedTuple):
 class Responses:
     """Reads the panel's requests from one run."""
 
-    def __init__(self, run: LiveRun) -> None:
+    def __init__(self, run: LiveRun, key: str = KEY) -> None:
         self.run = run
+        self.key = key
         session = run.session
-        columns = {spec.name: column_of(session.world, spec) for spec in session.spec.services}
+        columns = {spec.name: column_of(session.world, spec, key) for spec in session.spec.services}
         self.columns: dict[str, PanelColumn] = {name: column for name, column in columns.items() if column is not None}
         """The column of each service that has one."""
         self._operations: dict[int, Operation] = {}

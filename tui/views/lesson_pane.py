@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from playground.session.plugin.client_panel import KEY
 from playground.teaching.lessons import LessonPlayer
 from playground.teaching.lessons.lesson import LowerPane
 from playground.teaching.lessons.slides import Slide
@@ -34,7 +35,11 @@ def pane_of(player: LessonPlayer, slide: Slide) -> LowerPane:
 
 
 def pane_rows(pane: LowerPane, run: LiveRun, view: Viewpoint, room: int) -> int:
-    """Return the pane's rows, which are at most `room`. They are 0 if it does not fit, or has nothing to show yet."""
+    """Return the pane's rows, which are at most `room`. They are 0 if it does not fit, or has nothing to show yet.
+
+    This also points the viewpoint's client panel at the pane's key.
+    """
+    view.client_panel.key = pane.key or KEY
     wanted = 0
     if pane.name == "impact" and (actions := count_rows(run)):
         wanted = layout.COSTS_FRAME + min(actions, MOST_ACTIONS)

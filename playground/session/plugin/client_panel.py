@@ -49,6 +49,8 @@ class PanelColumn:
     method may change the world.
     """
 
+    key = KEY
+    """The key that the column shows. A lesson can choose another."""
     needs_majority = False
     """Whether a request can only succeed if its client reaches a majority of the voters."""
     has_acks = False
@@ -60,11 +62,11 @@ class PanelColumn:
 
     def write_command(self, value: str, acks: Acks) -> str:
         """Return the command that writes `value`, without service and client; "" if there is none at the moment."""
-        return f"put {KEY} {value}"
+        return f"put {self.key} {value}"
 
     def read_command(self) -> str:
         """Return the command that reads the latest value, in the same form."""
-        return f"get {KEY}"
+        return f"get {self.key}"
 
     def read_command_for(self, client: str) -> str:
         """Return the command with which this client reads the latest value that it can see."""
@@ -73,9 +75,9 @@ class PanelColumn:
     def operation(self, ask: Ask) -> Operation | None:
         """Classify a request that was sent to the service. Return None unless it reads or writes `KEY`."""
         match ask.request:
-            case kv.Put(key, value) if key == KEY:
+            case kv.Put(key, value) if key == self.key:
                 return Operation(kv.text_of(value))
-            case kv.Get(key) if key == KEY:
+            case kv.Get(key) if key == self.key:
                 return Operation()
             case _:
                 return None
@@ -90,7 +92,7 @@ class PanelColumn:
         """Return the values that the running servers have."""
         inspection = system_of(self.spec.kind).inspection
         running = (name for name in self.world.names if self.world.machine(name, self.spec.name) is not None)
-        values = {name: inspection.value(self.world, self.spec.name, KEY, name) for name in running}
+        values = {name: inspection.value(self.world, self.spec.name, self.key, name) for name in running}
         return [Replica(name, kv.text_of(value)) for name, value in values.items() if value is not None]
 
     def replica_set(self) -> tuple[str, ...]:
@@ -120,11 +122,14 @@ class PanelColumn:
         return ""
 
 
-def column_of(world: World, spec: ServiceSpec) -> PanelColumn | None:
+def column_of(world: World, spec: ServiceSpec, key: str = KEY) -> PanelColumn | None:
     """Create the service's column, or return None if its system supplies none and has no `put` and `get` either."""
     system = system_of(spec.kind)
     if system.client_panel:
         column: PanelColumn = import_module(system.client_panel).COLUMN(world, spec)
-        return column
-    is_store = {"put", "get"} <= set(system.requests.verbs)
-    return PanelColumn(world, spec) if is_store else None
+    elif {"put", "get"} <= set(system.requests.verbs):
+        column = PanelColumn(world, spec)
+    else:
+        return None
+    column.key = key
+    return column

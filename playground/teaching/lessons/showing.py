@@ -114,7 +114,9 @@ def _lower_pane(entry: Entry, place: Place) -> LowerPane:
             return LowerPane("impact")
         case ["clients"]:
             return LowerPane("clients", KEY)
-    raise place.wrong(entry.number, 'below takes "impact", "clients" or "nothing"')
+        case ["clients", key]:
+            return LowerPane("clients", key.removeprefix("/"))
+    raise place.wrong(entry.number, 'below takes "impact", "clients", "clients KEY" or "nothing"')
 
 
 def _key(entry: Entry, place: Place) -> str:

@@ -14,7 +14,7 @@ from algorithms.machine import Failed, Record
 from nodes.world import World
 from playground.session.language.quoting import quote
 from playground.session.language.values import Ask
-from playground.session.plugin.client_panel import KEY, Acks, Operation, PanelColumn, Replica
+from playground.session.plugin.client_panel import Acks, Operation, PanelColumn, Replica
 from playground.session.spec import ServiceSpec
 from playground.systems.broker import lookup
 
@@ -43,7 +43,7 @@ class BrokerColumn(PanelColumn):
         partition = self._partition()
         if partition is None:
             return ""
-        return f"produce {quote(partition.topic)} {KEY} {value} --acks {acks}"
+        return f"produce {quote(partition.topic)} {self.key} {value} --acks {acks}"
 
     def read_command(self) -> str:
         return self._read_command(self._logs())
@@ -65,13 +65,13 @@ class BrokerColumn(PanelColumn):
         newest = max(leading or logs.values(), key=lambda log: (log.leader_epoch, log.high_watermark), default=None)
         offset = 0
         if newest is not None:
-            committed = (offset for offset, _ in _records(newest) if offset < newest.high_watermark)
+            committed = (offset for offset, _ in _records(newest, self.key) if offset < newest.high_watermark)
             offset = next(committed, max(newest.log.start_offset, newest.high_watermark - 1))
         return f"consume {partition.topic}/{partition.partition} --offset {offset}"
 
     def operation(self, ask: Ask) -> Operation | None:
         match ask.request:
-            case ProduceRecord(key=key, value=str(value), acks=acks) if key == KEY:
+            case ProduceRecord(key=key, value=str(value), acks=acks) if key == self.key:
                 acks = acks or self._client_settings(ask.client or "").acks
                 return Operation(value, f"acks={acks}")
             case ReadPartition(partition) if partition == self._partition():
@@ -84,13 +84,13 @@ class BrokerColumn(PanelColumn):
             return ()  # Another broker has responded than the one whose log gave the offset.
         if not isinstance(outcome, Polled):
             return None
-        values = [record.value for record in outcome.records if record.key == KEY and record.value is not None]
+        values = [record.value for record in outcome.records if record.key == self.key and record.value is not None]
         return tuple(values[-1:])
 
     def replicas(self) -> list[Replica]:
         replicas = []
         for name, replica in self._logs().items():
-            for offset, value in _records(replica):
+            for offset, value in _records(replica, self.key):
                 if offset < replica.high_watermark:
                     replicas.append(Replica(name, value))
                     break
@@ -125,7 +125,7 @@ class BrokerColumn(PanelColumn):
         image = lookup.newest_image(self.world, self.spec.name)
         topic = next((name for name in image.topics if name not in INTERNAL), "") if image is not None else ""
         if image is not None and topic and (count := len(image.of_topic(topic))):
-            self._known_partition = TopicPartition(topic, partition_of_key(KEY, count))
+            self._known_partition = TopicPartition(topic, partition_of_key(self.key, count))
         return self._known_partition
 
     def _logs(self) -> dict[str, broker_replica.Replica]:
@@ -137,12 +137,12 @@ class BrokerColumn(PanelColumn):
         return {name: state.replicas[partition] for name, state in states.items() if partition in state.replicas}
 
 
-def _records(replica: broker_replica.Replica) -> Iterator[tuple[int, str]]:
+def _records(replica: broker_replica.Replica, key: str) -> Iterator[tuple[int, str]]:
     """Yield the offset and the value of each of the key's records, newest first."""
     for batch in reversed(replica.log.batches):
         records = list(zip(batch.offsets(), batch.records, strict=False))
         for offset, record in reversed(records):
-            if record.key == KEY and isinstance(record.value, str):
+            if record.key == key and isinstance(record.value, str):
                 yield offset, record.value
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from algorithms.keeper.commands import Create, GetData, SetData
 from algorithms.keeper.errors import Error
 from algorithms.machine import Failed, Record
-from playground.checks.harm import TRACED_PATH
 from playground.session.language.values import Ask
 from playground.session.plugin.client_panel import Acks, Operation, PanelColumn, Replica
 from playground.systems.keeper.lookup import servers
@@ -16,18 +15,22 @@ class KeeperColumn(PanelColumn):
 
     needs_majority = True
 
+    @property
+    def _path(self) -> str:
+        return f"/{self.key}"
+
     def write_command(self, value: str, acks: Acks) -> str:
         verb = "set" if self.replicas() else "create"
-        return f"{verb} {TRACED_PATH} {value}"
+        return f"{verb} {self._path} {value}"
 
     def read_command(self) -> str:
-        return f"get {TRACED_PATH}"
+        return f"get {self._path}"
 
     def operation(self, ask: Ask) -> Operation | None:
         match ask.request:
-            case Create(path, data) | SetData(path, data) if path == TRACED_PATH:
+            case Create(path, data) | SetData(path, data) if path == self._path:
                 return Operation(data)
-            case GetData(path) if path == TRACED_PATH:
+            case GetData(path) if path == self._path:
                 return Operation()
             case _:
                 return None
@@ -38,7 +41,7 @@ class KeeperColumn(PanelColumn):
         return super().values_read(outcome)
 
     def replicas(self) -> list[Replica]:
-        znodes = {name: state.tree.get(TRACED_PATH) for name, state in servers(self.world, self.spec.name).items()}
+        znodes = {name: state.tree.get(self._path) for name, state in servers(self.world, self.spec.name).items()}
         return [Replica(name, znode.data) for name, znode in znodes.items() if znode is not None]
 
     def why_acknowledged(self, operation: Operation) -> str:

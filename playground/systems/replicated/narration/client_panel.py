@@ -8,7 +8,7 @@ from algorithms import kv
 from algorithms.machine import Record
 from algorithms.replicated.messages import ClientCommand
 from algorithms.replicated.server import Server
-from playground.session.plugin.client_panel import KEY, Operation, PanelColumn, Replica
+from playground.session.plugin.client_panel import Operation, PanelColumn, Replica
 from playground.systems.replicated.lookup import log_states
 
 
@@ -24,12 +24,12 @@ class LogColumn(PanelColumn):
     def replicas(self) -> list[Replica]:
         replicas = []
         for name, state in log_states(self.world, self.spec.name).items():
-            stored = state.store.apply(kv.Get(KEY))
+            stored = state.store.apply(kv.Get(self.key))
             if stored is not None:
                 replicas.append(Replica(name, kv.text_of(stored)))
             for payload in self.uncommitted(state):
                 command = payload.command if isinstance(payload, ClientCommand) else None
-                if isinstance(command, kv.Put) and command.key == KEY:
+                if isinstance(command, kv.Put) and command.key == self.key:
                     replicas.append(Replica(name, kv.text_of(command.value), "uncommitted"))
         return replicas
 

@@ -7,7 +7,7 @@ from algorithms.machine import Record
 from algorithms.ring.commands import Found
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import Versions, live_values
-from playground.session.plugin.client_panel import KEY, Operation, PanelColumn, Replica
+from playground.session.plugin.client_panel import Operation, PanelColumn, Replica
 from playground.systems.ring.checks.translator import plain
 from playground.systems.ring.lookup import servers
 
@@ -28,9 +28,9 @@ class RingColumn(PanelColumn):
     def replicas(self) -> list[Replica]:
         replicas = []
         for name, state in servers(self.world, self.spec.name).items():
-            replicas += _replicas_in(name, state.storage.get(KEY))
+            replicas += _replicas_in(name, state.storage.get(self.key))
             for target in state.hints.targets():
-                if (hint := state.hints.get(target, KEY)) is not None:
+                if (hint := state.hints.get(target, self.key)) is not None:
                     replicas += _replicas_in(name, hint.versions, "hint")
         return replicas
 
