@@ -117,8 +117,13 @@ def explanation(responses: Responses, response: Response) -> str:
 
 
 def _request(response: Response) -> str:
-    what = "read" if response.is_read else f"write of {response.operation.written}"
-    return f"{response.client}'s {what}"
+    """Name a request, as in `app1's write of berry`. A value that is the client's own name is not repeated."""
+    written = response.operation.written
+    if written is None:
+        return f"{response.client}'s read"
+    if written == response.client:
+        return f"{response.client}'s write"
+    return f"{response.client}'s write of {written}"
 
 
 def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str]:
@@ -158,11 +163,11 @@ def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str
 
 
 def _missed_write(responses: Responses, read: Response) -> str:
-    """Name the acknowledged write that a read does not show, such as `app1's berry`."""
+    """Name the acknowledged write that a read does not show, such as `app1's write of berry`."""
     if not read.detail:
         return "an acknowledged write"
-    writers = [write.client for write in responses.of((read.service,)) if write.operation.written == read.detail]
-    return f"{writers[-1]}'s {read.detail}" if writers else read.detail
+    writes = [write for write in responses.of((read.service,)) if write.operation.written == read.detail]
+    return _request(writes[-1]) if writes else f"the write of {read.detail}"
 
 
 def _why_missed(responses: Responses, read: Response) -> str:
@@ -180,7 +185,7 @@ def _unconfirmed(responses: Responses, write: Response) -> str:
     ending = "timed out" if write.verdict is Verdict.TIMED_OUT else "has an unknown outcome"
     replicas = responses.columns[write.service].replicas()
     is_applied = any(replica.value == written and not replica.state for replica in replicas)
-    return f"{write.client}'s write of {written} {ending}{', but took effect' if is_applied else ''}"
+    return f"{_request(write)} {ending}{', but took effect' if is_applied else ''}"
 
 
 def _cause_of_failure(responses: Responses, response: Response) -> str:
