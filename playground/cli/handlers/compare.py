@@ -266,6 +266,7 @@ class Comparison:
         question = wrap(self._question, width_of_tables(), break_on_hyphens=False)
         gap = [""] if question else []
         lines = [headline, *question, *gap, *table.lines(width_of_tables()), *notes]
+        lines += table.lane_lines(width_of_tables())
         page = partial(as_page, table, notes=[*filter(None, [self._question]), *notes])
         return Presentation(headline, lines, page, findings=partial(findings_of, table, self._name, self._left_out))
 

@@ -99,6 +99,8 @@ def _compare(one: Recording | Scenario, other: Recording | Scenario, asked: _Ask
         say("\n  ".join(("", *table.lines(width_of_tables()))))
         if asked.settings and pairs == 1:
             say(f"  This is seed {one.seed} only; the differences may be chance.")
+        for line in table.lane_lines(width_of_tables()):
+            say(f"  {line}".rstrip())
     return int(found is not None)
 
 

@@ -11,6 +11,7 @@ from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.comparison import Divergence
 from playground.debug.travel.differences import CHECK, Cell, Column, Row
 from playground.debug.travel.fault_rows import FaultRows
+from playground.runs.reports.json_report import lanes_json
 from playground.runs.reports.terminal import MARKS
 from playground.runs.scenarios.compared_designs import Design
 
@@ -38,7 +39,7 @@ def _columns(table: ComparisonTable, designs: Sequence[Design]) -> list[dict[str
     for place, (column, design) in enumerate(zip(table.columns, designs, strict=True)):
         figures: dict[str, dict[str, Any]] = {}
         for row in table.all_rows:
-            if row.service != CHECK and (facts := _figure(row.cells[place], column)):
+            if row.service != CHECK and not row.group and (facts := _figure(row.cells[place], column)):
                 figures.setdefault(row.service, {})[row.figure] = facts
         runs = [
             {"seed": run.seed, "verdict": run.outcome, "failed_checks": run.broken, "complaints": run.complaints}
@@ -47,8 +48,23 @@ def _columns(table: ComparisonTable, designs: Sequence[Design]) -> list[dict[str
             for run in column.runs
         ]
         facts = {"settings": design, "verdict": table.outcomes[place], "figures": figures, "runs": runs}
-        columns.append(facts | {"faults": [_fault(fault, place, column) for fault in table.all_faults]})
+        faults = [_fault(fault, place, column) for fault in table.all_faults]
+        columns.append(facts | {"faults": faults, "groups": _groups(table.group_rows, place, column)})
     return columns
+
+
+def _groups(rows: Sequence[Row], place: int, column: Column) -> list[dict[str, Any]]:
+    """Return the metrics of each consumer group in the column at this place, and its lanes with the first seed."""
+    figures: dict[tuple[str, str], dict[str, Any]] = {}
+    for row in rows:
+        if facts := _figure(row.cells[place], column):
+            figures.setdefault((row.service, row.group), {})[row.group_metric] = facts
+
+    groups = []
+    for (service, name), own in figures.items():
+        record = column.runs[0].groups_of(service).get(name)
+        groups.append({"service": service, "name": name, "figures": own, "lanes": lanes_json(record) if record else {}})
+    return groups
 
 
 def _fault(fault: FaultRows, place: int, column: Column) -> dict[str, Any]:

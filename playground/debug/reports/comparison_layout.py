@@ -32,7 +32,7 @@ def grid_lines(grid: Sequence[tuple[str, ...]], width: int, designs: Sequence[De
 def _fitted_lines(grid: Sequence[tuple[str, ...]], width: int, designs: Sequence[Design]) -> list[str]:
     (corner, *_), *rows = grid
     lines = table_lines(grid, width)
-    settings = _setting_rows(designs)
+    settings = setting_rows(designs)
     if len(lines) == len(grid) or not settings:
         return lines
 
@@ -49,7 +49,7 @@ def _fitted_lines(grid: Sequence[tuple[str, ...]], width: int, designs: Sequence
     return [corner, *lines] if corner else lines
 
 
-def _setting_rows(designs: Sequence[Design]) -> list[tuple[str, ...]]:
+def setting_rows(designs: Sequence[Design]) -> list[tuple[str, ...]]:
     """Return each setting's name, followed by its values. Empty unless all configurations have the same settings."""
     columns = [shown_settings(design) for design in designs]
     if len({len(column) for column in columns}) != 1:

@@ -11,12 +11,16 @@ from typing import NamedTuple, TypeVar
 from msgspec.structs import replace
 
 from algorithms.machine import counted
+from playground.debug.reports.comparison_lanes import ComparedLanes
 from playground.debug.reports.comparison_table import BY_FAULT, CHANCE, ComparisonTable
 from playground.debug.travel.differences import CHECK, NETWORK, OUTAGE, SHOWN, Cell, Row
 from playground.debug.travel.fault_readings import AVAILABILITY
+from playground.debug.travel.group_rows import UNREAD_NOTE
 from playground.io.markdown import Document
 from playground.io.wording import join_with_and
 from playground.runs.playing.setup import RunSetup, setup_of
+from playground.runs.reports.lanes import as_text, paint_lanes
+from playground.runs.reports.markdown import LANES_WIDTH
 from playground.runs.reports.setup_lines import add_setup
 from playground.runs.scenarios.compared_designs import Design, heading_of
 from playground.runs.scenarios.scenario import Scenario
@@ -58,6 +62,7 @@ class Findings(NamedTuple):
     assumptions: Sequence[str]
     repeats: Mapping[str, str]
     """The commands that repeat single runs, by their descriptions."""
+    lanes: Sequence[ComparedLanes] = ()
 
 
 def as_markdown(subject: Subject, findings: Findings) -> str:
@@ -76,6 +81,9 @@ def as_markdown(subject: Subject, findings: Findings) -> str:
     document.table(findings.grid)
     document.paragraph(" ".join(findings.legend))
     document.bullets(findings.remarks)
+    for heading, panels in findings.lanes:
+        document.paragraph(f"{heading}:")
+        document.code("\n".join(map(as_text, paint_lanes(panels, LANES_WIDTH))))
 
     document.heading("Causes", level=2)
     document.bullets(findings.causes or ["No cause was identified."])
@@ -178,6 +186,7 @@ def findings_of(table: ComparisonTable, name: str, left_out: Sequence[str]) -> F
         causes=_causes(table),
         assumptions=assumptions,
         repeats=repeats,
+        lanes=table.lanes(),
     )
 
 
@@ -207,6 +216,8 @@ def _legend(table: ComparisonTable) -> Iterator[str]:
         )
     if table.covers_faults:
         yield table.coverage
+    if table.group_rows:
+        yield UNREAD_NOTE
     if table.faults and len(table.seeds) > 1:
         yield BY_FAULT
     if any(AVAILABILITY in (row.figure, row.fault_metric) for row in rows):

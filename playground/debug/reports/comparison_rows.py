@@ -26,6 +26,7 @@ from playground.debug.travel.differences import (
     RunFigures,
 )
 from playground.debug.travel.fault_readings import AVAILABILITY, CLIENT_IMPACT, MEDIAN_LATENCY
+from playground.debug.travel.group_rows import REPLACED, UNREAD_TOTAL
 from playground.figures.record import ServiceFigures
 from playground.figures.request_stats import MIN_LATENCY_GAP
 from playground.figures.words.labels import MEASURES
@@ -69,7 +70,7 @@ LEADING = (
     OUTAGE,
     FAILED,
     "moved_share",
-    "partitions_stopped",
+    UNREAD_TOTAL,
 )
 """Among equally certain differences, these figures begin their service's block, in this order."""
 
@@ -92,6 +93,7 @@ class RowChoice:
         self._always = always
         self._with_impact = with_impact
         self._fault_totals = {(row.service, row.fault_metric): row for row in all_rows if row.is_fault_total}
+        self._with_groups = {row.service for row in all_rows if row.group}
         self._has_one_design = len(columns) == 1
         self._seed_count = len(columns[0].runs)
 
@@ -123,7 +125,7 @@ class RowChoice:
 
     def _rank(self, row: Row) -> tuple[bool, bool, int]:
         """First the clear differences, then those that may be chance, then what is equal."""
-        figure = row.fault_metric or row.figure
+        figure = row.fault_metric or row.group_metric or row.figure
         place = LEADING.index(figure) if figure in LEADING else len(LEADING)
         if row.figure == BUSIEST and self.tells_of_scale(row):
             return False, False, place
@@ -137,11 +139,13 @@ class RowChoice:
         return is_equal, may_be_chance, place
 
     def _impact_groups(self, keys: Iterable[tuple[str, str]]) -> list[list[tuple[str, str]]]:
-        """Group the keys of the rows that stay together: each service's availabilities, and its latencies."""
-        groups: dict[tuple[str, bool], list[tuple[str, str]]] = {}
+        """Group the keys of the rows that stay together: a service's availabilities, its latencies, and each group."""
+        groups: dict[tuple[str, bool | str], list[tuple[str, str]]] = {}
         for key in keys:
             row = self._rows[key]
-            if self.is_impact(row):
+            if row.group:
+                groups.setdefault((row.service, row.group), []).append(key)
+            elif self.is_impact(row):
                 is_availability = AVAILABILITY in (row.figure, row.fault_metric)
                 groups.setdefault((row.service, is_availability), []).append(key)
         return list(groups.values())
@@ -179,7 +183,9 @@ class RowChoice:
         return max(medians) <= LARGE * min(medians) and worst <= VERY_LARGE * max(medians)
 
     def is_replaced(self, row: Row) -> bool:
-        """Return whether this is a metric of the whole run that adds nothing to the rows on the faults."""
+        """Return whether this is a metric of the whole run that adds nothing to the rows on the faults or groups."""
+        if row.figure in REPLACED:
+            return row.service in self._with_groups
         if row.figure not in WHOLE_RUN or row.service == SHOWN:
             return False
         metric = row.figure if row.figure in CLIENT_IMPACT else AVAILABILITY
@@ -215,6 +221,8 @@ class RowChoice:
     # ------------------------------------------------------------ the choice
 
     def _has_room(self, row: Row) -> bool:
+        if row.group:
+            return True
         if self.is_impact(row):
             is_uniform = not any(own.differs for own in self._with_clients(row)) or self.is_similar(row)
             return self._has_one_design or not is_uniform or (not row.fault_metric and self._is_notable(row))

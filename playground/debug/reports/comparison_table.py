@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.checks.decision import Outcome, decide
+from playground.debug.reports.comparison_lanes import ComparedLanes, compared_lanes
 from playground.debug.reports.comparison_layout import grid_lines
 from playground.debug.reports.comparison_rows import (
     CEILING,
@@ -22,6 +23,7 @@ from playground.debug.reports.comparison_rows import (
 from playground.debug.travel.balance_readings import BUSIEST, OF_THE_SPREAD
 from playground.debug.travel.differences import NETWORK, OUTAGE, Column, Row, differences, with_common_windows
 from playground.debug.travel.fault_rows import FaultRows, rows_by_fault, telling_rows
+from playground.debug.travel.group_rows import LAG, UNREAD_NOTE, group_rows
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES, measure_of, time_range
 from playground.figures.words.load import lasting_overload
@@ -30,6 +32,7 @@ from playground.io.escaping import visible
 from playground.io.wording import join_with_and
 from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.reports.holdings_table import by_hand_words
+from playground.runs.reports.lanes import as_text, paint_lanes
 from playground.runs.reports.layout import assumption_lines
 from playground.runs.reports.terminal import MARKS
 from playground.runs.scenarios.compared_designs import Design
@@ -56,6 +59,8 @@ class ComparisonTable:
     They cover the faults if the runs have a `fault_phase`, and otherwise the whole run. That time is the same in all
     columns. A script with several faults also gets the outage and the failed requests of each.
 
+    If a consumer group is interrupted in any run, each group of its service has its own rows, even if they are equal.
+
     `designs` has the settings of each column, if its heading consists of them. A narrow table then stacks them.
     """
 
@@ -72,7 +77,8 @@ class ComparisonTable:
         self.verbose = verbose
         self._designs = designs
         self.has_one_design = len(columns) == 1
-        self.all_rows = differences(columns)
+        self.group_rows = group_rows(columns)
+        self.all_rows = [*differences(columns), *self.group_rows]
         self._choice = RowChoice(columns, self.all_rows, verbose, always, with_impact)
         self.rows = self._choice.rows()
         self.all_faults = rows_by_fault(columns)
@@ -117,6 +123,17 @@ class ComparisonTable:
             yield (f"{'' if row.service == last else row.service:<{width}}  {row.label}", *self.cells(row))
             last = row.service
 
+    def lanes(self) -> list[ComparedLanes]:
+        """Return the lanes of each consumer group that was interrupted."""
+        return list(compared_lanes(self.columns, self.group_rows, self._designs, self.verbose))
+
+    def lane_lines(self, width: int) -> Iterator[str]:
+        """Yield the `lanes` within this width, each picture after an empty line."""
+        for heading, panels in self.lanes():
+            yield ""
+            yield from wrap(f"{heading}:", width, subsequent_indent="  ")
+            yield from map(as_text, paint_lanes(panels, width))
+
     def lines(self, width: int) -> Iterator[str]:
         """The table and its notes within this width, and then the commands, which are never broken."""
         if self.rows or self.faults or self.shows_verdicts:
@@ -143,6 +160,8 @@ class ComparisonTable:
         """How to read the table, what it leaves out, and why the designs have fared as they did."""
         if self.covers_faults:
             yield self.coverage
+        if self.group_rows:
+            yield UNREAD_NOTE
         if self.faults and len(self.seeds) > 1:
             yield BY_FAULT
         if self._omitted_faults:
@@ -283,7 +302,8 @@ class ComparisonTable:
 
     def _causes_of_lag(self) -> Iterator[str]:
         """Why records lay unread, in the median run of the worst design, if the table has that row."""
-        for row in (row for row in self.rows if row.figure == "unread_for"):
+        explained = {row.service for row in self.rows if LAG in (row.figure, row.group_metric)}
+        for row in (row for row in self.all_rows if row.figure == LAG and row.service in explained):
             heading, figures = max(self._median_runs(row), key=lambda run: run[1].unread_for or 0)
             if (unread := figures.unread) and unread.cause and not figures.outage:
                 yield _under(heading, f"{row.service}: consumers lag while {unread.cause}.")
@@ -297,7 +317,7 @@ class ComparisonTable:
 
     def _misread(self) -> Iterator[str]:
         """Why a group never got records, or got them twice, in the run in which they were most."""
-        for row in (row for row in self.rows if row.figure in (NEVER_READ, READ_TWICE)):
+        for row in (row for row in self.all_rows if row.figure in (NEVER_READ, READ_TWICE) and row.shows_harm):
             runs = ((column.heading, run.services) for column in self.columns for run in column.runs)
             own = [(heading, services[row.service]) for heading, services in runs if row.service in services]
             heading, figures = max(own, key=lambda run: getattr(run[1], row.figure) or 0)

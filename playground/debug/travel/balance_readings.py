@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from playground.figures.measure.moves import added_up, by_holding, expired_sessions, stopped_items
+from playground.figures.measure.moves import added_up, by_holding, expired_sessions
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import measure_of, value_of, written
+from playground.runs.incidents.group_record import GroupRecord, unread_times
 from playground.session.language.figures import DECLARED, Topic
 from playground.status.holdings import Held, Move, Shares
 
@@ -42,7 +43,7 @@ class Value(NamedTuple):
     label: str
 
 
-def balance_of(figures: ServiceFigures) -> Iterator[Value]:
+def balance_of(figures: ServiceFigures, records: Iterable[GroupRecord] = ()) -> Iterator[Value]:
     for name in FIGURES:
         if (number := getattr(figures, name)) is not None:
             yield Value(name, number, value_of(figures, name), measure_of(name).label)
@@ -58,7 +59,7 @@ def balance_of(figures: ServiceFigures) -> Iterator[Value]:
         yield _span("most_partitions", counts)
         yield _count("idle_consumers", counts.count(0))
         yield _count("partitions_moved", sum(move.moved for move in moves))
-        yield _count("partitions_stopped", sum(len(stopped_items(move)) for move in moves))
+        yield _count("partitions_stopped", sum(len(unread_times(record.pauses)) for record in records))
 
 
 def _of_moves(moves: Sequence[Move]) -> Iterator[Value]:

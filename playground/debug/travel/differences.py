@@ -25,6 +25,7 @@ from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, 
 from playground.figures.words.sentences import RecordedOutages
 from playground.io.escaping import visible
 from playground.runs.commands.step_warnings import StepWarning
+from playground.runs.incidents.group_record import GroupRecord
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.weaknesses import DesignFinding
@@ -127,6 +128,11 @@ class RunFigures(NamedTuple):
         summary = self.incidents.get(service)
         return summary.outages if summary else dict.fromkeys(self.services[service].periods, ())
 
+    def groups_of(self, service: str) -> dict[str, GroupRecord]:
+        """Return the records of a service's consumer groups by name."""
+        summary = self.incidents.get(service)
+        return {record.name: record for record in summary.groups} if summary else {}
+
     @classmethod
     def of(cls, result: RunResult) -> RunFigures:
         broken = tuple(check.name for check in result.checks if check.holds is False and check.name != STEPS)
@@ -214,6 +220,9 @@ class Row(NamedTuple):
     """If the row covers only the requests during the faults: which of the `CLIENT_IMPACT` metrics it has."""
     client: str = ""
     """The client to which such a row is limited, if any."""
+    group: str = ""
+    group_metric: str = ""
+    """If the row covers only the consumer `group`: which of the metrics in `group_rows` it has."""
 
     @property
     def is_fault_total(self) -> bool:
@@ -340,7 +349,7 @@ def _readings(
         is_open = figures.is_lower_bound(name)
         when = " at start" if name == OUTAGE and service in run.starting else ""
         yield name, MetricValue(value, written(name, value, is_open) + when, measure_of(name).label, is_open)
-    for metric in balance_of(figures):
+    for metric in balance_of(figures, run.groups_of(service).values()):
         yield metric.name, MetricValue(metric.number, metric.text, metric.label, figures.is_lower_bound(metric.name))
     for name, label in REQUESTS.items():
         count = getattr(figures, name)

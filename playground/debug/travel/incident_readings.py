@@ -9,6 +9,7 @@ from typing import NamedTuple
 from playground.figures.record import Period
 from playground.figures.words.sentences import RecordedOutages
 from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.incidents.group_record import GroupRecord
 from playground.runs.incidents.ranking import Impact, total_impact
 from playground.runs.incidents.record import Incident
 from playground.runs.playing.overview import Overview
@@ -44,6 +45,7 @@ class IncidentSummary(NamedTuple):
     outages: RecordedOutages
     """The outages of the service and of single clients, as the table of a report has them."""
     by_fault: dict[FaultKey, FaultImpact]
+    groups: Sequence[GroupRecord] = ()
 
 
 def incident_summaries(overview: Overview, commands: Sequence[Intervention] = ()) -> dict[str, IncidentSummary]:
@@ -58,7 +60,7 @@ def incident_summaries(overview: Overview, commands: Sequence[Intervention] = ()
                 by_fault[key] = _impact_of(fault, triggered)
         impact = ServiceImpact(overview, service, rises=()).impact
         outages = {outage.period: outage.by_cause for outage in record.outages}
-        summaries[service] = IncidentSummary(impact, outages, by_fault)
+        summaries[service] = IncidentSummary(impact, outages, by_fault, record.groups)
     return summaries
 
 

@@ -148,15 +148,19 @@ def _incident(incident: Incident, overview: Overview) -> dict[str, Any]:
 
 
 def _group(service: str, group: GroupRecord, overview: Overview) -> dict[str, Any]:
-    history = group.history
     return {
         "service": service,
         "name": group.name,
-        "rebalances": history.rebalance_count,
+        "rebalances": group.history.rebalance_count,
         "unread": dict(unread_times(group.pauses)),
-        "lanes": {name: [stretch._asdict() for stretch in lane] for name, lane in history.lanes.items()},
+        "lanes": lanes_json(group),
         "incidents": [_group_incident(incident, overview) for incident in group.incidents],
     }
+
+
+def lanes_json(group: GroupRecord) -> dict[str, list[dict[str, Any]]]:
+    """Return the stretches of each partition's lane as plain values."""
+    return {name: [stretch._asdict() for stretch in lane] for name, lane in group.history.lanes.items()}
 
 
 def _group_incident(incident: GroupIncident, overview: Overview) -> dict[str, Any]:

@@ -36,6 +36,7 @@ NARROWEST_PANEL = 20
 """Panels that would be narrower side by side are drawn below each other."""
 GAP = 2
 LONGEST_LABEL = 14
+TITLE_LINES = 3
 LEAST_MARGIN = 100 * MS
 """The least time that a window shows before and after its incidents."""
 BARS = " ▁▂▃▄▅▆▇█"
@@ -248,8 +249,9 @@ class _Painter:
 
     def rows(self, panels: Sequence[Panel], width: int) -> Iterator[Row]:
         """Yield the rows of some panels side by side, each `width` columns wide."""
-        if any(panel.title for panel in panels):
-            yield self._row("", [[Span(_cut(visible(panel.title), width), Ink.TITLE)] for panel in panels], width)
+        titles = [wrap(visible(panel.title), width, max_lines=TITLE_LINES, placeholder="…") for panel in panels]
+        for lines in zip_longest(*titles, fillvalue=""):
+            yield self._row("", [[Span(line, Ink.TITLE)] for line in lines], width)
         yield self._row("", [[Span(_axis(panel.time, width))] for panel in panels], width)
         marks = [_action_marks(panel, width) for panel in panels]
         if any(marks):
