@@ -100,7 +100,7 @@ class LessonScript:
         self._released_visit = _NO_VISIT
         """The value of `player.visits` when the reader let time pass, so that this applies to one page visit only."""
         self.walk: PageWalk | None = None
-        self.first_slide = 0
+        self.first_slide = sitting.first_slide
         """The index of the slide at which the next page opens; -1 for its last slide."""
 
     def _open_session(self, spec: Spec, seed: int) -> Session:

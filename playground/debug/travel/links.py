@@ -14,7 +14,7 @@ from playground.io.escaping import as_argument, brief
 
 LINK = re.compile(r"<?https?://[^#\s]*(?:#([^>]*))?>?")
 """Mail programs put a link between angle brackets, and wrap it."""
-FORMS = ({"scenario", "seed"}, {"lesson", "lang", "restart"}, {"run"})
+FORMS = ({"scenario", "seed"}, {"lesson", "lang", "restart", "scene"}, {"run"})
 """The fields that go together."""
 VALID = "#scenario=NAME&seed=NUMBER, #lesson=NAME&lang=LANGUAGE or #run=LINE"
 
@@ -29,13 +29,15 @@ class Address(NamedTuple):
     run: str = ""
     restart: bool = False
     """Whether the lesson begins again, in its newest edition."""
+    scene: int | None = None
+    """The scene at which the lesson opens, counted from 1 as on the screen."""
 
 
 def read_address(fragment: str) -> Address:
     """Raises BadInput."""
     pairs = parse_qsl(fragment, keep_blank_values=True)
     fields = dict(pairs)
-    lacks_lesson = "lesson" not in fields and ("lang" in fields or "restart" in fields)
+    lacks_lesson = "lesson" not in fields and not fields.keys().isdisjoint({"lang", "restart", "scene"})
     fits = any(fields.keys() <= form for form in FORMS) and not lacks_lesson
     if not fits or len(fields) < len(pairs) or not all(fields.values()):
         raise BadInput(f'the link ends in "#{brief(fragment)}", but it must end in {VALID}')
@@ -45,7 +47,15 @@ def read_address(fragment: str) -> Address:
     restart = fields.pop("restart", None)
     if restart not in (None, "yes"):
         raise BadInput(f'"restart" must be "yes" or left out, not "{brief(restart)}"')
-    return Address(seed=None if seed is None else int(seed), restart=restart is not None, **fields)
+    scene = fields.pop("scene", None)
+    if scene is not None and not re.fullmatch(r"[1-9][0-9]{0,5}", scene):
+        raise BadInput(f'the scene must be a positive whole number, not "{brief(scene)}"')
+    return Address(
+        seed=None if seed is None else int(seed),
+        restart=restart is not None,
+        scene=None if scene is None else int(scene),
+        **fields,
+    )
 
 
 def address_in(text: str) -> Address | None:

@@ -131,6 +131,10 @@ class LessonSession:
         """Whether its author wants it reloaded when its file changes."""
         self.is_outdated = False
         """Whether the attempt goes on in a released edition, because today's has other pages."""
+        self.first_slide = 0
+        """The index of the slide at which the lesson opens. A negative one counts from the end of its page."""
+        self.has_skipped = False
+        """Whether pages were skipped, so that the attempt cannot be replayed, and is not stored."""
         self._done: set[str] = set()
         if progress is not None:
             with self._spared():
@@ -158,6 +162,22 @@ class LessonSession:
         if earlier.done and earlier.page + 1 == len(self.lesson.pages):
             earlier.page = 0
 
+    def open_at(self, scene: int) -> None:
+        """Start at a scene of today's edition, counted from 1. Raises BadInput.
+
+        The stored attempt continues if it has reached that page. Otherwise it is left as it is.
+        """
+        from playground.teaching.lessons.slides import locate_scene
+
+        lesson = self._load()[0] if self.is_outdated else self.lesson
+        page, self.first_slide = locate_scene(lesson, scene)
+        if self.is_outdated or page > self.attempt.furthest:
+            self.lesson = lesson
+            self.attempt = Attempt(lesson.name, lesson.edition, furthest=page)
+            self.is_outdated = False
+            self.has_skipped = True
+        self.attempt.page = page
+
     @contextmanager
     def _spared(self) -> Iterator[None]:
         try:
@@ -170,7 +190,7 @@ class LessonSession:
         now = time.monotonic()
         self.attempt.seconds = self.attempt.seconds + min(now - self._since, LONGEST_THOUGHT)
         self._since = now
-        if self.progress is not None and self.attempt.moves:
+        if self.progress is not None and self.attempt.moves and not self.has_skipped:
             with self._spared():
                 self.progress.save(self.key, self.lesson, self.attempt)
                 self.trouble = ""
@@ -230,6 +250,8 @@ class LessonSession:
         """Return a sentence on the reader's saved progress; often nothing."""
         if self.trouble or self.progress is None:
             return self.trouble
+        if self.has_skipped:
+            return player.say("skipped-ahead")
         if self.is_outdated:
             return player.say("older-edition-in-browser" if IN_BROWSER else "older-edition")
         return player.say("resumed") if player.number else ""
@@ -245,7 +267,7 @@ class LessonSession:
     def farewell(self, player: LessonPlayer) -> str:
         """Save, and say what is kept."""
         self.save()
-        if self.trouble or self.progress is None or not self.attempt.moves:
+        if self.trouble or self.progress is None or self.has_skipped or not self.attempt.moves:
             return self.trouble or player.say("nothing-kept")
         score = self.attempt.score(self.lesson)
         lesson = self.lesson

@@ -14,6 +14,7 @@ from typing import Literal, NamedTuple
 from markdown_it import MarkdownIt
 from rich.cells import cell_len
 
+from playground.io.errors import BadInput
 from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Page, Quiz
 from playground.teaching.lessons.links import addresses_in, with_addresses
 from playground.teaching.lessons.player import LessonPlayer, Stage
@@ -169,8 +170,28 @@ def slide_counts(lesson: Lesson) -> list[int]:
     counts = []
     verdicts = 0
     for number, page in enumerate(lesson.pages):
-        paragraphs = len(text_slides(page))
-        has_task = bool(page.question or isinstance(page.task, Goal) or (page.task and not paragraphs))
-        counts.append(max(1, verdicts + paragraphs + has_task))
+        counts.append(max(1, verdicts + _count_own_slides(page)))
         verdicts = 1 if isinstance(page.question, Quiz) else len(lesson.answered_by(number))
     return counts
+
+
+def _count_own_slides(page: Page) -> int:
+    """Count the slides of a page without the verdicts on the previous one."""
+    paragraphs = len(text_slides(page))
+    has_task = bool(page.question or isinstance(page.task, Goal) or (page.task and not paragraphs))
+    return paragraphs + has_task
+
+
+def locate_scene(lesson: Lesson, scene: int) -> tuple[int, int]:
+    """Return the indexes of the page and the slide that the screen numbers `scene`, from 1. Raises BadInput.
+
+    The slide is counted from the page's end, as a negative index, because a reader who has placed no bets sees no
+    verdicts. The scene of a verdict gives the page's first slide.
+    """
+    end = 0
+    for number, count in enumerate(slide_counts(lesson)):
+        end += count
+        if scene <= end:
+            from_end = end - scene + 1
+            return number, -from_end if from_end <= _count_own_slides(lesson.pages[number]) else 0
+    raise BadInput(f"the lesson {lesson.name} has no scene {scene}; valid scenes: 1 to {end}")

@@ -19,6 +19,7 @@ RUN = Recording(load("raft-leader-crash").spec, 7, (), 1_000)
         ("scenario=raft-leader-crash&seed=-7", Address("raft-leader-crash", -7)),
         ("lesson=first-look&lang=zh", Address(lesson="first-look", lang="zh")),
         ("lesson=first-look&restart=yes", Address(lesson="first-look", restart=True)),
+        ("lesson=first-look&scene=11", Address(lesson="first-look", scene=11)),
         ("run=playground1%3Aab_-", Address(run="playground1:ab_-")),
     ],
 )
@@ -37,6 +38,9 @@ def test_an_address_names_a_scenario_a_lesson_or_a_run(fragment, address):
         "lesson=a&seed=1",
         "seed=1&seed=2",
         "seed=1.5",
+        "scene=1",
+        "lesson=a&scene=0",
+        "lesson=a&scene=last",
     ],
 )
 def test_any_other_address_is_refused(fragment):

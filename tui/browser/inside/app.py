@@ -93,5 +93,7 @@ class PageApp(PlaygroundApp):
         """The attempt at the lesson, for `playground grade`."""
         if (sitting := self.sitting) is None or not sitting.attempt.moves:
             raise BadInput("you have done nothing in this lesson yet, so there is no record")
+        if sitting.has_skipped:
+            raise BadInput("this link skipped the earlier scenes, so there is no record; reload the page to start")
         sitting.save()
         return download(f"{sitting.name}-record.json", msgspec.json.encode(sitting.attempt).decode())

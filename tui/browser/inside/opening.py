@@ -63,6 +63,8 @@ async def _show_lesson(address: Address, make_app: MakeApp) -> None:
     own = _own_file(address.lesson, ".md", [path.stem for path in HOME.glob("*.md")], "lesson")
     course = Course(str(own.parent) if own else None, address.lang)
     sitting = LessonSession(course, address.lesson, ProgressStore(), address.restart)
+    if address.scene is not None:
+        sitting.open_at(address.scene)
     with prepared(lesson=sitting, make_app=make_app) as screen:
         await screen
 
