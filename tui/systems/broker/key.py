@@ -16,7 +16,7 @@ from tui.systems.broker.replica_signs import ARRIVING, AWAITED, IN_SYNC, LEADS, 
 from tui.systems.broker.row import PROMISED, UNREAD
 
 BY_MEANING = {
-    AWAITED: "absent but in ISR",
+    AWAITED: "writes wait for it",
     STRAY: "not on newest leader",
     IN_SYNC: "in sync",
     OUT_OF_SYNC: "out of sync",

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from rich.cells import cell_len
-
 from playground.checks.harm import StaleRead
 from playground.io.escaping import visible
 from tui.drawing.canvas import Canvas
+from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 from tui.systems.ring.middle import Wordings
 from tui.systems.ring.spread import Spread
@@ -20,37 +19,26 @@ def stale_read_of(scene: Scene, spread: Spread) -> StaleRead | None:
 
 
 def stale_wordings(read: StaleRead) -> Wordings:
-    """For the middle of the ring."""
-    who = f"{read.client} read {_found(read)}"
-    brief = f"{who},", f"missed {_missed(read)}"
+    """Word the read for the middle of the ring: with its key and its values if there is room for whole sentences."""
+    request = visible(f"{read.client} read {read.key}")
+    answer = visible(f"and got {read.answer},")
+    missed = "the delete" if read.written is None else visible(f"the write of {read.written}")
     return (
-        (f"stale read at {read.at / 1e6:.1f} s:", who, f"and missed {_missed(read)}"),
-        ("a stale read:", *brief),
-        brief,
+        (f"stale read at {read.at / 1e6:.1f} s:", f"{request} {answer}", f"missing {missed}"),
+        ("a stale read:", request, answer, f"missing {missed}"),
+        (read.client, _fault(read)),
     )
 
 
-def _found(read: StaleRead) -> str:
-    """With its key, since a bare `v1` would be taken for a version."""
-    return visible(f"{read.key}={read.answer}" if read.got else f"no {read.key}")
-
-
-def _missed(read: StaleRead) -> str:
-    return visible(f"{read.key}'s delete" if read.written is None else f"{read.key}={read.written}")
+def _fault(read: StaleRead) -> str:
+    """State what was wrong with the read. A workload's keys and values would mean nothing without more words."""
+    if read.written is None:
+        return "missed a delete"
+    return "read an old value" if read.got and read.is_plain else "missed a write"
 
 
 def draw_stale_row(row: Canvas, read: StaleRead) -> None:
     """Draw the longest wording that fits into the row."""
-    value = "a delete" if read.written is None else read.written
-    instead = "but deleted" if read.written is None else f"not {read.written}"
-    wordings = [
-        f"{read.client} read {_found(read)} and missed {_missed(read)}",
-        f"{read.client} read {_found(read)}, missed {value}",
-    ]
-    if read.got:
-        wordings.append(f"{read.client}: {_found(read)}, {instead}")
-    wordings.append(f"{read.client} missed {_missed(read)}")
-    for text in map(visible, wordings):
-        if cell_len(text) <= row.width:
-            row.centred(row.width // 2, 0, text, row.colors.gold)
-            return
+    fact = visible(f"{read.client} {_fault(read)}")
+    if text := first_fit((f"{fact} (a stale read)", fact, "a stale read"), row.width):
+        row.centred(row.width // 2, 0, text, row.colors.gold)
