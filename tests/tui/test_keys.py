@@ -14,6 +14,8 @@ from textual import events
 from tui.dialogs.modal import Lines
 from tui.input.keys import CLIENT_KEYS, FIRST_PAGE, KEYS, MAIN_KEYS, rebound
 from tui.input.layouts import in_latin
+from tui.screens.shelves import is_covered, search
+from tui.systems.registry import HEADINGS
 
 EATEN = re.compile(r"f\d+|(ctrl|alt)\+.*")
 
@@ -160,3 +162,51 @@ async def test_ctrl_c_copies_what_is_selected_however_often_it_is_pressed():
     async with app.run_test(size=(80, 24)) as pilot:
         await press(pilot, "escape", "colon", "h", "e", "shift+left", "ctrl+c", "ctrl+c")
         assert (app.clipboard, app.return_value) == ("e", None)
+
+
+async def search_help(app, pilot, words):
+    """Open the help with this search, and return the lines that it lists."""
+    await press(pilot, "question_mark")
+    app.screen.search(words)
+    await pilot.pause()
+    return [option.prompt.plain for option in app.screen.query_one(Lines).options]
+
+
+@pytest.mark.slow
+async def test_the_help_finds_each_system_by_its_real_name_and_shows_its_tile():
+    real_names = {"ZooKeeper": "keeper", "zab": "keeper", "paxos": "paxos", "kafka": "broker", "etcd": "raft"}
+    app = without_frames(newcomer())
+    async with app.run_test(size=(80, 24)) as pilot:
+        await press(pilot, "escape")
+        for name, service in (real_names | {"cassandra": "ring"}).items():
+            lines = await search_help(app, pilot, name)
+            assert any("lessons" in line for line in lines), name
+            await press(pilot, "enter")
+            assert app.main.selection.service == service
+            assert service in app.main.view.viewpoint.tiles
+
+
+@pytest.mark.slow
+async def test_the_help_leads_to_the_lessons_and_reports_a_search_without_results():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(80, 24)) as pilot:
+        await press(pilot, "escape")
+        assert any("Lessons" in line for line in await search_help(app, pilot, "tutorial"))
+        await press(pilot, "escape")
+        (line,) = await search_help(app, pilot, "[b]xyzzy")
+        assert '"[b]xyzzy"' in line
+        await press(pilot, "escape")
+        await search_help(app, pilot, "lesson")
+        await press(pilot, "enter")
+        assert app.screen.selected.sort == "lesson"
+        await press(pilot, "escape")
+        await search_help(app, pilot, "learn zookeeper")
+        await press(pilot, "enter")
+        assert HEADINGS["keeper"] in app.screen.selected.systems
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("words", ["zookeeper", "paxos", "zab", "kafka", "etcd", "cassandra", "lesson", "tutorial"])
+def test_the_library_finds_lessons_by_the_same_names(words):
+    assert is_covered(words)
+    assert any(item.sort == "lesson" for shelf in search(words).values() for item in shelf)

@@ -136,7 +136,7 @@ class Touring:
             self._voice.say("")
         self._voice.paint()
 
-    def action_library(self) -> None:
+    def action_library(self, words: str = "") -> None:
         """The list of scenarios and lessons is the tour's end."""
         if self.tour is not None and self.tour.is_at_last_step:
             self._end()

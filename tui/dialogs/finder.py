@@ -58,6 +58,10 @@ class Finder(Modal[None]):
         """The entries that match `words`; the first page if `words` is empty."""
         raise NotImplementedError
 
+    def nothing_found(self, words: str) -> list[Entry]:
+        """Return what is listed if no entry matches `words`."""
+        return [Entry(Content(f'Nothing matches "{words}".'))]
+
     def hints(self) -> str:
         """The markup for the lower border."""
         return HINTS
@@ -108,7 +112,7 @@ class Finder(Modal[None]):
             self._finish(event.option_index)
 
     def _fill(self, words: str) -> None:
-        self._found = self.entries(words)
+        self._found = self.entries(words) or self.nothing_found(words)
         lines = self.query_one(OptionList)
         lines.clear_options()
         lines.add_options([Option(entry.line) for entry in self._found])

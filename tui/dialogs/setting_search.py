@@ -52,7 +52,11 @@ class SettingSearch(Finder):
             action = partial(self._type_in, f"set {key}={value.strip()}")
             group = exact if wanted in names else others
             group.append(Entry(self._line(key, current, aliases), action))
-        return [*exact, *others] or [Entry(Content(f'No setting matches "{visible(name.strip())}".'))]
+        return [*exact, *others]
+
+    def nothing_found(self, words: str) -> list[Entry]:
+        name, _, _ = words.partition("=")
+        return [Entry(Content(f'No setting matches "{visible(name.strip())}".'))]
 
     def _line(self, key: str, value: str, aliases: tuple[str, ...]) -> Content:
         setting = clip(visible(f"{key}={value}" if value else key), self.line_width)

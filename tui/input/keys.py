@@ -147,7 +147,8 @@ KEYS: tuple[Key, ...] = (
     Key("what_if", "W", "W", "What if",
         "Replay your faults with different settings, such as cluster size, replication or timeouts.", opens=True),
     Key("home", "h", "h", "Home", "Go to the default dashboard, or back to an earlier run.", opens=True),
-    Key("choose_tiles", "O", "O", "Tiles", "Choose which systems appear on the dashboard.", opens=True),
+    Key("choose_tiles", "O", "O", "Tiles",
+        "Choose which systems appear on the dashboard, such as Paxos or ZooKeeper.", opens=True),
     # Selecting
     Key("service", "v,shift+right", "v", "Next tile", "Select the next service, even if it has no tile yet."),
     Key("previous_service", "shift+left", "shift+left", "Previous tile",
@@ -163,7 +164,7 @@ KEYS: tuple[Key, ...] = (
     # Lessons and the tour
     Key("lesson_hint", "i", "i", "Hint", "In a lesson: show a hint for the goal."),
     Key("lesson_solution", "g", "g", "Solution", "In a lesson: show the solution."),
-    Key("tutor", "t", "t", "Tour", "Start or leave the tour, or show or hide the lesson."),
+    Key("tutor", "t", "t", "Tour", "Start or leave the tour (a short tutorial), or show or hide the lesson."),
     # The application
     Key("theme", "T", "T", "Theme", "Switch between the dark, light and high-contrast themes."),
     Key("copy", "y", "y", "Copy", "Copy the focused pane or selected event to the clipboard."),
@@ -207,13 +208,15 @@ FIRST_PAGE = {
         "heal": "Heal all links",
         "calm": "End all faults",
         "grow": "Add a node",
+        "shrink": "Remove a node from the ring",
         "add_consumer": "Add a consumer",
+        "more_load": "Raise the load",
     },
     "Understand": {
         "client_write": "Write a value as a client",
+        "client_read": "Read it back",
         "diagram": "Sequence diagram",
         "why": "Why did that happen?",
-        "repeat": "Replay it step by step",
         "overview": "Report for the run so far",
         "what_if": "What if: other settings",
         "follow_write": "Follow one write",
@@ -227,10 +230,12 @@ FIRST_PAGE = {
         "step": "Step to the next change",
         "step_back": "Step back",
         "jump_back": "Rewind to before the fault",
+        "repeat": "Replay the last action",
     },
     "Navigate": {
         "forth": "Select a node",
         "service": "Select the next tile",
+        "choose_tiles": "Show Paxos or ZooKeeper",
         "console": "Console: type a command",
         "library": "Lessons and scenarios",
         "save": "Save the run",

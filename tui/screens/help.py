@@ -27,6 +27,7 @@ from tui.drawing.glyphs import in_ascii
 from tui.input.completion import TIME_TRAVEL, console_forms
 from tui.input.keys import FIRST_PAGE, KEYS, Key
 from tui.live.pace import LADDER, Pace
+from tui.systems.registry import HEADINGS, with_real_names
 
 Explained = tuple[str, Style, str]
 """A sign as it is on the screen, its style there, and its meaning."""
@@ -40,6 +41,10 @@ COLUMN = 35
 """Columns for a key and its words on the first page."""
 HEAD = 24
 """Columns for a key and its label."""
+ROOMY = 26
+"""Rows of a terminal from which two columns of the first page leave room for a gap between their groups."""
+ROOMY_COLUMN = 48
+"""The same for one column."""
 
 
 class Named(NamedTuple):
@@ -82,6 +87,12 @@ class Help(Finder):
         found.sort(key=lambda entry: (entry.key != words, not has_all(words, entry.title)))
         return [*map(self._entry, found), *self._signs(words)]
 
+    def nothing_found(self, words: str) -> list[Entry]:
+        """Say so, and name the places that cover more topics."""
+        library = self._controls.key_names["library"]
+        text = f'No action or symbol matches "{words}". To search the lessons, press Esc and then {library}.'
+        return [Entry(Content(text))]
+
     def _signs(self, words: str) -> list[Entry]:
         found = (sign for sign in self._legend if has_all(words, f"{sign[0]} {sign[2]}"))
         return [Entry(_sign_line(*sign, self.line_width)) for sign in found]
@@ -95,8 +106,9 @@ class Help(Finder):
             for title, group in FIRST_PAGE.items()
         ]
         across = 2 if self.line_width >= 2 * COLUMN else 1
+        has_gaps = self.app.size.height >= (ROOMY if across > 1 else ROOMY_COLUMN)
         for first in range(0, len(groups), across):
-            if first:
+            if first and has_gaps:
                 yield Content(" ")
             for row in zip_longest(*groups[first : first + across], fillvalue=Content()):
                 yield Content().join(cell.truncate(self.line_width // across, pad=True) for cell in row)
@@ -142,9 +154,9 @@ class Help(Finder):
     def _everything(self) -> Iterator[Named]:
         controls = self._controls
         app = self._controls.screen.app
+        yield from self._systems()
         yield from (self._named(key) for key in controls.keys if key.is_listed)
-        for name in controls.run.monitor.services:
-            yield Named(f"Look at {name}", f"Select the {name} tile.", partial(controls.selection.pick_service, name))
+        yield from self._lessons()
         for name in machines_of(controls.run.session):
             yield Named(
                 f"Select {name}", f"Make {name} the target of node actions.", partial(controls.selection.select, name)
@@ -157,6 +169,22 @@ class Help(Finder):
             if controls.run.can_go_back or form.verb not in TIME_TRAVEL:
                 type_in = partial(controls.console.action_console, form.example)
                 yield Named(form.verb, f"Command {form.form}: {form.help}.", type_in, controls.key_names["console"])
+
+    def _systems(self) -> Iterator[Named]:
+        """Yield each service of the cluster, with the names of the real systems that it is modelled on."""
+        controls = self._controls
+        for service in controls.run.session.spec.services:
+            text = f"Show the tile of {with_real_names(service.name, service.kind)}."
+            yield Named(f"Look at {service.name}", text, partial(controls.selection.pick_service, service.name))
+
+    def _lessons(self) -> Iterator[Named]:
+        """Yield the lessons, and then those on each system, whether or not this cluster runs it."""
+        perform = self._controls.perform
+        key = self._controls.key_names["library"]
+        yield Named("Lessons", "List the course's lessons (tutorials).", partial(perform, "library('lessons')"), key)
+        for kind in HEADINGS:
+            text = f"List the lessons and scenarios on {with_real_names(kind, kind)}."
+            yield Named("Learn", text, partial(perform, f"library({kind.replace('_', ' ')!r})"), key)
 
 
 def legend_of(screen: Screen[Any]) -> list[Explained]:

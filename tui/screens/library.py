@@ -33,16 +33,18 @@ Row = Heading | Item | None
 
 
 class Library(Sheet):
-    """Letters search. `then` is called with the item that the user opens."""
+    """Letters search. `then` is called with the item that the user opens, and `words` is the first search."""
 
-    def __init__(self, controls: Controls, then: Callable[[Item], None], language: str = ENGLISH) -> None:
+    def __init__(
+        self, controls: Controls, then: Callable[[Item], None], language: str = ENGLISH, words: str = ""
+    ) -> None:
         super().__init__(controls)
         self._course = Course(language=language)
         self._then = then
         self._list = Size(0, 1)
         """The columns of the list's panel and the rows of its items, as last drawn."""
         self._shows_all = False
-        self._search("")
+        self._search(words)
 
     def _search(self, words: str) -> None:
         self.words = words[:LONGEST_SEARCH]

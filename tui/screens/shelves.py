@@ -36,6 +36,7 @@ SYSTEMS = {**HEADINGS, "two_phase": Heading("Two-phase commit", "all or nothing"
 EXAMPLE = "example"
 SORTS = ("lesson", "practice", "scenario", EXAMPLE)
 """The words that ask for a sort of item, also in the plural, and are no topic."""
+SORT_SYNONYMS = {"tutorial": "lesson"}
 
 
 class Item(NamedTuple):
@@ -205,6 +206,7 @@ def _topic_and_sorts(words: str) -> tuple[str, set[str]]:
     sorts = set()
     for word in WORD.findall(words.casefold()):  # The search needs the fillers too, since they separate terms.
         singular = word.removesuffix("s")
+        singular = SORT_SYNONYMS.get(singular, singular)
         if singular in SORTS:
             sorts.add(singular)
         else:

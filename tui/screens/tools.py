@@ -161,16 +161,18 @@ class Tools:
         saved(path, words)
         return words
 
-    def action_library(self) -> None:
-        """Open the list of lessons and scenarios."""
+    def action_library(self, words: str = "") -> None:
+        """Open the list of lessons and scenarios, with a search for `words` if there are any."""
         from tui.screens.library import Library
 
         if self.has_library:
-            library = Library(self._controls, lambda item: self._voice.attempt(lambda: self._open(item)), self.language)
-            self._screen.app.push_screen(library)
+            self._screen.app.push_screen(Library(self._controls, self._attempt_to_open, self.language, words))
         else:
             self._voice.warn(f'{self.irreplaceable}; run "playground" in another terminal for the library')
             self._voice.paint()
+
+    def _attempt_to_open(self, item: Item) -> None:
+        self._voice.attempt(lambda: self._open(item))
 
     def _open(self, item: Item) -> None:
         from playground.teaching.lessons.library import Course

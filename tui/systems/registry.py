@@ -35,7 +35,7 @@ HEADINGS = {
     "raft": Heading("Raft", "consensus, as in etcd and Consul"),
     "ring": Heading("Hash ring", "consistent hashing, as in Dynamo and Cassandra"),
     "broker": Heading("Broker", "partitions and consumer groups, as in Kafka"),
-    "keeper": Heading("Keeper", "coordination, as in ZooKeeper"),
+    "keeper": Heading("Keeper", "coordination with Zab, as in ZooKeeper"),
     "synod": Heading("Paxos for one value", "the synod"),
     "paxos": Heading("Multi-Paxos", "a replicated log"),
     "primary_backup": Heading("Primary-backup", "replication without consensus"),
@@ -44,6 +44,16 @@ HEADINGS = {
     "maelstrom": Heading("Your own nodes", "the workloads of Jepsen's Maelstrom"),
 }
 """By system, in the order of the library."""
+
+
+def with_real_names(service: str, kind: str) -> str:
+    """Name a service so that it can be found by the real systems, as in `Raft (consensus, as in etcd and Consul)`."""
+    heading = HEADINGS.get(kind)
+    if heading is None:
+        return service
+    if service != kind:
+        return f"{service} ({heading.title}: {heading.known_as})"
+    return f"{heading.title} ({heading.known_as})"
 
 
 @cache
