@@ -13,7 +13,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.session.editions import CONSUMER_RULES, LOAD_1
+from playground.session.editions import LOAD_1
 from playground.session.language.names import no_such
 from playground.session.plugin.catalogue import BUILT_IN, SIDE_BY_SIDE, names
 from playground.session.plugin.registry import load_system, system_of
@@ -60,12 +60,6 @@ ON_SCREEN = (
     '"n15=3.5 43.5"]',
 )
 """In what the cluster `screen` differs from `dashboard`. Once released, this never changes either."""
-CORRECTED_CONSUMERS = (
-    f"{CONSUMER_RULES}=true",
-    "broker.group_consumer_session_timeout=1.2s",
-    "broker.group_consumer_heartbeat_interval=200ms",
-)
-"""What release 1.4.0 added to every preset: Kafka's rules for rebalances, and equal timeouts for both protocols."""
 SCREEN_LOAD = LoadSpec(capacity=80, regular_arrivals=True)
 """The load 3 fills Raft's leader, and 6 the other systems too. Random bursts would make the gauges come and go."""
 UNDER_LOAD = (
@@ -113,21 +107,18 @@ def unlimited_showcase() -> Spec:
     return spec.with_application(APPLICATION, [_showing(service).workload for service in services])
 
 
-def named_cluster(name: str, where: str, *, has_old_consumers: bool = False) -> Spec:
-    """Return one of `CLUSTERS`, with the consumers of release 1.3.0 if `has_old_consumers`. Raises BadInput."""
+def named_cluster(name: str, where: str) -> Spec:
+    """One of `CLUSTERS`. Raises BadInput."""
     if name not in CLUSTERS:
         raise BadInput(f"{where}: {no_such('preset', name, CLUSTERS, CLUSTERS)}")
     if name == PRODUCTION:
         return in_production(named_cluster(FOR_SCRIPTS, where))
     if name == LIMITED_SCREEN:
         # Scripts that release 1.2.0 saved from the dashboard name this preset, but no load edition.
-        spec = _with_capacity(named_cluster(SCREEN, where, has_old_consumers=has_old_consumers))
+        spec = _with_capacity(named_cluster(SCREEN, where))
         return replace(spec, load=replace(spec.load, load_edition=LOAD_1))
     spec = spec_of(_tables(name), where)
-    settings = {DASHBOARD: (), SCREEN: ON_SCREEN, FOR_SCRIPTS: READS}[name]
-    if has_old_consumers:
-        return apply_set_options(spec, settings)
-    return apply_set_options(spec, (*settings, *CORRECTED_CONSUMERS))
+    return spec if name == DASHBOARD else apply_set_options(spec, ON_SCREEN if name == SCREEN else READS)
 
 
 def _with_capacity(spec: Spec) -> Spec:

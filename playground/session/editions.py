@@ -65,7 +65,7 @@ ZONE_EDITION = "zone_edition"
 PRODUCTION_EDITION = "production_edition"
 """The key of the setting that chooses a row of `PRODUCTION`."""
 CONSUMER_RULES = "broker.client.rebalance_in_poll"
-"""The key by which a saved script chooses the presets' consumers. Scripts from before release 1.4.0 do not have it."""
+"""The key by which a script asks for the corrected consumers, or declines them (see `corrected_consumers`)."""
 
 
 class ProductionRules(NamedTuple):

@@ -11,6 +11,7 @@ from playground.io.tables import DEEPEST, Table, merged
 from playground.session.product_names import ProductNames
 from playground.session.real_names import ResolvedSetting, as_setting, read_setting, translated, with_requested_services
 from playground.session.setting_names import real_names_of, why_no_setting
+from playground.session.shorthands import is_shorthand
 from playground.session.spec import Spec
 from playground.session.table_conversion import cluster_table
 from playground.session.variation import MOST_EXAMINED
@@ -86,6 +87,21 @@ def translate_table(cluster: Table, base: Spec | None = None) -> list[str]:
     for key, value in values.items():
         _put(cluster, key, value)
     return [as_setting(reading.meaning.full_name, entry.value) for entry, reading in read]
+
+
+def settings_in(cluster: Table) -> list[str]:
+    """Return all values of the table as `--set` takes them."""
+    return [as_setting(entry.key, entry.value) for entry in _entries(cluster.values)]
+
+
+def take_shorthands(cluster: Table, base: Spec | None = None) -> list[str]:
+    """Remove the shorthands, such as `consumers = 3`, from the table, and return them as `--set` takes them."""
+    entries = list(_entries(cluster.values))
+    spec = with_requested_services(base or _usual_base(cluster), {entry.key: entry.value for entry in entries})
+    shorthands = [entry for entry in entries if is_shorthand(spec, entry.key)]
+    for entry in shorthands:
+        _remove(cluster.values, entry.parts)
+    return [as_setting(entry.key, entry.value) for entry in shorthands]
 
 
 def _usual_base(cluster: Table) -> Spec:

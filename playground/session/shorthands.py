@@ -36,6 +36,16 @@ def without_shorthands(spec: Spec, settings: Sequence[str], where: str) -> list[
     return [*spelt_out, *(setting for setting in settings if key_of(setting) not in used)]
 
 
+def refuse_contradictions(spec: Spec, settings: Sequence[str], where: str) -> None:
+    """Raise BadInput if the cluster that `settings` have made contradicts one of their shorthands."""
+    values = {key_of(setting): value_of(setting.partition("=")[2]) for setting in settings}
+    for service in spec.services:
+        keys = [key for key in values if _name_in(service, key)]
+        asked = {_name_in(service, key): values.pop(key) for key in keys}
+        if asked:
+            system_of(service.kind).machines.check_shorthands(service, Table(asked, where))
+
+
 def is_shorthand(spec: Spec, key: str) -> bool:
     """Whether a service of the cluster takes this key as a shorthand."""
     return any(_name_in(service, key) for service in spec.services)

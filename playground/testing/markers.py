@@ -18,7 +18,7 @@ from playground.io.tables import merged, read_toml
 from playground.runs.scenarios.built_in import is_built_in, source_of
 from playground.runs.scenarios.chaos_script import is_script
 from playground.runs.scenarios.scenario import Scenario, load, read_scenario
-from playground.session.default_cluster import CLUSTERS
+from playground.session.default_cluster import CLUSTERS, FOR_SCRIPTS
 from playground.session.language import read_duration
 from playground.session.real_tables import translate_products
 from playground.session.table_conversion import cluster_table, workload_table
@@ -28,6 +28,8 @@ CHAOS_SETTINGS = {"profile": "swarm", "start": "0s", "duration": "10s", "longest
 FIXED = ("nodes", "clients", "core")
 """What the seed does not draw: a test names its nodes, and expects calm when the chaos is over."""
 LIMIT = "10min"
+GROUP_SIZES = ("consumers", "topics")
+"""The settings that resize a preset's consumer group. With no cluster named, they apply to that of chaos scripts."""
 
 
 def read_markers(
@@ -46,7 +48,8 @@ def read_markers(
     limit = read_duration(str(given.pop("limit", LIMIT)))
     expect = {key: value for key, value in base.get("expect", {}).items() if key == "settle"}
     tables = {"title": file.name, "seed": own_seed if seed is None else seed}
-    if use := given.pop("use", base.get("use")):
+    needs_group = not base and not given.keys().isdisjoint(GROUP_SIZES)
+    if use := given.pop("use", FOR_SCRIPTS if needs_group else base.get("use")):
         tables["use"] = use
     tables["expect"] = expect | {key: given.pop(key) for key in ("settle", "may_fail") if key in given}
     if (workload := given.pop("workload", base.get("workload"))) is not None:

@@ -16,6 +16,7 @@ from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import adds_node, carry_out
 from playground.runs.commands.one_move_at_a_time import would_wait
 from playground.runs.scenarios.scenario import Scenario, read_scenario, script_scenario
+from playground.session.corrected_consumers import has_corrected_consumers, settings_to_pin, with_corrected_consumers
 from playground.session.default_cluster import CLUSTERS, SCREENS, TILES, named_cluster
 from playground.session.editions import CONSUMER_RULES, FAULT_EDITION, LOAD_EDITION, PRODUCTION_EDITION, ZONE_EDITION
 from playground.session.language import Ask, Command, Who, parse, write
@@ -47,8 +48,8 @@ def header_of(run: Recording, seen: Collection[str] = ()) -> str:
     name, settings = found
     stated = values_by_key(settings)
     pinned = [f"{key}={edition}" for key, edition in _editions_of(run.spec).items() if key not in stated]
-    if _has_preset_consumers(run.spec) and CONSUMER_RULES not in stated:
-        pinned.append(f"{CONSUMER_RULES}=true")
+    if has_corrected_consumers(run.spec) and not run.spec.production:
+        pinned += settings_to_pin(stated)
     settings = [*pinned, *settings]
     lines = (f"use {name}", *(f"set {setting}" for setting in settings), f"seed {run.seed}")
     return "".join(f"{line}\n" for line in lines) + "\n"
@@ -63,7 +64,7 @@ def as_file(run: Recording, path: str, seen: Collection[str] = ()) -> str:
             steps = _steps(run, header_of(run, seen))
             tables: dict[str, object] = {"title": TITLE, "use": name, "seed": run.seed, "steps": steps}
             cluster: dict[str, object] = {**_editions_of(run.spec)}
-            if _has_preset_consumers(run.spec):
+            if has_corrected_consumers(run.spec):
                 cluster |= tomllib.loads(f"{CONSUMER_RULES}=true")
             tables["cluster"] = cluster
             return tomli_w.dumps(tables, multiline_strings=True)
@@ -94,9 +95,10 @@ def _editions_of(spec: Spec) -> dict[str, int]:
     return editions
 
 
-def _has_preset_consumers(spec: Spec) -> bool:
-    """Return whether a file must state `CONSUMER_RULES`, without which it would count as one of release 1.3.0."""
-    return not spec.production and any(service.name == "broker" for service in spec.services)
+def _preset_for(spec: Spec, name: str) -> Spec:
+    """Return a preset as a saved file gets it, which states `CONSUMER_RULES` if its run has the corrected consumers."""
+    preset = named_cluster(name, "save")
+    return with_corrected_consumers(preset) if has_corrected_consumers(spec) else preset
 
 
 def _cluster_of(run: Recording, seen: Collection[str]) -> tuple[str, list[str]] | None:
@@ -106,7 +108,7 @@ def _cluster_of(run: Recording, seen: Collection[str]) -> tuple[str, list[str]] 
     spec = replace(run.spec, script_rules=True)
     needs_all = any(service.name in seen for service in spec.services[TILES:])
     names = (name for name in CLUSTERS if not (name in SCREENS and needs_all))
-    ways = {name: _settings_for(spec, named_cluster(name, "save")) for name in names}
+    ways = {name: _settings_for(spec, _preset_for(spec, name)) for name in names}
     found = [(name, settings) for name, settings in ways.items() if settings is not None]
     return min(found, key=lambda way: len(way[1]), default=None)
 

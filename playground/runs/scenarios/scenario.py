@@ -62,7 +62,7 @@ from playground.runs.scenarios.chaos_script import (
     with_waits,
 )
 from playground.runs.scenarios.compared_designs import Alternatives, first_design
-from playground.runs.scenarios.earlier_files import is_earlier_scenario, is_earlier_script
+from playground.runs.scenarios.earlier_files import is_earlier_file
 from playground.runs.scenarios.single_fault import FAULT, SingleFault
 from playground.runs.scenarios.toml_tables import (
     NO_PROGRAMS,
@@ -72,9 +72,11 @@ from playground.runs.scenarios.toml_tables import (
     refuse_draws_of_unknown_nodes,
     runs_programs,
     step_texts,
+    with_shorthands,
 )
 from playground.runs.steps.line import Line
 from playground.runs.steps.saved_steps import marked_as_saved
+from playground.session.corrected_consumers import with_chosen_consumers
 from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.editions import (
     CONSUMER_RULES,
@@ -91,13 +93,13 @@ from playground.session.language.validity import checks_of
 from playground.session.own_code import OPTIONS, describe_programs, hosting, is_hosted, programs_of
 from playground.session.plugin.catalogue import INTRODUCTIONS, OWN_CODE, other_names, system_called
 from playground.session.real_names import conflicts_in
-from playground.session.real_tables import translate_products, translate_table
+from playground.session.real_tables import settings_in, take_shorthands, translate_products, translate_table
 from playground.session.recording import FORMAT
 from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_spec, with_workloads
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import USE, as_options, format_for_title, key_of, values_by_key, varied
+from playground.session.variation import USE, as_options, format_for_title, key_of, values_by_key
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_chaos", "read_scenario"]
 
@@ -218,6 +220,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """Whether the settle phase starts by lowering the load, as it would for a service that was omitted."""
     is_measured: bool = True
     """Whether runs have meters. Without them, a result has its checks and its digest, but no metrics."""
+    keeps_consumers: bool = False
+    """Whether its file is pinned to its consumers, so that further settings do not imply the corrected ones."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
@@ -520,11 +524,9 @@ def _read_script_file(source: str, path: str, settings: Sequence[str], edition: 
 def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = ()) -> Scenario:
     """Parse a chaos script into a scenario. Each `compare` setting takes its first value. Raises BadInput."""
     script = read_script(text, where, settings)
-    if not script.spec.production and is_earlier_script(text, script.settings):
-        preset = named_cluster(script.cluster, where, has_old_consumers=True)
-        changes = [setting for setting in script.settings if key_of(setting) != USE]
-        script = script._replace(spec=varied(preset, changes, where))
-    settle = time_to_settle(script.spec, SETTLE) if script.settle is None else script.settle
+    is_earlier = is_earlier_file(text)
+    spec = with_chosen_consumers(script.spec, script.settings, is_earlier_file=is_earlier)
+    settle = time_to_settle(spec, SETTLE) if script.settle is None else script.settle
     source = ScriptSource(text, tuple(settings), script.alternatives) if script.alternatives else None
 
     question, description = map(visible, question_of(text))
@@ -533,7 +535,7 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
         title += f" (with {format_for_title(overrides)})"
 
     return replace(
-        Scenario.of_spec(script.spec, name, title, settle),
+        Scenario.of_spec(spec, name, title, settle),
         where=where,
         question=question,
         story=description,
@@ -544,6 +546,7 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
         remarks=script.remarks,
         is_script=True,
         stated=script.settings,
+        keeps_consumers=is_earlier,
     )
 
 
@@ -563,15 +566,17 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
 
     # Translate product and setting names to the playground's own, and fill in defaults from the preset in `use`.
     # These calls modify `root`, so they must precede `_read_cluster`.
-    preset = None
-    if root.has("use"):
-        is_earlier = is_earlier_scenario(source, pins_editions=pins_editions)
-        preset = named_cluster(root.one_of("use", CLUSTERS), where, has_old_consumers=is_earlier)
+    preset = named_cluster(root.one_of("use", CLUSTERS), where) if root.has("use") else None
     translate_products(root, preset)
+    shorthands = take_shorthands(root.table("cluster"), preset)
     stated = translate_table(root.table("cluster"), preset)
+    own_settings = settings_in(root.table("cluster"))
     switches = fill_in_cluster(root, preset, stated) if preset else []
 
-    spec = _read_cluster(root)
+    spec = with_shorthands(_read_cluster(root), shorthands, own_settings, where)
+    is_earlier = is_earlier_file(source)
+    if preset:
+        spec = with_chosen_consumers(spec, (*shorthands, *own_settings), is_earlier_file=is_earlier)
     starts_slowly = has_real_start(spec, switches)
     lines = _read_lines(root, spec, where, starts_slowly=starts_slowly)
     if pins_editions:
@@ -600,6 +605,7 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
         cluster=root.text("use", ""),
         remarks=conflicts_in(spec, stated),
         stated=tuple(stated),
+        keeps_consumers=is_earlier or CONSUMER_RULES in values_by_key(own_settings),
     )
 
 

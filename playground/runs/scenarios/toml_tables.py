@@ -32,7 +32,7 @@ from playground.session.production import derived_settings
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_names, read_production_edition
 from playground.session.table_conversion import cluster_table, workload_table
-from playground.session.variation import values_by_key, varied
+from playground.session.variation import key_of, values_by_key, varied
 
 NO_PROGRAMS = f'this profile targets services of kind "{PROGRAM}", but this cluster has none'
 
@@ -65,6 +65,14 @@ def fill_in_cluster(root: Table, base: Spec, stated: Sequence[str]) -> list[str]
     derived = _derived_tables(base, cluster)
     root.values = merged(merged(defaults, derived), root.values)
     return switches
+
+
+def with_shorthands(spec: Spec, shorthands: Sequence[str], own_settings: Sequence[str], where: str) -> Spec:
+    """Apply a file's shorthands. Its settings for clients overrule them, as in a script. Raises BadInput."""
+    if not shorthands:
+        return spec
+    of_clients = [setting for setting in own_settings if key_of(setting) == "clients" or ".client." in key_of(setting)]
+    return varied(spec, [*shorthands, *of_clients], where)
 
 
 def _switches(cluster: Table, workload: Table) -> list[str]:

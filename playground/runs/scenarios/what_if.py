@@ -27,6 +27,7 @@ from playground.runs.scenarios.scenario import (
 )
 from playground.runs.scenarios.single_fault import FAULT, ONLY_FAULT, with_fault, without_fault
 from playground.runs.steps.show import VALUE_PLACEHOLDER
+from playground.session.corrected_consumers import has_corrected_consumers, with_chosen_consumers
 from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import names_of, parse_step, write_step
 from playground.session.language.names import no_such
@@ -110,6 +111,9 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
     settings = replace_product_names(scenario.spec, settings)
     again = relative_settings(with_requested_services(scenario.spec, values_by_key(settings)), scenario.stated)
     spec = varied(scenario.spec, [*again, *without_fault(settings)], where)
+    if scenario.cluster and not has_corrected_consumers(scenario.spec):
+        stated = (*scenario.stated, *settings)
+        spec = with_chosen_consumers(spec, stated, is_earlier_file=scenario.keeps_consumers)
     _check(scenario, spec, where)
     lines = with_fault(scenario.lines, spec, settings, scenario.where)
     settle = scenario.expect.settle

@@ -104,6 +104,9 @@ class Machines:
         """
         return ()
 
+    def check_shorthands(self, service: ServiceSpec, asked: Table) -> None:
+        """Raise BadInput if other settings have given the service something that contradicts the shorthands `asked`."""
+
     def preset(self, preset: PresetSpec) -> Sequence[Save | Append | Trim]:
         """The writes that put this log on a disk before the first boot. Raises BadInput if there can be no such log."""
         raise BadInput("this kind of service does not support a preset log with terms")

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection, Iterator
 from typing import Any
 
+from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import CENTURY, COUNT, WHOLE
 from playground.session.plugin.spelling import Changes, Notation, Spelling
-from playground.systems.broker.idempotence import conflicts
+from playground.systems.broker import idempotence, rebalance_protocol
 from playground.systems.broker.settings import CLIENT_RANGES
 
 SYNONYMS = {
@@ -164,6 +166,11 @@ def completed(changes: Changes) -> dict[str, Any]:
     return {path: time for path, time in found.items() if path not in changes.values and time != changes.before(path)}
 
 
+def _conflicts(client: BrokerClientSettings, stated: Collection[str]) -> Iterator[str]:
+    yield from idempotence.conflicts(client, stated)
+    yield from rebalance_protocol.ignored_settings(client, stated)
+
+
 INSTEAD = {
     "broker.rack": "to configure racks, set zones=3",
     "broker.id node.id": 'to name the brokers, set nodes=["kafka-1", "kafka-2", "kafka-3"]',
@@ -209,5 +216,5 @@ SPELLING = Spelling(
     unmodelled=UNMODELLED,
     instead=INSTEAD,
     completed=completed,
-    conflicts=conflicts,
+    conflicts=_conflicts,
 )

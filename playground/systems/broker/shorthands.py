@@ -1,4 +1,4 @@
-"""The settings `consumers=N` and `topics=N`, which size the consumer group and what it reads."""
+"""The settings `consumers=N` and `topics=N`, which size the consumer group and what it reads, and its protocol."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from playground.io.ranges import CLIENTS, Range
 from playground.io.tables import Table
 from playground.session.language.names import next_name
 from playground.session.plugin.faults import write_list
+from playground.systems.broker import rebalance_protocol
 from playground.systems.broker.language.consumers import SPARE, settings_of, subscribed_topics
 from playground.systems.broker.workload import BrokerWorkload
 
@@ -19,19 +20,28 @@ if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
     from playground.session.workload import WorkloadSpec
 
-SHORTHANDS = ("consumers", "topics")
+SIZES = ("consumers", "topics")
+SHORTHANDS = (*SIZES, rebalance_protocol.KEY)
 CONSUMERS = Range(0, 50)
 TOPICS = Range(1, 20)
 
 
 def spelt_out(service: ServiceSpec, work: WorkloadSpec | None, clients: tuple[str, ...], asked: Table) -> Iterator[str]:
+    """Yield the settings that the shorthands in `asked` stand for. Raises BadInput."""
+    if rebalance_protocol.KEY in asked.values:
+        yield from rebalance_protocol.settings_for(service, asked)
+    if not asked.values.keys().isdisjoint(SIZES):
+        yield from _sized(service, work, clients, asked)
+
+
+def _sized(service: ServiceSpec, work: WorkloadSpec | None, clients: tuple[str, ...], asked: Table) -> Iterator[str]:
     """The first clients of the first group subscribe to all topics. Its other clients wait for `add consumer`."""
     assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
     groups = (settings_of(service, name).group_id for name in clients)
     group = next(filter(None, groups), "")
     topics = subscribed_topics(service, group) or service.settings.initial_topics
     if not (group and topics):
-        key = next(key for key in SHORTHANDS if key in asked.values)
+        key = next(key for key in SIZES if key in asked.values)
         raise asked.wrong(key, f'"{key}" needs a cluster whose settings have a consumer group and its topic')
 
     if "topics" in asked.values:

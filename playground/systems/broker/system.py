@@ -86,6 +86,7 @@ from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.narration.report import recovery_in, section_of
 from playground.systems.broker.narration.what_happened.narrator import BrokerNarrator
 from playground.systems.broker.production import PRODUCTION
+from playground.systems.broker.rebalance_protocol import refuse_contradiction
 from playground.systems.broker.safer_settings import caveats, cure
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
 from playground.systems.broker.shorthands import SHORTHANDS, spelt_out
@@ -140,6 +141,7 @@ class BrokerMachines(Machines):
     variables = VARIABLES  # The settings that the dashboard's "what if" form offers.
     shorthands = SHORTHANDS  # Names that stand for several settings.
     spelt_out = staticmethod(spelt_out)  # Expands the shorthands.
+    check_shorthands = staticmethod(refuse_contradiction)
     validate = staticmethod(check)
     implied = staticmethod(implied)  # Derives the settings that must change along with others.
 

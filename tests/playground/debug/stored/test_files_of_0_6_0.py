@@ -24,8 +24,6 @@ SCRIPTS = dict(re.findall(r"^\| (\S+\.chaos) .* \| ([0-9a-f]{16}) \|$", README, 
 SCENARIOS = dict(re.findall(r"^\| (\S+\.toml) .* \| ([0-9a-f]{16}) \|$", README, re.MULTILINE))
 FAILURES = dict(re.findall(r"^\| (\S+) \| a [^|]* \| `(.*)` \|", README, re.MULTILINE))
 IN_REAL_TIME = "failure-real-time.json"
-PIN = ("--set", "fault_edition=2")
-"""In overlap.chaos, a consumer rejoined during a batch. Release 1.4.0 corrects that, unless a script is pinned."""
 
 
 @pytest.fixture(autouse=True)
@@ -52,7 +50,7 @@ def test_a_recording_is_the_saved_run(file):
 @pytest.mark.slow
 @pytest.mark.parametrize("file", SCRIPTS)
 def test_a_chaos_script_keeps_its_digest(file):
-    ran = playground("run", file, *(PIN if file == "overlap.chaos" else ()))
+    ran = playground("run", file)
     assert (ran.code, f"digest {SCRIPTS[file]}" in ran.out) == (0, True), ran.both
 
 
@@ -82,7 +80,7 @@ def reports(file, *arguments):
 
 @pytest.mark.slow
 def test_the_report_of_a_script_keeps_its_fields_and_verdicts():
-    then, now = reports("run-report.json", "run", "overlap.chaos", *PIN)
+    then, now = reports("run-report.json", "run", "overlap.chaos")
     assert (now["digest"], now["verdict"]) == (then["digest"], then["verdict"])
     released, today = ({(check["name"], check["verdict"]) for check in report["checks"]} for report in (then, now))
     assert released <= today

@@ -53,9 +53,7 @@ def test_a_recording_is_the_saved_run(name):
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SCRIPTS)
 def test_a_chaos_script_keeps_its_digest_and_the_fields_of_its_report(name):
-    # In "moves", a consumer read on after its last commit. Release 1.4.0 corrects that, unless a script is pinned.
-    pin = ("--set", "fault_edition=2") if name == "moves" else ()
-    ran = playground("run", f"{name}.chaos", *pin, "--json", "-")
+    ran = playground("run", f"{name}.chaos", "--json", "-")
     assert ran.code == 0, ran.both
     report = json.loads(ran.out)
     assert report["digest"][:16] == SCRIPTS[name]

@@ -65,9 +65,7 @@ def test_a_recording_is_the_saved_run(name):
 @pytest.mark.parametrize("name", SCRIPTS)
 def test_a_chaos_script_keeps_its_digest_and_the_fields_of_its_report(name):
     source = "spin.toml" if name == "spin" else f"{name}.chaos"
-    # In "counts", a consumer rejoined during a batch. Release 1.4.0 corrects that, unless a script is pinned.
-    pin = ("--set", "fault_edition=2") if name == "counts" else ()
-    ran = playground("run", source, *pin, "--json", "-")
+    ran = playground("run", source, "--json", "-")
     assert ran.code == 0, ran.both
     report = json.loads(ran.out)
     assert report["digest"][:16] == SCRIPTS[name]
