@@ -115,3 +115,14 @@ async def test_a_small_screen_has_the_picture_above_the_caption_during_a_run_and
 @pytest.mark.parametrize("name", cases(slow=["split-votes"], long=names()[::5]))
 async def test_each_question_of_the_course_is_whole_beside_its_picture_on_a_small_screen(name):
     assert await torn_questions(LessonSession(Course(None, "en"), name)) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("hidden", ["brokers", "brokers table"])
+async def test_a_partition_without_a_leader_is_unavailable_and_not_empty(hidden):
+    setup = "wait 1s\ntopic create t --partitions 2\nwait 200ms\nproduce t k v --partition 0\nwait 200ms"
+    body = f"```setup\n{setup}\n```\n{hiding(hidden)}Look.\n"
+    async with reading(written(body, '[cluster]\nservices = ["broker"]\nnodes = 1\n')) as reader:
+        assert (reader.picture.count("empty"), "unavailable" in reader.picture) == (1, False)
+        await reader.type("kill n1")
+        assert ("empty" in reader.picture, "unavailable" in reader.picture) == (False, True)

@@ -149,7 +149,7 @@ class TopicPicture:
         offsets = range(max(start, end - room.width // (digits + 1)), end)
         for place, offset in enumerate(offsets):
             room.put(1 + place * (digits + 1), 0, f"{offset:>{digits}}", _look(room, offset < position))
-        used = 1 + len(offsets) * (digits + 1) if offsets else room.text(1, 0, "empty", colors.faint)
+        used = 1 + len(offsets) * (digits + 1) if offsets else _draw_no_records(room, partition)
         x = 1
         committed = group.committed.get(partition.key)
         if committed is not None and self._scene.shows("commit"):
@@ -169,7 +169,7 @@ class TopicPicture:
         while sum(cell_len(entry.words) + 1 for entry in records) > room.width:
             del records[0]
             room.text(0, 0, room.look.glyphs.ellipsis)
-        x = 1 if records else room.text(1, 0, "empty", room.colors.faint)
+        x = 1 if records else _draw_no_records(room, partition)
         styles = {
             "marker": ink(room.colors.bright, room.ground, bold=True),
             "aborted": ink(room.colors.ink, room.colors.vermilion),
@@ -248,6 +248,13 @@ class TopicPicture:
                 draw_carrier(wire, (wire.width - len(label) - 3) // 2, 0, label, "→" if is_answer else "←", flight)
                 draw_dim_chip(row, self._readers, 0, flight.target if is_answer else flight.source)
                 return
+
+
+def _draw_no_records(room: Canvas, partition: Partition) -> int:
+    """Explain why a row has no records, and return the columns used. Only a leader knows that a partition is empty."""
+    if partition.is_led:
+        return room.text(1, 0, "empty", room.colors.faint)
+    return room.text(1, 0, "unavailable", room.colors.vermilion)
 
 
 def _look(canvas: Canvas, is_read: bool) -> Style:
