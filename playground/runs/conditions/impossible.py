@@ -216,7 +216,10 @@ class _Examination(_Kinds):
         known, is_complete = self._words(gives, asked)
         if text in known:
             return
-        if is_complete:
+        if gives is NODE and isinstance(asked, Call) and text.isdecimal():
+            term = write_term(asked)
+            yield f'{term} returns nodes, not a number; to count them, write "count({term})"'
+        elif is_complete:
             there = f"; possible values: {', '.join(known)}" if known else ""
             hint = self._as_question(text) if gives is NODE and text not in self._nodes else ""
             yield f"{write_term(asked)} is never {brief(text)}{hint or _suggestion(text, known) or there}"

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from playground.io.problems import Problem
 from playground.session.language.names import IT, Names
 from playground.session.language.requests import as_node_shutdown, verb_of
+from playground.session.language.table import language
 from playground.session.language.values import Ask, InRole
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import load_system, system_of
@@ -117,9 +118,10 @@ def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:
             refusals = [system_of(candidate.kind).refuses(saying, candidate.name) for candidate in asked]
             return refusals[0] if refusals and all(refusals) else ""
         case InRole(role, service):
-            found = (system_of(candidate.kind).inspection for candidate in services if candidate.name == service)
+            found = [system_of(candidate.kind).inspection for candidate in services if candidate.name == service]
             roles = next(((*inspection.roles, *inspection.stand_ins) for inspection in found), (role,))
             there = f"; valid roles: {', '.join(roles)}" if roles else " because all of its servers are peers"
+            there += "".join(_selector_for(role, inspection.selectors) for inspection in found)
             problem = Problem(f"{service} has no {role}{there}", "", "unsupported", "role", role, service)
             return "" if role in roles else problem.message
         case _:
@@ -127,3 +129,11 @@ def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:
                 return ""
             owner = next((system for system in names() if saying.place in load_system(system).inspection.selectors), "")
             return f"{saying.place}() requires a {owner} service, but this cluster has none"
+
+
+def _selector_for(role: str, selectors: tuple[str, ...]) -> str:
+    """Suggest the one of `selectors` that finds this role within a part of the service; empty if there is none."""
+    for form in language().selectors:
+        if form.verb in selectors and form.verb.endswith(f"-{role}"):
+            return f'; did you mean {form.form}, as in "{form.example}"?'
+    return ""

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 
 from msgspec import Struct, field
 from msgspec.structs import replace
@@ -18,7 +18,7 @@ from playground.io.errors import BadInput
 from playground.runs.conditions.evaluation import Value, calls_in, explain, named
 from playground.runs.conditions.impossible import impossible
 from playground.session.failure import crash_handler
-from playground.session.language import write_condition
+from playground.session.language import write, write_condition
 from playground.session.language.conditions import Both, Call, Condition, Either, Negation, ValueComparison, Word, asks
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -34,6 +34,10 @@ from playground.teaching.lessons.wording import lacking, unmet, why_refused
 SAMPLE = 20_000
 """The longest time between two looks whether the truth has changed during a run, microseconds."""
 ANSWER = Call("answer", ())
+OUTCOMES = ("done", "failed", "unknown")
+LONGEST_REQUEST = "3min"
+"""The limit of a suggested wait, which exceeds Kafka's default `delivery.timeout.ms` of two minutes."""
+NO_OPTION = "no option is true"
 
 
 class Flaw(Struct):
@@ -130,15 +134,16 @@ class _Checker:
         self.came_true: defaultdict[int, set[str]] = defaultdict(set)
         self.dead_ends_seen: set[DeadEnd] = set()
         self.seed: int | None = None
+        self._flaws: dict[tuple[int, str], Flaw] = {}
 
-    def flaw(self, line: int, sentence: str) -> None:
+    def flaw(self, line: int, sentence: str, details: str = "") -> None:
+        """Record a flaw once for all seeds, with the `details` of the first seed that shows it."""
         self.proof.ok = False
-        flaw = next(
-            (candidate for candidate in self.proof.flaws if (candidate.line, candidate.sentence) == (line, sentence)),
-            None,
-        )
+        flaw = self._flaws.get((line, sentence))
         if flaw is None:
-            self.proof.flaws.append(flaw := Flaw(line, sentence, []))
+            flaw = Flaw(line, sentence + details, [])
+            self._flaws[line, sentence] = flaw
+            self.proof.flaws.append(flaw)
         if self.seed is not None and self.seed not in flaw.seeds:
             flaw.seeds.append(self.seed)
 
@@ -201,7 +206,7 @@ class _Checker:
     def _can_vary(self, line: int, condition: Condition, scene: Scene) -> bool:
         """A comparison with a value that cannot occur proves nothing."""
         if mistake := impossible(condition, scene.session, scene.names):
-            self.flaw(line, f"{write_condition(condition)}: {mistake}")
+            self.flaw(line, f"{write_condition(condition)}: {mistake}", _values_in([condition], scene))
         return not mistake
 
     def _go_on(self, player: LessonPlayer) -> None:
@@ -223,17 +228,21 @@ class _Checker:
             asked = bet.asked
             self.came_true[bet.page].update(bet.truths)
             self.see(
-                f"{asked.text} -> {' / '.join(option_of(asked, answer).text for answer in bet.truths) or 'nothing'}"
+                f"{asked.text} -> {' / '.join(option_of(asked, answer).text for answer in bet.truths) or NO_OPTION}"
             )
-            for condition in _asked_in(self.lesson.pages[bet.page]):
+            conditions = _asked_in(self.lesson.pages[bet.page])
+            for condition in conditions:
                 self._is_answerable(line, condition, scene)
             if len(bet.truths) != 1:
-                self.flaw(line, f'"{asked.text}" has {len(bet.truths)} right answers')
+                advice = _pending_request(scene) or _last_answer(scene)
+                sentence = f'"{asked.text}" has {len(bet.truths)} right answers'
+                self.flaw(line, sentence, _values_in(conditions, scene) + advice)
             elif bet.page in unchanged:
                 sentence = f'"{asked.text}" has the same answer before its run and all through it'
+                details = _values_in(conditions, scene) + _pending_request(scene)
                 if asked.options and option_of(asked, bet.truths[0]).condition is None:
-                    sentence += _instead_of_otherwise(earlier_answer, scene.value(ANSWER))
-                self.flaw(line, sentence)
+                    details += _instead_of_otherwise(earlier_answer, scene.value(ANSWER))
+                self.flaw(line, sentence, details)
 
     def _failures(self, scene: Scene) -> None:
         for claim in scene.failures:
@@ -297,11 +306,12 @@ class _Checker:
         outcomes = [(counter, self._try_counter(index, counter)) for counter in run.counters]
         futile = [counter for counter, found in outcomes if all(found[page] <= usual[page] for page in questions)]
         for page, asked in questions.items():
-            happened = " / ".join(option_of(asked, answer).text for answer in sorted(usual[page])) or "nothing"
+            happened = " / ".join(option_of(asked, answer).text for answer in sorted(usual[page]))
+            instead = f'; what happened is "{happened}"' if happened else ""
             for number, option in enumerate(asked.options, 1):
                 if str(number) in self.came_true[page]:
                     continue
-                sentence = f'"{option.text}" is true in no run; what happened is "{happened}"'
+                sentence = f'"{option.text}" is true in no run{instead}'
                 if futile:
                     self.flaw(futile[0].line, f"{sentence}, and this counter makes no other option true")
                 else:
@@ -316,7 +326,7 @@ class _Checker:
                 found = truths(asked, scene)
                 answers[page] = set(found)
                 self.came_true[page].update(found)
-                texts = " / ".join(option_of(asked, answer).text for answer in found) or "nothing"
+                texts = " / ".join(option_of(asked, answer).text for answer in found) or NO_OPTION
                 self.see(f"if {counter.text or f'line {counter.line} is played'} -> {texts}")
         return answers
 
@@ -341,9 +351,35 @@ class _Checker:
 def _instead_of_otherwise(before: Value, after: Value) -> str:
     """Advice for a right option that is `{otherwise}`, given the client's answer before the run and after it."""
     advice = "; replace {otherwise} with a condition that the run makes true"
-    if after != before and after in ("done", "failed", "unknown"):
+    if after != before and after in OUTCOMES:
         advice += f", such as {{answer() == {after}}}"
     return advice
+
+
+def _values_in(conditions: list[Condition], scene: Scene) -> str:
+    """Return a clause with the current value of each function that the conditions call; empty if none has one."""
+    values = []
+    for call in dict.fromkeys(call for condition in conditions for call in calls_in(condition)):
+        with suppress(BadInput):  # `_is_answerable` reports that.
+            values.append(explain(call, scene.session, named(scene.names)))
+    return f"; here {', '.join(values)}" if values else ""
+
+
+def _pending_request(scene: Scene) -> str:
+    """Return a clause on the newest request without a response, and on how to wait for it; empty if there is none."""
+    answers = scene.session.answers
+    answers.copy_outcomes_from(scene.session.world)
+    for request_id, ask in reversed(answers.requests.items()):
+        if answers.outcome(request_id) is None:
+            step = f"wait until answer({ask.client}) within {LONGEST_REQUEST}"
+            return f"; `{write(ask)}` is still pending, so end the run with `{step}`"
+    return ""
+
+
+def _last_answer(scene: Scene) -> str:
+    """Return a clause with a condition that is true of the newest request; empty if that has returned a value."""
+    answer = scene.value(ANSWER)
+    return f"; for the last request, {{answer() == {answer}}} is true" if answer in OUTCOMES else ""
 
 
 def _asked_by(goal: Goal) -> list[Condition]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from helpers.lesson_texts import AIM, ASK, COUNTER, ELECT, lesson
 
@@ -27,6 +29,47 @@ def test_the_condition_that_is_suggested_for_otherwise_makes_the_question_true()
     (flaw,) = prove(lesson(body), seeds=1).flaws
     suggested = flaw.sentence.partition("such as ")[2]
     assert prove(lesson(body.replace("{otherwise}", suggested)), seeds=1).ok
+
+
+BROKERS = '[cluster]\nnodes = 3\nservices = ["broker"]\n'
+TOPIC = "```setup\nwait 1s\ntopic create t --partitions 1 --replicas 3\nwait 1s\n```\nLook.\n"
+
+
+def test_a_question_without_a_true_option_gets_the_values_the_pending_request_and_a_wait_that_works() -> None:
+    question = "```predict\nStored?\n- yes {value(x) == 1}\n- no {answer() == unknown or answer() == failed}\n```\n"
+    body = f"{ELECT}{question}```run\nkill all\nput x 1\nwait 1ms\n```\n"
+    proof = prove(lesson(body))
+    (flaw,) = proof.flaws
+    request, wait = re.findall("`(.+?)`", flaw.sentence)
+    assert "put x 1" in request
+    assert "value(x) is " in flaw.sentence
+    assert "answer() is " in flaw.sentence
+    assert '"nothing"' not in proof.report()
+    assert prove(lesson(body.replace("wait 1ms", wait)), seeds=1).ok
+
+
+def test_a_question_without_a_true_option_gets_a_condition_that_is_true() -> None:
+    question = "```predict\nStored?\n- yes {value(x) == 1}\n- no {answer() == 7}\n```\n"
+    body = f"{ELECT}{question}```run\nkill all\nput x 1\nwait 5s\n```\n"
+    (flaw,) = prove(lesson(body), seeds=1).flaws
+    (suggested,) = re.findall(r"\{.+\}", flaw.sentence)
+    assert prove(lesson(body.replace("{answer() == 7}", suggested)), seeds=1).ok
+
+
+@pytest.mark.slow
+def test_nodes_that_are_compared_with_a_number_get_one_flaw_with_a_term_that_counts_them() -> None:
+    body = f"{TOPIC}```claim\nisr(t/0) == 3\n```\n"
+    (flaw,) = prove(lesson(body, BROKERS)).flaws
+    (suggested,) = re.findall('"(.+)"', flaw.sentence)
+    assert "isr(t/0) is n" in flaw.sentence
+    assert prove(lesson(body.replace("isr(t/0)", suggested), BROKERS), seeds=1).ok
+
+
+def test_a_role_that_only_a_partition_has_gets_the_selector_that_works() -> None:
+    body = f"{TOPIC}```run\nkill follower\n```\n"
+    with pytest.raises(BadInput, match=r"did you mean partition-follower\(TOPIC/N\)"):
+        lesson(body, BROKERS)
+    assert prove(lesson(body.replace("follower", "partition-follower(t/0)"), BROKERS), seeds=1).ok
 
 
 PLANTS = {
