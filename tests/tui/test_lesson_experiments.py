@@ -7,10 +7,12 @@ from itertools import groupby
 
 import pytest
 from helpers.screen.readers import written
+from helpers.tiers import cases
 
 from playground.io.errors import BadInput
 from playground.teaching.lessons.plain import converse
 from playground.teaching.lessons.player import is_step
+from tui.input.actions import add_consumer, consumers
 from tui.live.answer_line import answer_line
 from tui.live.lesson import LessonRun, LessonScript
 from tui.live.pace import Pace
@@ -80,6 +82,55 @@ def test_a_lost_write_counts_only_for_the_command_that_it_follows():
 def test_stopped_timers_are_named_when_an_election_is_due(line, is_said):
     with running(STOPPED, ELECTED) as run:
         assert ("stopped the election timers" in caption_after(run, line)) == is_said
+
+
+SPLIT = "partition n1 n2 c1 | n3\nwait 100ms"
+BEHIND = {
+    "ring": ("put seat free", "put seat Ada"),
+    "raft": ("put seat free", "put seat Ada"),
+    "paxos": ("put seat free", "put seat Ada"),
+    "keeper": ("create /seat free", "set /seat Ada"),
+}
+
+
+@pytest.mark.parametrize("system", cases(quick=["raft"], slow=["ring", "paxos", "keeper"]))
+def test_the_caption_names_the_replica_whose_value_has_changed_and_no_other(system):
+    first, second = BEHIND[system]
+    setup = f"wait 2s\n{first}\nwait 500ms\n{SPLIT}\nwait 2s\n{second}\nwait 2s"
+    with running(f'services = ["{system}"]\nnodes = 3', setup) as run:
+        assert "seat on n3 is now Ada." in caption_after(run, "heal") + caption_after(run, "wait 5s")
+
+
+@pytest.mark.parametrize(("fault", "repair"), [("kill n2", "restart n2"), ("pause n2", "resume n2")])
+def test_a_server_that_returns_with_the_value_it_had_is_no_change(fault, repair):
+    with running(STOPPED, f"{ELECTED}\nput x 1\nwait 200ms") as run:
+        assert caption_after(run, fault) == f"n2 is {'down' if 'kill' in fault else 'paused'}. n1 is still the leader."
+        assert "value" not in caption_after(run, repair)
+
+
+def test_a_leader_that_regains_its_majority_is_not_a_new_leader():
+    with running(STOPPED, f"{ELECTED}\nkill n2 n3\nwait 10ms") as run:
+        assert caption_after(run, "restart n2").startswith("n1 is still the leader")
+
+
+@pytest.mark.parametrize("system", cases(quick=["raft"], slow=["paxos", "keeper"]))
+def test_a_lost_quorum_is_stated_with_the_words_majority_and_server(system):
+    with running(f'services = ["{system}"]\nnodes = 5', "wait 2s") as run:
+        caption = caption_after(run, "kill n1 n2 n3")
+        assert "no majority (quorum): 2 of 5 servers available, 3 needed" in caption
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("producing", "workload"), [("produce t k v on shop\n", ""), ("", '\n[workload]\nclients = ["shop"]')]
+)
+def test_the_key_for_a_consumer_takes_the_producer_only_if_no_other_client_is_free(producing, workload):
+    cluster = f'services = ["broker"]\nnodes = 1\nclients = ["shop", "c1", "c2"]{workload}'
+    setup = f"wait 1s\ntopic create t\nwait 200ms\n{producing}consume t --group g on c1\nwait 200ms"
+    with running(cluster, setup) as run:
+        for expected in ({"c1", "c2"}, {"c1", "c2", "shop"}):
+            caption_after(run, add_consumer(run.session))
+            assert {consumer.name for consumer in consumers(run.session)} == expected
 
 
 def test_only_a_command_with_the_same_effect_stands_for_the_wanted_key():

@@ -6,13 +6,16 @@ A key that has no meaning now raises CannotNow.
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 from msgspec import Struct
 
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import free_name, welcomes
 from playground.session.language import parse, resolve, write
-from playground.session.language.values import SetLoad
+from playground.session.language.requests import verb_of
+from playground.session.language.values import Ask, SetLoad
 from playground.session.load import busy_clients, load_of
 from playground.session.plugin.inspection import Consumer
 from playground.session.plugin.registry import system_of
@@ -71,8 +74,26 @@ def takes_consumers(session: Session) -> bool:
 
 
 def add_consumer(session: Session) -> str:
-    """Let a free client machine join the consumer group."""
-    return _possible(session, "add consumer")
+    """Let a free client machine join the consumer group. A producer is chosen only if no other client is free."""
+    line = _possible(session, "add consumer")
+    usual = resolve(parse(line), session.world, session.spec, RandomStream(session.seed, "key"))
+    assert isinstance(usual, Ask), "A consumer is added by a request."
+    producers = _producers(session)
+    if usual.client not in producers:
+        return line
+
+    for client in session.spec.clients:
+        if client not in producers and session.world.node(client).up:
+            with suppress(CannotNow):
+                return _possible(session, f"{line} {client}")
+    return line
+
+
+def _producers(session: Session) -> set[str | None]:
+    """Return the clients that run a workload, or that a command has told to produce."""
+    requests = session.answers.requests.values()
+    senders = {ask.client for ask in requests if verb_of(ask.request) == "produce"}
+    return senders | {client for client, _ in busy_clients(session.spec)}
 
 
 def remove_consumer(session: Session, name: str = "") -> str:

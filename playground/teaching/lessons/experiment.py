@@ -17,20 +17,31 @@ from playground.figures.words.moves import FEW
 from playground.io.escaping import visible
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.session import Session
+from playground.status.causes import Reason
 from playground.status.holdings import Held, Move
+from playground.status.state import WHOLE, ServiceState
 from playground.status.timeline import Timeline
 from playground.status.values import Health, Status
 from playground.teaching.lessons.catalogue import Phrases
+from playground.teaching.lessons.stored_values import Values, changed_values, stored_values, with_absent_servers
 
 NEVER = 600 * SECOND
 """A lesson stops a timer by making it at least this long."""
+MOST_VALUES = 2
+"""A caption that would list more changed values than this lists none, since it must fit above the diagram."""
 
 
 class Snapshot(NamedTuple):
     """One service at one instant. The moves and the counts are those of the whole run."""
 
     status: Status
+    sentence: str
+    """The status as the caption states it."""
     leader: str
+    """The leader that works; empty if there is none."""
+    office: tuple[str, int]
+    """The newest server that acts as the leader, and its term, even if it has no majority."""
+    values: Values
     moves: Sequence[Move]
     lost_writes: int
     stale_reads: int
@@ -54,6 +65,8 @@ class Experiment:
         self._session = session
         self._monitor = monitor
         self._say = say
+        self._known_values: dict[str, Values] = {}
+        """By service: the values before the last command, including those of servers that were down by then."""
         self._before = self._baseline()
         self._has_begun = False
         """Whether the reader has acted. A first wait counts from its own beginning."""
@@ -83,7 +96,7 @@ class Experiment:
             now = self._snapshot(name)
             news += self._news(self._before.services[name], now)
             if now.status.health is Health.DOWN:
-                obstacles.append(now.status.sentence)
+                obstacles.append(now.sentence)
             obstacles += self._stopped_timers(self._session.timelines[name], now)
         if not news:
             news = [*self._changed_nodes(self._before), self._say("changed-nothing")]
@@ -91,15 +104,22 @@ class Experiment:
 
     def _baseline(self) -> Baseline:
         services = {name: self._snapshot(name) for name in self._monitor.services}
+        self._known_values = {name: snapshot.values for name, snapshot in services.items()}
         return Baseline(self._session.world.now, len(self._session.answers.requests), self._nodes(), services)
 
     def _snapshot(self, service: str) -> Snapshot:
         watched = self._monitor.services[service]
         balance = self._monitor.balance[service].fields()
         has_partitions = any(holding.kind is Held.LEADERS for holding in balance["holdings"])
+        state = watched.state()
+        status = watched.told()
+        leader = "" if has_partitions else state.leader  # Kafka's controller is not called a leader.
         return Snapshot(
-            status=watched.told(),
-            leader="" if has_partitions else watched.state().leader,  # Kafka's controller is not called a leader.
+            status=status,
+            sentence=self._lost_majority(state, status) or status.sentence,
+            leader=leader,
+            office=next(((holder.node, holder.term) for holder in state.leaders), ("", 0)),
+            values=with_absent_servers(stored_values(self._session, service), self._known_values.get(service, {})),
             moves=balance["moves"],
             lost_writes=watched.harm.lost,
             stale_reads=watched.harm.stale,
@@ -114,11 +134,27 @@ class Experiment:
 
     def _news(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
         yield from self._harm(before, now)
-        changes = [*self._new_leader(before, now), *self._moves(before, now)]
+        changes = [*self._new_leader(before, now), *self._moves(before, now), *self._values(before, now)]
         yield from changes
         is_all_said = bool(changes) and not now.status.episode
-        if now.status.sentence != before.status.sentence and not is_all_said:
-            yield now.status.sentence
+        if now.status.sentence == before.status.sentence or is_all_said:
+            return
+
+        changed_nodes = list(self._changed_nodes(self._before))
+        is_explained = now.status.health is Health.OK or (changed_nodes and now.status.health is not Health.DOWN)
+        if is_explained and now.leader and now.office == before.office:
+            yield from changed_nodes
+            yield self._say("same-leader", now.leader)  # The status has terms that the lesson may not have taught.
+        else:
+            yield now.sentence
+
+    def _lost_majority(self, state: ServiceState, status: Status) -> str:
+        """State in a beginner's terms that no majority of the servers is available; empty if that is not the cause."""
+        cause = state.causes[False].get(WHOLE)
+        if status.health is not Health.DOWN or cause is None or cause.reason is not Reason.NO_MAJORITY:
+            return ""
+        is_plain_majority = cause.total == len(state.servers.names) and cause.needed == cause.total // 2 + 1
+        return self._say("no-majority", cause.present, cause.total, cause.needed) if is_plain_majority else ""
 
     def _harm(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
         if now.lost_writes > before.lost_writes:
@@ -146,8 +182,26 @@ class Experiment:
                 yield self._say(f"node-{condition}", name)
 
     def _new_leader(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
-        if now.leader not in ("", before.leader):
+        if not now.leader or (now.leader, now.office) == (before.leader, before.office):
+            return
+        if now.office == before.office:
+            yield self._say("leader-works-again", now.leader)
+        elif now.leader == before.office[0]:
+            yield self._say("leader-elected-again", now.leader)
+        else:
             yield self._say("changed-leader", now.leader)
+
+    def _values(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
+        changes = changed_values(before.values, now.values)
+        if len(changes) > MOST_VALUES:
+            return
+        for (key, value), servers in changes.items():
+            if value is not None:
+                yield self._say("got-value", key, self._listed(servers), value)
+                continue
+            # A restarted server has no value until it has replayed its log, but it has lost nothing.
+            if stayed_up := [name for name in servers if self._before.nodes.get(name) != "down"]:
+                yield self._say("lost-value", key, self._listed(stayed_up))
 
     def _moves(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
         for moves in by_holding(move for move in now.moves if move not in before.moves):
