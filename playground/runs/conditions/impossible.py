@@ -218,7 +218,8 @@ class _Examination(_Kinds):
             return
         if gives is NODE and isinstance(asked, Call) and text.isdecimal():
             term = write_term(asked)
-            yield f'{term} returns nodes, not a number; to count them, write "count({term})"'
+            advice = f'to count them, write "count({term})"'
+            yield f"{term} returns nodes, not a number (possible values: {', '.join(known)}); {advice}"
         elif is_complete:
             there = f"; possible values: {', '.join(known)}" if known else ""
             hint = self._as_question(text) if gives is NODE and text not in self._nodes else ""
