@@ -10,13 +10,13 @@ EXAMPLE_STAYS = 2_000_000
 """No stale read of the same kind replaces an example for so long, so that a person can read it (us)."""
 
 TRACED_KEY = "fruit"
-"""The key of the dashboard's client panel. Only its stale reads and lost writes are recorded one by one."""
+"""The default key of the dashboard's client panel."""
 TRACED_PATH = f"/{TRACED_KEY}"
 """The same key in a system that has paths."""
 
 
 class TracedLoss(Record, frozen=True):
-    """A checker's finding that an acknowledged write of `TRACED_KEY` is lost."""
+    """A checker's finding that an acknowledged write of a traced key is lost."""
 
     at: int
     """When the checker found the loss (us)."""
@@ -76,13 +76,25 @@ class Harm(Struct):
     traced_losses: dict[str, TracedLoss] = field(default_factory=dict)
     """The writes of `TRACED_KEY` that are currently lost, by value."""
     traced_stale_reads: dict[tuple[str, int], str] = field(default_factory=dict)
-    """The stale reads of `TRACED_KEY`, by client and time of response: the value that each missed, or "" if unknown."""
-    traced_keys: tuple[str, ...] = (TRACED_KEY, TRACED_PATH)
-    """The keys that count as `TRACED_KEY`. A lesson's client panel can show another key."""
+    """The stale reads of `traced_keys`, by client and time of response: the value that each missed, or ""."""
+    traced_keys: set[object] = field(default_factory=lambda: {TRACED_KEY, TRACED_PATH})
+    """The keys whose stale reads and lost writes are recorded one by one, because the client panel may show them."""
+    other_losses: dict[object, dict[str, TracedLoss]] = field(default_factory=dict)
+    """Like `traced_losses`, for each other traced key that has had a loss."""
 
     def trace(self, key: str) -> None:
         """Trace this key too from now on, also in the form of a path."""
-        self.traced_keys = (*self.traced_keys, key, f"/{key}")
+        self.traced_keys.update((key, f"/{key}"))
+
+    def trace_request(self, request: Record) -> None:
+        """Trace the key or the path of a request that a user or a script has sent, if it has one."""
+        key = getattr(request, "key", None) or getattr(request, "path", None)
+        if isinstance(key, str):
+            self.traced_keys.add(key)
+
+    def losses_of(self, key: object) -> dict[str, TracedLoss]:
+        """Return the writes of a traced key that are currently lost, by value."""
+        return self.traced_losses if key in (TRACED_KEY, TRACED_PATH) else self.other_losses.get(key, {})
 
     def lose(self, count: int, cause: str, *nodes: str) -> None:
         """So many more writes are lost."""
@@ -93,13 +105,14 @@ class Harm(Struct):
 
     def trace_loss(self, key: object, value: str, at: int) -> None:
         """Record which write the latest call of `lose` was about, if its key is traced."""
-        if key in self.traced_keys:
+        if key in (TRACED_KEY, TRACED_PATH):
             self.traced_losses[value] = TracedLoss(at, self.cause)
+        elif key in self.traced_keys:
+            self.other_losses.setdefault(key, {})[value] = TracedLoss(at, self.cause)
 
     def trace_recovery(self, key: object, value: str) -> None:
         """Record that a lost write is back, if its key is traced."""
-        if key in self.traced_keys:
-            self.traced_losses.pop(value, None)
+        self.losses_of(key).pop(value, None)
 
     def trace_stale_read(self, key: object, client: str, at: int, missed: str = "") -> None:
         """Record that the response which `client` received at the instant `at` was stale, if its key is traced."""

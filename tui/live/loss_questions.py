@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from algorithms.units import SECOND
+from playground.session.plugin.client_panel import KEY
 from tui.live.last_fault import last_fault
 from tui.live.live import LiveRun
 from tui.live.responses import Responses, Verdict
@@ -22,7 +23,7 @@ def loss_questions(run: LiveRun, services: Sequence[str]) -> Iterator[Question]:
         watched = run.monitor.services[service]
         if not (responses.columns[service].has_acks and watched.harm.lost and watched.losses.found_at):
             continue
-        settings = [write.operation.setting for write in responses.of((service,)) if write.verdict is Verdict.LOST]
+        settings = _settings_of_lost_writes(run, service)
         settings.append(f"acks={getattr(run.session.timelines[service].spec.client, 'acks', 'all')}")
         weaker = next((setting for setting in settings if setting != SAFEST), None)
         if weaker is None:
@@ -40,3 +41,10 @@ def loss_questions(run: LiveRun, services: Sequence[str]) -> Iterator[Question]:
             watch_for=lost_at - fault.at + AFTER_LOSS,
             fault=fault,
         )
+
+
+def _settings_of_lost_writes(run: LiveRun, service: str) -> list[str]:
+    """Return the setting, such as `acks=1`, of each of the user's writes that the service has lost."""
+    keys = (KEY, *map(str, run.monitor.services[service].harm.other_losses))
+    writes = (write for key in keys for write in Responses(run, key).of((service,)))
+    return [write.operation.setting for write in writes if write.verdict is Verdict.LOST]

@@ -172,7 +172,7 @@ def _missed_write(responses: Responses, read: Response) -> str:
 
 def _why_missed(responses: Responses, read: Response) -> str:
     """Return a clause on why a read that is not stale does not show an acknowledged write."""
-    loss = responses.run.monitor.services[read.service].harm.traced_losses.get(read.detail)
+    loss = responses.losses(read.service).get(read.detail)
     if loss is not None and loss.at <= read.sent_at:
         return "that write had been lost"
     column = responses.columns[read.service]

@@ -6,12 +6,12 @@ request of a client, which usually goes to several services at the same instant.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import IntEnum
 from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import Failed, Record, Unknown
-from playground.checks.harm import Harm
+from playground.checks.harm import Harm, TracedLoss
 from playground.session.plugin.client_panel import KEY, Operation, PanelColumn, column_of
 from tui.capture.sent_requests import Reach
 from tui.live.live import LiveRun
@@ -101,11 +101,16 @@ class Row(NamedTuple):
 
 
 class Responses:
-    """Reads the panel's requests from one run."""
+    """Reads the requests for one key from one run.
 
-    def __init__(self, run: LiveRun, key: str = KEY) -> None:
+    A broker's read names a partition and no key. `keys_sent` has the key for which the panel sent a request, by the
+    request's number and time, so that such a read does not count for the other keys of its partition.
+    """
+
+    def __init__(self, run: LiveRun, key: str = KEY, keys_sent: Mapping[tuple[int, int], str] | None = None) -> None:
         self.run = run
         self.key = key
+        self._keys_sent = {} if keys_sent is None else keys_sent
         session = run.session
         columns = {spec.name: column_of(session.world, spec, key) for spec in session.spec.services}
         self.columns: dict[str, PanelColumn] = {name: column for name, column in columns.items() if column is not None}
@@ -120,9 +125,17 @@ class Responses:
         """Return those of the services that have a column."""
         return [service for service in services if service in self.columns]
 
+    def able_to_store(self, services: Iterable[str]) -> list[str]:
+        """Return those of the services that have a column, and for which the key is valid."""
+        return [service for service in self.with_columns(services) if not self.columns[service].why_unusable()]
+
+    def losses(self, service: str) -> dict[str, TracedLoss]:
+        """Return the acknowledged writes of the key that the service has lost, by value."""
+        return self.run.monitor.services[service].harm.losses_of(self.key)
+
     def read_commands(self, services: Sequence[str], client: str) -> dict[str, str]:
         """Return the command with which the client reads the value, for each service that can store one now."""
-        commands = {service: self.columns[service].read_command_for(client) for service in services}
+        commands = {service: self.columns[service].read_command_for(client) for service in self.able_to_store(services)}
         return {service: command for service, command in commands.items() if command}
 
     def all_rows(self) -> list[Row]:
@@ -147,7 +160,7 @@ class Responses:
         for service in services:
             own = [response for response in received if response.service == service]
             can_be_behind = service in self.columns and bool(self.columns[service].why_behind())
-            responses += _with_verdicts(own, self.run.monitor.services[service].harm, can_be_behind)
+            responses += _with_verdicts(own, self.run.monitor.services[service].harm, can_be_behind, self.key)
         return sorted(responses, key=lambda response: response.number)
 
     def cause_of(self, response: Response) -> Cause | None:
@@ -172,12 +185,15 @@ class Responses:
         for number, (request_id, ask) in enumerate(answers.requests.items()):
             if request_id not in self._operations or ask.service is None or ask.service not in services:
                 continue
+            sent_at = session.interventions[places[request_id]].at
+            if self._keys_sent.get((number, sent_at), self.key) != self.key:
+                continue
             response = Response(
                 number=number,
                 service=ask.service,
                 client=ask.client or "",
                 operation=self._operations[request_id],
-                sent_at=session.interventions[places[request_id]].at,
+                sent_at=sent_at,
                 ended_at=sent.ended_at.get(request_id),
                 reach=sent.reach.get(request_id),
                 verdict=Verdict.WAITING,
@@ -234,11 +250,13 @@ def _with_outcome(response: Response, outcome: Record, column: PanelColumn) -> R
     return response._replace(verdict=Verdict.TIMED_OUT if has_timed_out else Verdict.UNKNOWN, detail=outcome.reason)
 
 
-def _with_verdicts(responses: Sequence[Response], harm: Harm, can_be_behind: bool = False) -> list[Response]:
+def _with_verdicts(
+    responses: Sequence[Response], harm: Harm, can_be_behind: bool = False, key: str = KEY
+) -> list[Response]:
     """Add the findings of one service's checkers to its responses."""
     writes = [response for response in responses if response.was_acknowledged]
     causes = {}
-    for value, loss in harm.traced_losses.items():
+    for value, loss in harm.losses_of(key).items():
         # A typed value can repeat. The finding is then about the last write of it before the loss.
         candidates = [write for write in writes if write.operation.written == value and write.sent_at <= loss.at]
         if candidates:

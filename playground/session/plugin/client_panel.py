@@ -13,19 +13,20 @@ from algorithms import kv
 from algorithms.machine import Ok, Record
 from nodes.world import World
 from playground.checks.harm import TRACED_KEY
+from playground.session.language.quoting import write_key
 from playground.session.language.values import Ask
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ServiceSpec
 
 KEY = TRACED_KEY
-"""The key that the panel writes and reads."""
+"""The key that the panel writes and reads, until the user or a lesson chooses another."""
 
 Acks = Literal["all", "1"]
 """The producer settings between which the user can switch."""
 
 
 class Operation(NamedTuple):
-    """A read or a write of `KEY`."""
+    """A read or a write of the column's key."""
 
     written: str | None = None
     """The value that it writes; None for a read."""
@@ -34,12 +35,29 @@ class Operation(NamedTuple):
 
 
 class Replica(NamedTuple):
-    """One value of `KEY` on a running server."""
+    """One value of the column's key on a running server."""
 
     server: str
     value: str
     state: str = ""
     """Why the value is provisional, such as `hint` or `uncommitted`; empty for the server's regular value."""
+
+
+class Placement(NamedTuple):
+    """Where a service puts a key, whether or not the key has been written."""
+
+    replicas: tuple[str, ...]
+    """The servers that are responsible for the key, including those that are down."""
+    incoming: tuple[str, ...] = ()
+    """The servers that become replicas when the move in progress ends."""
+    outgoing: tuple[str, ...] = ()
+    """The replicas that are then removed."""
+    partition: str = ""
+    """The key's partition as commands name it, such as `orders/2`; empty if the service has no partitions."""
+    label: str = ""
+    """The same partition as the tile names it, such as `p2`."""
+    leader: str = ""
+    """The partition's leader according to the newest metadata; empty if it has none."""
 
 
 class PanelColumn:
@@ -50,7 +68,7 @@ class PanelColumn:
     """
 
     key = KEY
-    """The key that the column shows. A lesson can choose another."""
+    """The key that the column shows. It can be any text, so commands must quote it."""
     needs_majority = False
     """Whether a request can only succeed if its client reaches a majority of the voters."""
     has_acks = False
@@ -62,18 +80,18 @@ class PanelColumn:
 
     def write_command(self, value: str, acks: Acks) -> str:
         """Return the command that writes `value`, without service and client; "" if there is none at the moment."""
-        return f"put {self.key} {value}"
+        return f"put {write_key(self.key)} {write_key(value)}"
 
     def read_command(self) -> str:
         """Return the command that reads the latest value, in the same form."""
-        return f"get {self.key}"
+        return f"get {write_key(self.key)}"
 
     def read_command_for(self, client: str) -> str:
         """Return the command with which this client reads the latest value that it can see."""
         return self.read_command()
 
     def operation(self, ask: Ask) -> Operation | None:
-        """Classify a request that was sent to the service. Return None unless it reads or writes `KEY`."""
+        """Classify a request that was sent to the service. Return None unless it reads or writes the key."""
         match ask.request:
             case kv.Put(key, value) if key == self.key:
                 return Operation(kv.text_of(value))
@@ -99,11 +117,19 @@ class PanelColumn:
         """Return the servers of the key's shard, starting with its leader; none if the service has no such shards."""
         return ()
 
+    def placement(self) -> Placement | None:
+        """Return where the key belongs now; None if that is unknown, or if every key belongs on the same servers."""
+        return None
+
     def timeout(self, client: str) -> int | None:
         """Return the time after which the client abandons a write (us), or None if there is no such limit."""
         return getattr(self.spec.client_settings(client), "request_timeout", None)
 
     # The remaining methods return a clause that follows a colon, or "" if the system has nothing to add.
+
+    def why_unusable(self) -> str:
+        """State why the service cannot store this key; "" if it can."""
+        return ""
 
     def why_acknowledged(self, operation: Operation) -> str:
         """State what an acknowledgement of this write guarantees."""

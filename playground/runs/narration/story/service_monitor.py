@@ -148,8 +148,10 @@ class ServiceMonitor:
             self.requests.add(request)
             if balance := self._monitor.balance.get(self._name):
                 balance.take_request(request, seen)
-        if type(seen) is Turn and type(seen.event) is Asked and not self.meter.is_request(seen.event.command):
-            self._monitor.episode.note_action(seen.at)
+        if type(seen) is Turn and type(seen.event) is Asked:
+            self.harm.trace_request(seen.event.command)
+            if not self.meter.is_request(seen.event.command):
+                self._monitor.episode.note_action(seen.at)
         new_stale_reads = self.meter.stale_reads - stale
         if new_stale_reads and type(seen) is Turn and not self.harm.counts_reads:
             for _ in range(new_stale_reads):

@@ -12,9 +12,9 @@ from algorithms.broker.errors import Error
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import Failed, Record
 from nodes.world import World
-from playground.session.language.quoting import quote
+from playground.session.language.quoting import quote, write_key
 from playground.session.language.values import Ask
-from playground.session.plugin.client_panel import Acks, Operation, PanelColumn, Replica
+from playground.session.plugin.client_panel import Acks, Operation, PanelColumn, Placement, Replica
 from playground.session.spec import ServiceSpec
 from playground.systems.broker import lookup
 
@@ -43,7 +43,7 @@ class BrokerColumn(PanelColumn):
         partition = self._partition()
         if partition is None:
             return ""
-        return f"produce {quote(partition.topic)} {self.key} {value} --acks {acks}"
+        return f"produce {quote(partition.topic)} {write_key(self.key)} {write_key(value)} --acks {acks}"
 
     def read_command(self) -> str:
         return self._read_command(self._logs())
@@ -102,6 +102,23 @@ class BrokerColumn(PanelColumn):
         leading = partition and lookup.leading_replica(self.world, self.spec.name, partition)
         logs = self._logs()
         return tuple(sorted(logs, key=lambda name: logs[name] is not leading)) if leading else ()
+
+    def placement(self) -> Placement | None:
+        partition = self._partition()
+        image = lookup.newest_image(self.world, self.spec.name)
+        if partition is None or image is None or partition not in image.partitions:
+            return None
+        record = image.partitions[partition]
+        name = f"{partition.topic}/{partition.partition}"
+        has_one_topic = sum(topic not in INTERNAL for topic in image.topics) == 1
+        return Placement(
+            replicas=tuple(broker for broker in record.replicas if broker not in record.adding),
+            incoming=tuple(record.adding),
+            outgoing=tuple(record.removing),
+            partition=name,
+            label=f"p{partition.partition}" if has_one_topic else name,
+            leader=record.leader,
+        )
 
     def timeout(self, client: str) -> int:
         return self._client_settings(client).delivery_timeout

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from algorithms.keeper.commands import Create, GetData, SetData
 from algorithms.keeper.errors import Error
+from algorithms.keeper.tree.paths import why_not
 from algorithms.machine import Failed, Record
+from playground.session.language.quoting import write_key, write_place
 from playground.session.language.values import Ask
 from playground.session.plugin.client_panel import Acks, Operation, PanelColumn, Replica
 from playground.systems.keeper.lookup import servers
@@ -21,7 +23,7 @@ class KeeperColumn(PanelColumn):
 
     def write_command(self, value: str, acks: Acks) -> str:
         verb = "set" if self.replicas() else "create"
-        return f"{verb} {self._path} {value}"
+        return f"{verb} {self._path} {write_key(value)}"
 
     def read_command(self) -> str:
         return f"get {self._path}"
@@ -43,6 +45,13 @@ class KeeperColumn(PanelColumn):
     def replicas(self) -> list[Replica]:
         znodes = {name: state.tree.get(self._path) for name, state in servers(self.world, self.spec.name).items()}
         return [Replica(name, znode.data) for name, znode in znodes.items() if znode is not None]
+
+    def why_unusable(self) -> str:
+        if "/" in self.key or why_not(self._path):
+            return "it is not a valid name for a znode"
+        if write_place(self._path) != self._path:
+            return "a path in a command cannot have spaces, quotes or unpaired brackets, or end with , or ;"
+        return ""
 
     def why_acknowledged(self, operation: Operation) -> str:
         return "a majority of the servers stored it"

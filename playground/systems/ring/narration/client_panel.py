@@ -6,10 +6,11 @@ from algorithms import kv
 from algorithms.machine import Record
 from algorithms.ring.commands import Found
 from algorithms.ring.settings import RingSettings
+from algorithms.ring.table import placement
 from algorithms.ring.versions import Versions, live_values
-from playground.session.plugin.client_panel import Operation, PanelColumn, Replica
+from playground.session.plugin.client_panel import Operation, PanelColumn, Placement, Replica
 from playground.systems.ring.checks.translator import plain
-from playground.systems.ring.lookup import servers
+from playground.systems.ring.lookup import servers, table
 
 
 class RingColumn(PanelColumn):
@@ -33,6 +34,17 @@ class RingColumn(PanelColumn):
                 if (hint := state.hints.get(target, self.key)) is not None:
                     replicas += _replicas_in(name, hint.versions, "hint")
         return replicas
+
+    def placement(self) -> Placement | None:
+        ring = table(self.world, self.spec.name)
+        if ring is None:
+            return None
+        settings = self._settings
+        replicas = placement(ring.members, settings).homes(self.key, settings.n)
+        future = placement(ring.goal, settings).homes(self.key, settings.n)
+        incoming = tuple(name for name in future if name not in replicas)
+        outgoing = tuple(name for name in replicas if name not in future)
+        return Placement(tuple(replicas), incoming, outgoing)
 
     def why_acknowledged(self, operation: Operation) -> str:
         if self._settings.sloppy_quorum:
