@@ -79,9 +79,15 @@ class TileCamera:
         hidden: frozenset[Detail] = frozenset(),
         replicas: Replicas | None = None,
         result: RunResult | None = None,
+        services: tuple[str, ...] = (),
     ) -> None:
-        """With the `result` of the run, the tiles show lost writes and stale reads, and there is an impact table."""
+        """Paint a tile for each of the `services`, or else for all.
+
+        With the `result` of the run, the tiles show lost writes and stale reads, and there is an impact table.
+        """
         self._run = Replay(recording.spec, recording.seed, observers)
+        services = services or self._run.watched
+        self._run.watched = services
         self._result = result
         if result is None:
             self._run.stop_checking()
@@ -89,7 +95,6 @@ class TileCamera:
         self._since = since
         self._span = max(1, recording.until - since)
         self._most = most
-        services = self._run.watched
         self._view = Viewpoint(services, hidden=hidden, replicas=replicas)
         self._board = Board()
         size = (48, 21) if len(services) < 3 else (40, 21)
@@ -139,7 +144,7 @@ class TileCamera:
         seconds = FRAME
         while not (speed := run.tempo(FRAME).speed):
             seconds += FRAME
-        is_lively = any(monitor.latest.episode for monitor in run.monitor.services.values())
+        is_lively = any(run.monitor.services[service].latest.episode for service in run.watched)
         self._due = run.now + (max(1, round(FRAME * speed * 1e6)) if is_lively else self._calm)
         self._beats.append((run.now, min(LONGEST_HOLD, max(seconds, FRAME if is_lively else CALM_FRAME))))
 

@@ -229,7 +229,8 @@ class Tools:
             output.write(html.encode())
             return saved(path, f"saved: open {as_argument(path)} in a browser")
 
-        return self._controls.jobs.work_out("exporting the page", partial(page, runs, "A session on the screen"), write)
+        export = partial(page, runs, "A session on the screen", tiles=self._controls.view.viewpoint.tiles)
+        return self._controls.jobs.work_out("exporting the page", export, write)
 
     # ------------------------------------------------------------ the clipboard
 

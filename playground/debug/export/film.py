@@ -8,7 +8,7 @@ are kept, so that a page stays small enough to mail. Times are microseconds.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 from typing import Any, TypeVar
@@ -24,7 +24,7 @@ from playground.debug.replicas import Replicas
 from playground.io.escaping import brief
 from playground.runs.playing.result import RunResult
 from playground.session.events.log import merged
-from playground.session.events.log_line import LogLine
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.run_log import RunLog, together, violations
 from playground.session.events.sentences import is_routine, repeats, sentence
 from playground.session.recording import Recording
@@ -86,6 +86,7 @@ class _Camera:
         hidden: frozenset[Detail],
         replicas: Replicas | None,
         result: RunResult | None,
+        tiles: tuple[str, ...],
     ) -> None:
         from tui.filming.tiles import TileCamera  # The screen's painters are loaded only when a page is made.
 
@@ -104,7 +105,7 @@ class _Camera:
         """The services that had a turn since their last sample, with the nodes that have just explained a decision."""
         self._is_disturbed = True
         observers = self.log, Watch(self._observe, tap=self._tap)
-        self.tiles = TileCamera(recording, since, most_tiles, observers, hidden, replicas, result)
+        self.tiles = TileCamera(recording, since, most_tiles, observers, hidden, replicas, result, tiles)
         self.session = self.tiles.session
         self.log.commands = self.session.interventions
 
@@ -213,14 +214,17 @@ def film(
     hidden: frozenset[Detail] = frozenset(),
     replicas: Replicas | None = None,
     result: RunResult | None = None,
+    tiles: tuple[str, ...] = (),
 ) -> dict[str, Any]:
     """Return the run from the instant `since` on as JSON, with an event for each violation that the `checks` found.
 
-    With the `result` of the run, it includes the impact table.
+    With the `result` of the run, it includes the impact table. `tiles` limits the tiles to these services.
     """
+    checks = list(checks)
+    expected = {(check.service, check.rule) for check in checks if check.is_expected_failure}
     since = min(since, recording.until)
     until = recording.until
-    camera = _Camera(recording, since, most_tiles, hidden, replicas, result)
+    camera = _Camera(recording, since, most_tiles, hidden, replicas, result, tiles)
     camera.play()
     lines = merged(line for line in camera.log.lines if not is_routine(line))
     events = [event for event in together(lines, _violations_up_to(checks, until)) if event.at >= since]
@@ -238,7 +242,7 @@ def film(
         "links": camera.links.packed(),
         "services": services,
         "board": camera.tiles.packed(),
-        "events": [_event(event) for event in kept_events],
+        "events": [_event(event, expected) for event in kept_events],
         "omitted": {"messages": len(messages) - len(kept_messages), "events": len(events) - len(kept_events)},
     }
 
@@ -291,6 +295,9 @@ def _columns(messages: list[_Message]) -> dict[str, Any]:
     }
 
 
-def _event(line: LogLine) -> tuple[Any, ...]:
+def _event(line: LogLine, expected: Collection[tuple[str, str]]) -> tuple[Any, ...]:
+    """Pack an event. `expected` has the service and the rule of each check that the scenario allows to fail."""
     text = brief(sentence(line), LONGEST) + repeats(line)
-    return line.at, line.sort.value, line.loud, line.service, line.node, text, brief(line.source, LONGEST)
+    source = brief(line.source, LONGEST)
+    is_expected = line.sort is Sort.WRONG and (line.service, line.rule) in expected
+    return line.at, line.sort.value, line.loud, line.service, line.node, text, source, is_expected

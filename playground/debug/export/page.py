@@ -7,6 +7,7 @@ from itertools import zip_longest
 from typing import Any, NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from playground.checks.verdict import CheckResult
 from playground.debug.export.film import MOST_TILES_OF_A_CLIP, film
@@ -18,6 +19,7 @@ from playground.debug.travel.sharing import as_line
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible, visible_json, visible_lines
 from playground.io.pages import render, source
+from playground.runs.playing.background import in_background
 from playground.runs.playing.evidence import earned
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
@@ -40,11 +42,14 @@ def page(
     title: str,
     diverged: Mapping[str, Sequence[str]] | None = None,
     saved: Mapping[str, Origin] | None = None,
+    tiles: tuple[str, ...] = (),
 ) -> str:
     """The HTML of a page that plays runs and shows their verdicts. Several runs are branches, by name.
 
     For each that has `diverged`, it first shows the lines of its `whole_account`. A run ends at its last step,
     before the final checks. For a recording, that takes the origin with which it was `saved`.
+
+    The services in `tiles` get a tile. By default, these are the ones that the run's brief report covers.
     """
     diverged = diverged or {}
     saved = saved or {}
@@ -55,7 +60,8 @@ def page(
         try:
             with with_bug(run.plant if isinstance(run, Recording) else None):
                 recording, steps, result, checks, origin = _checked(run, saved.get(name))
-                played_film = film(steps, checks, result=result)
+                foreground = (service.name for service in steps.spec.services if service.name not in result.background)
+                played_film = film(steps, checks, result=result, tiles=tiles or tuple(foreground))
         except BadInput:
             if name not in diverged:
                 raise
@@ -135,7 +141,9 @@ def _checked(run: Recording | Scenario, saved: Origin | None) -> _CheckedRun:
                 running.recording, running.recording_before_settling, result, list(result.checks), origin
             )
         checks = of_the_systems(result.checks)
-        steps = Ending.of_recording(run, saved).recording
+        ending = Ending.of_recording(run, saved)
+        steps = ending.recording
+        result = replace(result, background=in_background(ending.scenario, steps.interventions, checks))
         return _CheckedRun(run, steps, result, checks, notes.origin(running, result, checks))
 
 

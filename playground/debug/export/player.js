@@ -9,12 +9,13 @@
   const CROSS = "M-4-6l4 4 4-4 2 2-4 4 4 4-2 2-4-4-4 4-2-2 4-4-4-4z";
   const HARM = { down: "▼", trouble: "▼", wrong: "✗" };
   const TICKS = { ...HARM, up: "▲", healed: "▲" };
-  const SIGNS = { pass: "✓", fail: "✗", expected: "✗", unknown: "?" };
+  const SIGNS = { pass: "✓", fail: "✗", expected: "!", unknown: "?" };
   const OUT = ["down", "paused", "off"];
   const LONG_FLIGHT = 100000;
   const MOST_DRAWN = 200; // Messages on the map.
   const FEW_KINDS = 6; // Of more kinds of messages, the legend has those of the moment.
   const WIDEST_CELL = 13; // Pixels.
+  const NARROWEST_CELL = 7; // Pixels. The tiles shrink no further to make room for the impact table.
   const AROUND = 40; // Events before and after the present one.
 
   const { DARK, Screen, readCells, unpack } = globalThis.playgroundCells;
@@ -55,7 +56,7 @@
         </div>
       </div>
     </div>
-    <div class="dim">▼ fault · ▲ repair · ✗ violation · | other important event.
+    <div class="dim">▼ fault · ▲ repair · ✗ violation · ! expected anomaly · | other important event.
       <span class="hint"></span> <span class="omitted"></span>
       <div class="keys">Keys: space play · ← → event · p n important event · Home End · - + speed · m tiles or map ·
         s service · b branch</div></div>
@@ -116,7 +117,10 @@
   }
 
   function readBranch(branch) {
-    const event = ([at, sort, loud, service, node, text, source]) => ({ at, sort, loud, service, node, text, source });
+    const event = ([at, sort, loud, service, node, text, source, isExpected]) => {
+      const tone = isExpected ? "expected" : sort in HARM ? "harm" : "";
+      return { at, sort, loud, service, node, text, source, tone };
+    };
     return {
       ...branch,
       links: readTrack(branch.links),
@@ -166,8 +170,9 @@
   function verdictOf(checks) {
     const having = (verdict) => checks.filter((each) => each[1] === verdict).map(([name]) => name).join(", ");
     if (having("fail")) return ["fail", `violated: ${having("fail")}`];
-    if (having("expected")) return ["expected", `violated, as this scenario expects: ${having("expected")}`];
-    if (having("unknown")) return ["unknown", `no violation; undecided: ${having("unknown")}`];
+    const anomalies = having("expected") && `, with expected anomalies in ${having("expected")}`;
+    if (having("unknown")) return ["unknown", `${anomalies ? "" : "no violation; "}undecided: ${having("unknown")}${anomalies}`];
+    if (anomalies) return ["pass", `passed${anomalies}`];
     return ["pass", `all ${checks.length} checks pass`];
   }
 
@@ -181,11 +186,12 @@
       this.element = html("div", { class: "screen" }, this.screen.canvas);
     }
 
-    show(at) {
+    /** `cell` is the greatest width of a character, in pixels. */
+    show(at, cell) {
       const { name, size: [columns], pictures } = this.reel;
       const { rows, words } = valueAt(pictures, at) ?? pictures[0].value;
       const { canvas } = this.screen;
-      if (!this.screen.show(rows, columns, Math.min(WIDEST_CELL * columns, this.element.clientWidth))) return;
+      if (!this.screen.show(rows, columns, Math.min(cell * columns, this.element.clientWidth))) return;
       canvas.textContent = canvas.ariaLabel = name ? `${name}: ${words}` : "The machines";
     }
   }
@@ -197,7 +203,9 @@
       root.innerHTML = SKELETON;
       this.root = root;
       this.branches = branches.map(readBranch);
-      this.now = 0;
+      // Before the first action, the servers are only starting.
+      this.now = this.branches[0].board.impact?.actions[0]?.at ?? 0;
+      this.cell = WIDEST_CELL;
       this.frame = 0; // The request for the next picture; 0 while paused.
       this.part("title").textContent = title;
       const pace = (speed) => (speed < 1 ? `${1 / speed} times slower` : `${speed} × real time`);
@@ -236,7 +244,7 @@
       this.screens = [...tiles, ...strips];
       this.part("tiles").replaceChildren(...tiles.map((each) => each.element));
       this.part("strips").replaceChildren(...strips.map((each) => each.element));
-      this.part("board").dataset.tiles = tiles.length;
+      this.part("board").dataset.tiles = tiles.length > 3 ? "many" : tiles.length;
       this.drawVerdict();
       this.drawImpact();
       this.chooseService(Math.max(0, names.indexOf(this.service?.name)));
@@ -286,8 +294,12 @@
         if (at) this.seek(Number(at));
         if (detail && target.matches("button")) this.root.focus({ preventScroll: true }); // Space should play next.
       });
-      const repaint = () => this.screens.forEach((each) => each.show(this.now));
+      const repaint = () => {
+        this.cell = this.fittingCell();
+        this.screens.forEach((each) => each.show(this.now, this.cell));
+      };
       new ResizeObserver(() => requestAnimationFrame(repaint)).observe(this.root);
+      addEventListener("resize", repaint);
       DARK.addEventListener("change", repaint);
       const timeline = this.part("timeline");
       timeline.onpointerdown = timeline.onpointermove = (event) => {
@@ -296,6 +308,20 @@
         const [{ left, width }, { since, until }] = [timeline.getBoundingClientRect(), this.branch];
         this.seek(Math.round(since + ((event.clientX - left) / width) * (until - since)));
       };
+    }
+
+    /** The width of a character (pixels) at which one row of tiles leaves room for the table and the controls. */
+    fittingCell() {
+      const { impact, tiles, strips } = this.branch.board;
+      const [board, table] = [this.part("board"), this.part("impact")];
+      if (this.showsMap) return this.cell;
+      if (!impact || getComputedStyle(table).order < 0) return WIDEST_CELL; // The table comes first.
+
+      const above = board.getBoundingClientRect().top - this.root.getBoundingClientRect().top + this.root.offsetTop;
+      const gaps = 3 * parseFloat(getComputedStyle(board).rowGap);
+      const room = innerHeight - above - gaps - table.offsetHeight - this.part("transport").offsetHeight;
+      const rows = tiles[0].size[1] + strips[0].size[1];
+      return clamp(Math.floor(room / (2 * rows)), NARROWEST_CELL, WIDEST_CELL);
     }
 
     /** Does what a key means, and returns whether it means anything. */
@@ -384,7 +410,7 @@
       this.redraw("links", this.links, roles.map(([node]) => node), valueAt(links, this.now));
       this.redraw("nodes", this.nodes, roles);
       this.redraw("status", this.status, states);
-      this.screens.forEach((each) => each.show(this.now));
+      this.screens.forEach((each) => each.show(this.now, this.cell));
       if (this.redraw("story", this.story, countUpTo(this.branch.board.story, this.now))) {
         this.part("story").scrollTop = this.part("story").scrollHeight;
       }
@@ -477,11 +503,11 @@
 
     lines(count) {
       const first = Math.max(0, count - AROUND);
-      return this.events.slice(first, count + AROUND).map(({ at, sort, loud, text, source }, place) => {
+      return this.events.slice(first, count + AROUND).map(({ at, tone, loud, text, source }, place) => {
         const when = first + place >= count ? "ahead" : first + place === count - 1 ? "latest" : "";
         return html(
           "div",
-          { class: `event ${when} ${loud ? "loud" : ""} ${sort in HARM ? "harm" : ""}`, "data-at": at },
+          { class: `event ${when} ${loud ? "loud" : ""} ${tone}`, "data-at": at },
           html("time", {}, seconds(at)),
           html("span", {}, `${text} `, html("span", { class: "dim" }, source)),
         );
@@ -512,10 +538,12 @@
         return value ? [html("span", { class: "leadership", style }, `${value} leads ${name}`)] : [];
       });
       // One tick of a sort in each place is all that can be seen.
-      const distinct = new Map(this.marks.map((each) => [Math.round(3 * this.percent(each.at)) + each.sort, each]));
-      const ticks = [...distinct.values()].map(({ at, sort, node, text }) => {
-        const attributes = { class: `tick ${sort in HARM ? "harm" : ""}`, style: `left:${this.percent(at)}%` };
-        return html("span", { ...attributes, title: `${node} ${text}` }, TICKS[sort] ?? "|");
+      const slot = ({ at, sort, tone }) => `${Math.round(3 * this.percent(at))} ${sort} ${tone}`;
+      const distinct = new Map(this.marks.map((each) => [slot(each), each]));
+      const ticks = [...distinct.values()].map(({ at, sort, tone, node, text }) => {
+        const attributes = { class: `tick ${tone}`, style: `left:${this.percent(at)}%` };
+        const sign = tone === "expected" ? SIGNS.expected : (TICKS[sort] ?? "|");
+        return html("span", { ...attributes, title: `${node} ${text}` }, sign);
       });
       this.part("course").replaceChildren(...leaderships, ...ticks);
     }
@@ -550,7 +578,7 @@
       const failingFirst = [...checks].sort((a, b) => (a[1] === "pass") - (b[1] === "pass"));
       this.part("verdict").replaceChildren(checks.length ? signed(...verdictOf(checks)) : "");
       this.part("results").replaceChildren(...failingFirst.map(result));
-      Object.assign(this.part("checks"), { hidden: !checks.length, open: verdictOf(checks)[0] !== "pass" });
+      Object.assign(this.part("checks"), { hidden: !checks.length, open: checks.some((each) => each[1] !== "pass") });
       this.part("again").hidden = !open;
       this.part("line").textContent = open;
       const gone = Object.entries(omitted).filter(([, count]) => count).map(([what, count]) => `${count} ${what}`);

@@ -104,6 +104,50 @@ def test_what_only_the_final_checks_find_is_shown_at_the_last_step():
     assert "✕" in last_picture(branch["board"], 0)
 
 
+SAVED_PLAY = """use screen-with-capacity
+at 1s partition n3 n5 app2 | *
+at 1.5s ring: put fruit "apple" on app1
+at 2s ring: get fruit on app2
+at 2.5s heal
+wait 500ms
+"""
+
+
+@pytest.fixture(scope="module")
+def saved_play():
+    return script_scenario(SAVED_PLAY, "saved-play", "saved-play")
+
+
+def tiles_of(html):
+    return [tile["name"].lower() for tile in branch_of(html)["board"]["tiles"]]
+
+
+def test_a_dashboard_run_has_the_tiles_of_the_dashboard_and_those_that_its_commands_name():
+    quiet = script_scenario("use screen\nwait 500ms\n", "quiet", "quiet")
+    asking = script_scenario("use screen\nwait 500ms\npaxos: put x 1\nwait 100ms\n", "asking", "asking")
+    assert len(quiet.spec.services) == 5
+    for scenario, count in ((quiet, 3), (asking, 4)):
+        recording = played(scenario).recording_before_settling
+        assert len(tiles_of(page({"main": scenario}, ""))) == len(tiles_of(page({"main": recording}, ""))) == count
+    assert tiles_of(page({"main": quiet}, "", tiles=("keeper", "raft"))) == ["keeper", "raft"]
+
+
+def test_on_a_laptop_the_page_opens_at_the_first_action_with_the_whole_table_and_no_error(saved_play, tmp_path):
+    assert any(check.is_expected_failure for check in played(saved_play).result().checks)
+    (tmp_path / "run.html").write_text(page({"main": saved_play}, "Play"), encoding="utf-8")
+    edge = "document.querySelector('{}').getBoundingClientRect().{}".format
+    with chromium(tmp_path / "profile") as browser:
+        browser.open((tmp_path / "run.html").as_uri(), 1280, 800)
+        browser.until(lambda: browser.texts(".impact tbody tr"))
+        browser.value("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(done))))")
+        assert browser.value(edge(".impact tfoot", "bottom")) <= browser.value(edge(".transport", "top"))
+        assert browser.value(edge(".transport", "bottom")) <= 800
+        assert browser.texts(".clock")[0].startswith("1.0000 s")
+        assert "fresh-reads" in browser.texts(".verdict .pass")[0]
+        assert set(browser.texts(".tick.expected")) == {"!"}
+        assert "✗" not in "".join(browser.texts(".tick, .verdict, .results"))
+
+
 def test_an_embedded_clip_has_no_table():
     assert branch_of(embed(Recording(Spec(), 1, (), 100_000)))["board"]["impact"] is None
 
