@@ -47,6 +47,8 @@ class LaneState(StrEnum):
     """Its member has given it up, and no member has started to read it since."""
     ABSENT = "owner absent"
     """Its member is down or paused, and the group still counts on it."""
+    BLOCKED = "owner blocked"
+    """Its member keeps it, but is running the rebalance listener for other partitions."""
 
 
 class Stretch(NamedTuple):
@@ -140,6 +142,8 @@ class GroupHistory(NamedTuple):
     """The longest time that a member's application takes for one record."""
     lag: LagHistory = LagHistory()
     anomalies: Sequence[DeliveryAnomaly] = ()
+    has_skipped_wait: bool = False
+    """Whether a member has rebalanced during a batch, or without its listener, as `rebalance_in_poll` was off."""
 
     def pauses(self, now: int) -> list[Pause]:
         """Return the pauses of all lanes, in the order of their starts."""

@@ -214,6 +214,22 @@ class Consumer:
         return self._delivery.is_revoking
 
     @property
+    def is_closing(self) -> bool:
+        """Whether the member has released its partitions in order to stop."""
+        return self._is_closing
+
+    @property
+    def is_releasing_all(self) -> bool:
+        """Whether an eager member has finished its last batch, and only awaits its commit before it rejoins."""
+        is_eager = not self._membership.is_cooperative
+        return self._is_waiting_to_rejoin() and is_eager and not self._delivery.is_busy
+
+    @property
+    def has_skipped_wait(self) -> bool:
+        """Whether the consumer has ever rebalanced where Kafka's would first finish a batch or run its listener."""
+        return self._delivery.has_skipped_wait
+
+    @property
     def is_stopping(self) -> bool:
         """Whether a `StopConsuming` command is waiting for the application."""
         return bool(self._queued) and isinstance(self._queued[-1][1], StopConsuming)
@@ -481,6 +497,7 @@ class Consumer:
         `Commits.before_rebalance` sends that commit, and returns True if the join must wait for its response. `step`
         then calls this method again once the commit has ended.
         """
+        self._delivery.note_rejoin()
         if not self._membership.is_cooperative and self._fetcher.positions:
             if self._commits.before_rebalance():
                 return
@@ -696,6 +713,8 @@ class Consumer:
             return
         if purpose in ("fetch", "beginning"):
             self._fetcher.unanswered(pending)
+            return
+        if purpose == "sync" and self._membership.repeat_sync(pending.request):
             return
 
         # All other requests go to the group coordinator, which may have failed or moved.

@@ -34,6 +34,8 @@ class Delivery:
         self.auto_store = True
         self.count = 0
         """Records delivered so far."""
+        self.has_skipped_wait = False
+        """Whether a rebalance has not waited for a batch or for the listener, as `rebalance_in_poll` is off."""
 
     @property
     def is_busy(self) -> bool:
@@ -56,6 +58,12 @@ class Delivery:
         if settings.rebalance_in_poll and settings.revoke_time:
             self._revoking_until = self._session.now + settings.revoke_time
             self._session.timer("consumer rejoin", settings.revoke_time)
+        elif settings.revoke_time or self.is_busy:
+            self.has_skipped_wait = True
+
+    def note_rejoin(self) -> None:
+        """Record that the member is rejoining its group, which Kafka's consumer never does during a batch."""
+        self.has_skipped_wait |= self.is_busy
 
     def catch_up(self) -> None:
         """Count a batch as processed if its time is over, because its timer may be queued behind the current event."""

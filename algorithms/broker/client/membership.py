@@ -46,6 +46,7 @@ class Membership:
         self.deferred: JoinGroupResponse | SyncGroupResponse | None = None
         """A response that a cooperative member received during a batch, and handles in its next poll."""
         self._remembered: tuple[TopicPartition, ...] = ()
+        self._syncs_since = 0
 
     @property
     def instance_id(self) -> str:
@@ -133,9 +134,21 @@ class Membership:
             if not response.skip_assignment:
                 assignments = assign(response.protocol, response.members, self.counted)
         self.state = "syncing"
+        self._syncs_since = self._session.now
         names = self.group, self.generation, self.member_id, self.instance_id
         self.is_asking = self.ask(SyncGroupRequest("", 0, *names, assignments), "sync")
         self.must_join = not self.is_asking
+
+    def repeat_sync(self, request: Request) -> bool:
+        """Send an unanswered SyncGroup again if the group's leader may still be in a batch. Return whether it was sent.
+
+        Kafka's request timeout of 30 s outlasts such a batch, but one that is sized for lost packets does not. Joining
+        again would start another rebalance, and a busy cooperative group would never finish one.
+        """
+        settings = self._session.settings
+        may_wait = settings.rebalance_in_poll and self.is_cooperative and not settings.keep_connections
+        is_recent = self._session.now - self._syncs_since < settings.session_timeout
+        return may_wait and is_recent and self.state == "syncing" and self.ask(request, "sync")
 
     def defer(self, response: JoinGroupResponse | SyncGroupResponse) -> None:
         """Keep a response for the application's next poll.

@@ -18,6 +18,11 @@ from algorithms.broker.messages.consumer_group import AWAY, JOINING, LEAVING, As
 
 FENCING = (Error.UNKNOWN_MEMBER_ID, Error.FENCED_MEMBER_EPOCH, Error.GROUP_ID_NOT_FOUND)
 """After these errors a member drops its partitions and joins again."""
+START_UP = 300_000
+"""A member that joined less than this long ago has no state yet that its listener would take time to save (us).
+
+This protocol has no initial rebalance delay, so in a starting group the first member gets all partitions for a moment.
+"""
 COMMIT_ATTEMPTS = 3
 """How often a member tries to commit what it gives up: once after each heartbeat."""
 
@@ -42,6 +47,7 @@ class Reconciler:
         self._must_mark = False
         """Whether the positions do not show yet which partitions are being revoked."""
         self._has_run_listener = False
+        self._joined_at = 0
 
     def step(self) -> None:
         """At the end of a turn: finish a revocation if it can be finished, and send the heartbeat that is due."""
@@ -78,6 +84,8 @@ class Reconciler:
 
     def answered(self, response: ConsumerGroupHeartbeatResponse) -> None:
         """Take over the member epoch and the assignment. A new assignment is acknowledged at once."""
+        if self._membership.state != "stable":
+            self._joined_at = self._session.now
         self._membership.state = "stable"
         self._membership.generation = response.member_epoch
         self._session.timer("consumer heartbeat", response.heartbeat_interval)
@@ -90,7 +98,7 @@ class Reconciler:
         if revoking != self._revoking:
             self._revoking = revoking
             self._attempts = 0
-            self._has_run_listener = False
+            self._has_run_listener = self._session.now - self._joined_at < START_UP
         gained = [entry for entry in assigned if entry.partition not in positions]
         for entry in gained:
             self._fetcher.assign(entry.partition)

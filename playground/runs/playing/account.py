@@ -25,7 +25,7 @@ from playground.runs.steps.script import Script
 from playground.runs.steps.show import VALUE_PLACEHOLDER
 from playground.session.language import Ask, parse, write
 from playground.session.language.conditions import Call, Condition, Term, ValueComparison, Word
-from playground.session.language.names import IT
+from playground.session.language.names import IT, words_in
 from playground.session.language.requests import request_of, verb_of
 from playground.session.language.steps import Expect, ExpectFor, Let, Show, WaitUntil
 from playground.session.language.values import InRole, PlaceSelector, names_in
@@ -56,6 +56,8 @@ class Reply(NamedTuple):
     """Whether it came only after the last step, when all faults were healed."""
     service: str = ""
     """The one that was asked."""
+    lists_records: bool = False
+    """Whether the caption describes what a subscription has received."""
 
     @property
     def words(self) -> str:
@@ -135,6 +137,8 @@ def _commands(
             verb = verb_of(ask.request) if isinstance(ask := asks.get(given), Ask) else ""
             moment = Moment(at, Kind.FAULT, span.command, span, verb)
             if is_own:
+                if reply is not None and _is_typed_as(given, verb):  # `add consumer` is recorded as `consume`.
+                    reply = _with_received(reply, session, ids[given.place])
                 moment = moment._replace(reply=reply, further_failures=_first_failures(replies)[1:])
             yield given.place, moment
         elif is_random and ids.get(given.place) not in typed:
@@ -144,12 +148,24 @@ def _commands(
             text = write(replace(ask, service=service, client=None if has_one_client else ask.client))
             if (row := request_of(type(ask.request))) and row.read_in:  # The recording adds the file's hash.
                 text = given.recorded.typed or text
-            if reply is not None and reply.is_success and (received := received_by(session, ids[given.place])):
-                reply = reply._replace(caption=AnswerCaption(f"received {received.text}"))
+            if reply is not None:
+                reply = _with_received(reply, session, ids[given.place])
             sender = ask.client, ask.service
             yield given.place, Moment(at, Kind.REQUEST, text, verb=verb_of(ask.request), sender=sender, reply=reply)
         else:
             yield given.place, Moment(at, Kind.REPAIR, given.recorded.text)
+
+
+def _is_typed_as(given: GivenCommand, verb: str) -> bool:
+    return verb in words_in(given.recorded.typed or given.recorded.text)
+
+
+def _with_received(reply: Reply, session: Session, request_id: int) -> Reply:
+    """Replace the caption of a successful subscription by what it has received."""
+    received = received_by(session, request_id) if reply.is_success else None
+    if received is None:
+        return reply
+    return reply._replace(caption=AnswerCaption(f"received {received.text}"), lists_records=True)
 
 
 def _first_failures(replies: Sequence[Reply]) -> list[Reply]:

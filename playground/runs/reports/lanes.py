@@ -73,6 +73,7 @@ class Sign(StrEnum):
     BEHIND = "~"
     UNOWNED = "▒"
     ABSENT = "╳"
+    BLOCKED = "░"
     BRIEF = "┊"
     NOT_YET = "·"
     NOTHING = " "
@@ -82,10 +83,11 @@ MEANINGS = {
     Sign.BEHIND: "over 1 s behind",
     Sign.UNOWNED: "no owner",
     Sign.ABSENT: "owner is down or paused",
+    Sign.BLOCKED: "owner is in its rebalance listener",
     Sign.BRIEF: "brief pause",
     Sign.NOT_YET: "not read yet",
 }
-_PAUSE_SIGNS = {LaneState.UNOWNED: Sign.UNOWNED, LaneState.ABSENT: Sign.ABSENT}
+_PAUSE_SIGNS = {LaneState.UNOWNED: Sign.UNOWNED, LaneState.ABSENT: Sign.ABSENT, LaneState.BLOCKED: Sign.BLOCKED}
 
 
 class Cell(NamedTuple):

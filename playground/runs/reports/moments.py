@@ -51,9 +51,16 @@ def asides(moments: Sequence[Moment], told: Collection[int], verbose: bool) -> I
             yield _summed_up(alike, places[0])
         else:
             for place, moment in zip(places, alike, strict=True):
-                if moment.kind is not Kind.FAULT or refusal(moment):
+                if moment.kind is not Kind.FAULT or shown_answer(moment):
                     text = brief(moment.text, LONGEST_REQUEST) if moment.kind is Kind.REQUEST else visible(moment.text)
                     yield Aside(moment.at, place, text, _answer(moment.reply) if moment.reply else "")
+
+
+def shown_answer(change: Moment) -> str:
+    """Return what a report prints beside a change of the cluster: its rejection, or the records that it received."""
+    if change.reply is not None and change.reply.lists_records:
+        return _answer(change.reply)
+    return refusal(change)
 
 
 def refusal(change: Moment) -> str:

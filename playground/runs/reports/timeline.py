@@ -27,7 +27,7 @@ from playground.runs.playing.weaknesses import HARMS, LOST
 from playground.runs.reports.incident import Reaction, Step, steps_of
 from playground.runs.reports.leader_notes import leader_note
 from playground.runs.reports.member_remarks import member_remarks, place_of
-from playground.runs.reports.moments import asides, refusal
+from playground.runs.reports.moments import asides, shown_answer
 from playground.runs.reports.outage_table import incident_sentences, is_listed
 from playground.runs.reports.step_events import Event, EventWriter
 from playground.runs.reports.step_labels import step_heading
@@ -100,8 +100,8 @@ class _WordedStep(NamedTuple):
     step: Step
     moment_indices: Sequence[int]
     heading: str
-    rejection: str
-    """The response to a change that the step requested, if that did not succeed."""
+    answer: str
+    """The response to a change that the step requested, if that did not succeed or has received records."""
     events: Sequence[Event]
 
 
@@ -121,7 +121,7 @@ class Course(NamedTuple):
         for worded in self.steps:
             step = worded.step
             if step.faults or _is_notable_repair(step):
-                entry = Entry(instant(step.time.start), worded.heading, (), worded.rejection)
+                entry = Entry(instant(step.time.start), worded.heading, (), worded.answer)
                 placed.append(_PlacedEntry(step.time.start, min(worded.moment_indices, default=-1), entry))
                 covered.update(worded.moment_indices)
         placed += self._event_entries()
@@ -296,9 +296,9 @@ def _worded(
     heading = step_heading(step, overview.until)
     if note := leader_note(step, overview):
         heading += f" ({note})"
-    rejection = "; ".join(filter(None, (refusal(moments[index]) for index in indices)))
+    answer = "; ".join(filter(None, (shown_answer(moments[index]) for index in indices)))
     remarks = [remark for remark in member_remarks(unused, moments) if remark.place in indices]
-    return _WordedStep(step, indices, heading, rejection, writer.events(step, remarks))
+    return _WordedStep(step, indices, heading, answer, writer.events(step, remarks))
 
 
 def _moment_indices(step: Step, moments: Sequence[Moment]) -> Iterator[int]:
@@ -339,7 +339,7 @@ def _step_entry(worded: _WordedStep, overview: Overview) -> Entry:
             lines.append((label, sentence))
             label = ""
 
-    outcome = worded.rejection
+    outcome = worded.answer
     has_impact = bool(step.impact.weight or step.events)
     if overview.has_load and not (has_impact or outcome or step.is_repair):
         outcome = _harmless_outcome(step, overview)

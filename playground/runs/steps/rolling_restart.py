@@ -7,12 +7,14 @@ from collections.abc import Callable, Generator, Iterator
 from nodes.random_streams import RandomStream
 from playground.runs.conditions.evaluation import explain, holds
 from playground.runs.conditions.inquiry import Inquiry
+from playground.session.corrected_consumers import has_corrected_consumers
 from playground.session.language import affected_nodes, resolve, write_duration, write_who
 from playground.session.language.conditions import Call, ValueComparison, Word
 from playground.session.language.steps import StepAction, StepActions
-from playground.session.language.values import Command, OnNodes, Who
+from playground.session.language.values import CONSUMERS, Command, Named, OnNodes, Who
 from playground.session.production import longest_reaction
 from playground.session.session import Session
+from playground.session.spec import Spec
 
 LONGEST_RECOVERY = 30_000_000
 """How long a rolling restart waits at most for a healthy cluster, in microseconds."""
@@ -29,15 +31,35 @@ def roll(
     `act` carries out commands. The `session` is asked anew each time, since going back in time replaces it.
     """
     choice = RandomStream(session().seed, "rolling restart")
+    awaits_consumers = _awaits_consumers(session().spec, servers)
+    awaited = None
     for node in (*affected_nodes(resolve(servers, session().world, session().spec, choice)), None):
         latest = session().world.now + _longest_wait(session())
-        while not holds(HEALTHY, Inquiry(session()), {}):
+        while _is_missing(session(), awaited) or not holds(HEALTHY, Inquiry(session()), {}):
             if session().world.now >= latest:
-                return _why_halted(session(), node)
+                return _why_halted(session(), node, awaited)
             yield min(latest, session().world.now + GRID)
         if node:
             yield from act(tuple(StepAction(OnNodes(fault, (node,))) for fault in ("shut down", "restart")))
+            awaited = node if awaits_consumers else None
     return ""
+
+
+def _awaits_consumers(spec: Spec, command: Command) -> bool:
+    """Return whether a restarted consumer must rejoin before the next one stops. Before release 1.4.0, it need not."""
+    has_selector = Named(CONSUMERS) in affected_nodes(command) and CONSUMERS not in (*spec.nodes, *spec.clients)
+    return has_selector or spec.rules.rebalances_in_poll or has_corrected_consumers(spec)
+
+
+def _is_missing(session: Session, node: Who | None) -> bool:
+    """Return whether the node is a consumer that is still starting or joining. Its group is healthy without it."""
+    if node is None:
+        return False
+    for service in session.spec.services:
+        consumers = session.system(service.name).inspection.consumers(session.world, service)
+        if any(Named(consumer.name) == node and (consumer.is_joining or not consumer.up) for consumer in consumers):
+            return True
+    return False
 
 
 def _longest_wait(session: Session) -> int:
@@ -45,9 +67,12 @@ def _longest_wait(session: Session) -> int:
     return LONGEST_RECOVERY + (longest_reaction(spec) if spec.has_tcp else spec.start_time)
 
 
-def _why_halted(session: Session, node: Who | None) -> str:
+def _why_halted(session: Session, node: Who | None, awaited: Who | None) -> str:
     within = f"not healthy within {write_duration(_longest_wait(session))}"
-    why = explain(HEALTHY, session)
+    if awaited is not None and _is_missing(session, awaited):
+        why = f"{write_who(awaited)} has not rejoined its group"
+    else:
+        why = explain(HEALTHY, session)
     if node is None:
         return f"{within} at the end: {why}"
     name = write_who(node)

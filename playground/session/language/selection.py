@@ -24,6 +24,7 @@ from playground.session.language.names import IT, no_such, no_such_zone
 from playground.session.language.table import language, no_such_node
 from playground.session.language.validity import refusal
 from playground.session.language.values import (
+    CONSUMERS,
     ZONE,
     AnyOf,
     But,
@@ -141,8 +142,10 @@ class NodeSelection:
         """Return the names of the nodes that `who` selects, and add them to `taken`."""
         who = self._expand_bare_selector(who)
         match who:
+            case Named(name) if name == CONSUMERS and name not in self.world.names:
+                names = self._running_consumers()
             case Named(name):
-                names: tuple[str, ...] = (self._require_node(name),)
+                names = (self._require_node(name),)
             case InRole(role, service):
                 names = (self._choose_in_role(role, service),)
             case PlaceSelector():
@@ -163,6 +166,16 @@ class NodeSelection:
         if who not in (Some(Choice.ALL), Some(Choice.EVERYONE)):
             self.taken += names
         return names
+
+    def _running_consumers(self) -> tuple[str, ...]:
+        """Return the clients that are running a consumer of any service. Raises BadInput if there are none."""
+        names: list[str] = []
+        for service in self.spec.services:
+            consumers = system_of(service.kind).inspection.consumers(self.world, service)
+            names += [consumer.name for consumer in consumers if consumer.up]
+        if not names:
+            raise BadInput("no consumer is running")
+        return tuple(dict.fromkeys(names))
 
     def _require_node(self, name: str) -> str:
         """Return `name`, or raise BadInput if no node has that name."""

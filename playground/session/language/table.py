@@ -48,6 +48,7 @@ _COMMON_SELECTORS: tuple[Form, ...] = (
     Form("minority", "minority", "the servers not selected by `majority` in the same command", "minority"),
     Form("rest", "rest", "the servers that the command does not name", "rest"),
     Form("all", "all", "all servers", "all"),
+    Form("consumers", "consumers", "all clients that are running a consumer", "consumers"),
     Form("zone", "zone NAME", "the servers and clients in this zone", "zone a"),
     Form(
         "but",
@@ -288,7 +289,7 @@ STEPS: tuple[Form, ...] = (
     Form(
         "rolling",
         "rolling restart [NODES]",
-        "shut down and restart each server in turn, and wait until the cluster is healthy between them",
+        "shut down and restart each server, or each of NODES, in turn, and wait for a healthy cluster between them",
         "rolling restart",
     ),
     Form(

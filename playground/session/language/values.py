@@ -81,6 +81,8 @@ class AnyOf(Record, frozen=True):
 Who = Named | InRole | PlaceSelector | InZone | Some | But | AnyOf
 Group = tuple[Who, ...]
 
+CONSUMERS = "consumers"
+"""The selector of all running consumers. It is kept as a name, since a node may be called that."""
 ZONE = "zone"
 
 

@@ -163,6 +163,10 @@ class Words(Transformer[Token, Any]):
             if refusals and all(refusals):
                 raise GrammarError(name, refusals[0])
             return values.Named(str(name))
+        if self._names is not None and name == values.CONSUMERS and name not in self._names.nodes:
+            if self._names.refusal(values.PlaceSelector("coordinator", "", 1)):
+                raise GrammarError(name, '"consumers" requires a broker service, but this cluster has none')
+            return values.Named(str(name))
         can_stand_alone = name in (*language().places_of_services, *language().places_of_groups)
         if self._names is not None and can_stand_alone and name not in self._names.nodes:
             self._must_be_possible(name, values.PlaceSelector(str(name), "", 1))
@@ -219,8 +223,23 @@ class Words(Transformer[Token, Any]):
     def everyone(self) -> values.Group:
         return (values.Some(values.Choice.EVERYONE),)
 
-    def nodes(self, *who: values.Who) -> values.Group:
+    @v_args(meta=True)
+    def nodes(self, meta: Any, children: list[values.Who]) -> values.Group:
+        who = tuple(children)
+        if self._names is not None and values.CONSUMERS not in self._names.nodes:
+            who = self._without_quantifier(meta, who)
         return values.without_zones(who) if self._names is None or values.ZONE in self._names.nodes else who
+
+    def _without_quantifier(self, meta: Any, group: values.Group) -> values.Group:
+        """Read `all consumers` as one selector. As two, it would also select all servers."""
+        kept: list[values.Who] = []
+        for who in group:
+            if who == values.Named(values.CONSUMERS) and kept and isinstance(kept[-1], values.Some):
+                quantifier = kept.pop()
+                if quantifier != values.Some(values.Choice.ALL):
+                    raise GrammarError(meta, 'to choose among the consumers, use "any 1 of consumers"')
+            kept.append(who)
+        return tuple(kept)
 
     def links(self, sources: values.Group, arrow: Token, targets: values.Group) -> tuple[Any, ...]:
         return sources, targets, arrow == "--"

@@ -91,6 +91,8 @@ class Consumer(Record, frozen=True):
     group: str
     """Empty if it reads without a group."""
     up: bool
+    is_joining: bool = False
+    """Whether it is up, and is waiting for an assignment from its group."""
 
 
 class Removed(Record, frozen=True):

@@ -40,6 +40,7 @@ BARE_SELECTORS = {
     "follower": "a follower",
     "controller": "the controller",
     "coordinator": "the group's coordinator",
+    "consumers": "the consumers",
 }
 """Selectors without an argument, which the language keeps as names."""
 MOST_NAMES = 6

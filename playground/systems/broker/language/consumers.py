@@ -31,9 +31,10 @@ def consumers(world: World, service: ServiceSpec) -> tuple[Consumer, ...]:
     for name in world.names:
         client = lookup.client_of(world, name, service.name)
         if client is not None and client.consumer.state_word:
-            found.append(Consumer(name, service.name, client.consumer.group, True))
+            is_joining = client.consumer.state_word in ("joining", "syncing")
+            found.append(Consumer(name, service.name, client.consumer.group, True, is_joining))
         elif client is not None and client.subscription.wanted is not None:
-            found.append(Consumer(name, service.name, client.subscription.wanted.group, True))
+            found.append(Consumer(name, service.name, client.subscription.wanted.group, True, is_joining=True))
         elif client is None and (wanted := _wanted_after_restart(world, name, service)) is not None:
             found.append(Consumer(name, service.name, wanted.group, False))
     return tuple(found)

@@ -19,12 +19,15 @@ class _Reading(NamedTuple):
     group: str = ""
     partitions: Sequence[TopicPartition] = ()
     is_static: bool = False
+    blocked: Sequence[TopicPartition] = ()
+    """The partitions that it keeps, but cannot read during its rebalance listener."""
 
 
 class UnreadTimes:
     """The lanes of all groups, and from these how long each partition had no active consumer.
 
     An active consumer is a simulated member that is up and not paused, owns the partition, and has a position in it.
+    It is not active during its rebalance listener, or while it waits to give up all its partitions.
     A partition is measured from when it first had one, whether or not records were waiting.
     """
 
@@ -40,19 +43,28 @@ class UnreadTimes:
         `consumer` is None if the client is down or paused.
         """
         group = consumer.group if consumer is not None else ""
-        partitions = consumer.reading() if consumer is not None and group else ()
+        partitions: Sequence[TopicPartition] = ()
+        blocked: Sequence[TopicPartition] = ()
+        if consumer is not None and group and not consumer.is_releasing_all:
+            partitions = consumer.reading()
+            if consumer.is_revoking:
+                partitions, blocked = (), partitions
         previous = self._reading.get(client, _Reading())
-        if group == previous.group and partitions == previous.partitions:
+        if group == previous.group and partitions == previous.partitions and blocked == previous.blocked:
             return False
 
         is_static = consumer is not None and bool(consumer.instance_id)
-        self._reading[client] = _Reading(group, partitions, is_static)
+        self._reading[client] = _Reading(group, partitions, is_static, blocked)
         # A static member that closes does not leave its group.
-        is_absent = consumer is None or (previous.is_static and group != previous.group)
+        is_absent = consumer is None or (previous.is_static and (consumer.is_closing or group != previous.group))
         vacancy = Stretch(now, LaneState.ABSENT if is_absent else LaneState.UNOWNED, client)
         for partition in previous.partitions:
             if group != previous.group or partition not in partitions:
                 del self._generations[previous.group, partition][client]
+                stretch = vacancy._replace(state=LaneState.BLOCKED) if partition in blocked else vacancy
+                self._update(previous.group, partition, stretch)
+        for partition in previous.blocked:
+            if partition not in blocked and partition not in partitions:
                 self._update(previous.group, partition, vacancy)
         for partition in partitions:
             assert consumer is not None, "Only a running consumer reads partitions."

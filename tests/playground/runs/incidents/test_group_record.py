@@ -77,7 +77,8 @@ class Diaries:
             machine = self.world.machine(name, "broker")
             if name.startswith("c") and name != without:
                 is_running = machine is not None and not self.world.node(name).paused
-                partitions = {key.partition for key in machine.consumer.reading()} if is_running else set()
+                is_polling = is_running and not (machine.consumer.is_revoking or machine.consumer.is_releasing_all)
+                partitions = {key.partition for key in machine.consumer.reading()} if is_polling else set()
                 diary = self.reading.setdefault(name, [(at, partitions)])
                 if diary[-1][1] != partitions:
                     diary.append((at, partitions))
@@ -136,7 +137,7 @@ def test_no_record_is_polled_in_a_pause_and_each_repeat_is_counted_once(seed):
 def test_the_picture_marks_every_pause_and_no_other_and_fits_its_width(seed):
     group, _ = watched(seed)
     time = range(group.history.formed_at, group.until)
-    pause_signs = (Sign.UNOWNED, Sign.ABSENT, Sign.BRIEF)
+    pause_signs = (Sign.UNOWNED, Sign.ABSENT, Sign.BLOCKED, Sign.BRIEF)
     for partition in group.history.lanes:
         cells = zip(columns_of(time, 30), lane_cells(group, partition, time, 30), strict=True)
         marked = [column for column, cell in cells if cell.sign in pause_signs]

@@ -5,6 +5,7 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
+from playground.runs.incidents.group_record import unread_times
 from playground.runs.playing.run import played
 from playground.runs.reports.headline import headline
 from playground.runs.reports.results import results_of
@@ -182,6 +183,12 @@ def test_an_eager_rebalance_stops_all_six_partitions_and_a_cooperative_one_a_thi
         return {each.item for move in figures.moves if move.kind is Held.PARTITIONS for each in move.hand_overs}
 
     assert [len(stopped(each)) for each in compared("add-consumer", "broker", seed)] == [6, 2]
+
+
+def test_an_eager_deployment_pauses_every_partition_at_each_restart_and_longer_than_kip_848(seed):
+    eager, _, kip_848 = (result.overview.incidents["broker"].groups[0] for result in designs("rolling-deploy", seed))
+    assert len([pause for pause in eager.pauses if pause.length]) >= 3 * 6
+    assert unread_times(kip_848.pauses).total() < unread_times(eager.pauses).total()
 
 
 def test_a_rolling_restart_loses_nothing_and_leaves_the_last_broker_without_leaders(seed):
