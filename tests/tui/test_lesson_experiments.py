@@ -162,3 +162,21 @@ def test_the_console_gives_a_token_as_epoch_and_counter():
         ((number, _, outcome),) = run.answers()
         epoch, counter = divmod(outcome.value, 2**32)
         assert answer_line(run, number, outcome)[0].endswith(f"token {epoch:x}_{counter:x}")
+
+
+def test_the_plain_dialogue_has_each_response_of_the_client_panel_once():
+    blocks = "```show\nbelow clients seat\n```\n```run\nput seat Ada\nput other 1\nwait 100ms\n```\nEnd.\n"
+    said = []
+    converse(sitting(STOPPED, ELECTED, blocks), ["", "get seat"], said.append)
+    responses = [line for line in said if line.startswith("raft: ") and line.count(": ") == 2]
+    assert [line.split()[1:3] + line.split()[-1:] for line in responses] == [
+        ["put", "seat", "done"],
+        ["get", "seat", "Ada"],
+    ]
+
+
+def test_the_plain_dialogue_has_the_table_that_a_question_is_about():
+    table = "```show\ncase system | Ada | Bob\ncase Raft | books | waits\n```\n"
+    said = []
+    converse(sitting(STOPPED, ELECTED, f"{table}```quiz\nWho?\n- Ada. {{right}}\n- Bob.\n```\n"), [], said.append)
+    assert "Raft. Ada: books; Bob: waits" in "".join(said)

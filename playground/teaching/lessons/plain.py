@@ -18,6 +18,8 @@ from playground.session.events.lines import text_lines
 from playground.session.events.run_log import RunLog
 from playground.session.events.sentences import is_routine
 from playground.session.failure import crash_handler
+from playground.session.language import write
+from playground.session.plugin.client_panel import KEY, column_of
 from playground.session.requests import comparable
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -53,6 +55,18 @@ def spoken(passage: Passage) -> str:
     return f"{passage.label} {passage.text}".strip()
 
 
+def _case_lines(case: tuple[tuple[str, ...], ...]) -> list[str]:
+    """Format the table that a question is about. Each cell follows its heading, since columns cannot be heard."""
+    if not case:
+        return []
+    (title, *headings), *rows = case
+    lines = [f"{title}:"] if title else []
+    for name, *cells in rows:
+        facts = (f"{heading}: {cell}" for heading, cell in zip(headings, cells, strict=True) if cell)
+        lines.append(f"  {name}. {'; '.join(facts)}")
+    return lines
+
+
 class _Dialogue:
     def __init__(self, sitting: LessonSession, say: Callable[[str], None]) -> None:
         self.sitting = sitting
@@ -69,11 +83,13 @@ class _Dialogue:
         self.has_walked = False
         """Whether the steps of a walk have told what the last move has led to."""
         self.requests: dict[int, str] = {}
-        """The reader's own that have not ended."""
+        """The reader's own, and those of the client panel, that have not ended."""
 
     def _open(self, spec: Spec, seed: int) -> Session:
         self.log = RunLog(spec.services)
         self.requests = {}
+        self.announced: set[int] = set()
+        """The ids of the requests that have been put into `requests`."""
         session = Session(spec, seed, (self.log,))
         monitor = Monitor(session.world, spec, watching(session, None))
         monitor.follow(session)
@@ -186,6 +202,7 @@ class _Dialogue:
             self.told = tuple(passage for passage in self.told if passage.label != self.say("not-yet"))
             if done.request_id is not None:
                 self.requests[done.request_id] = done.text
+                self.announced.add(done.request_id)
                 self.print(done.text)
 
     def _tell_conversation(self) -> None:
@@ -214,6 +231,26 @@ class _Dialogue:
         if last := (telling or new)[-MOST_EVENTS:]:
             self.print(self.say("plain-events", len(last), len(new)))
             self.print("\n".join(text_lines(last, len(session.spec.services), rules=False)))
+        self._tell_responses()
+
+    def _tell_panel(self) -> None:
+        """Print the new responses of the page's client panel, unless the page or its picture of a key has them."""
+        player = self.player
+        pane = player.lesson.pane_below(player.number)
+        if pane.name != "clients" or self.replicas or any(page.responses for page in player.lesson.pages):
+            return
+        session = player.scene.session
+        columns = {spec.name: column_of(session.world, spec, pane.key or KEY) for spec in session.spec.services}
+        for number, ask in session.answers.requests.items():
+            column = columns.get(ask.service or "")
+            if number not in self.announced and column is not None and column.operation(ask) is not None:
+                self.requests[number] = write(ask)
+                self.announced.add(number)
+        self._tell_responses()
+
+    def _tell_responses(self) -> None:
+        """Print the outcome of each of the `requests` that has ended."""
+        session = self.player.scene.session
         session.answers.copy_outcomes_from(session.world)
         for number in list(self.requests):
             ask = session.answers.requests[number]
@@ -224,16 +261,22 @@ class _Dialogue:
 
     def _tell_page(self) -> None:
         """A new page whole, and of the same page what has changed."""
-        self._tell_replicas()
         player = self.player
+        place = "" if player.stage is Stage.OVER else self.say("page", player.number + 1, len(player.lesson.pages))
+        heading = ["", place]
+        if place and self.visit != player.visits and player.page.setup is not None:
+            self.print("\n".join(heading))  # The state of a new cluster must not seem to belong to the previous page.
+            heading = []
+        self._tell_replicas()
+        self._tell_panel()
         if player.is_in_free_play:
             caption = self.experiment.caption(*player.scene.session.timelines)
             self.print("\n".join(map(spoken, free_play(player, [caption]))))
             return
         body, task = sheet(player, self.in_words)
         if self.visit != player.visits:
-            place = "" if player.stage is Stage.OVER else self.say("page", player.number + 1, len(player.lesson.pages))
-            lines = ["", place, *map(spoken, body), "", *map(spoken, task)]
+            case = _case_lines(player.page.focus.case) if player.asked is not None else []
+            lines = [*heading, *map(spoken, body), *case, "", *map(spoken, task)]
             lines += [self.say("plain-goal")] if player.stage is Stage.TRYING else []
         else:
             lines = [spoken(passage) for passage in (*body, *task) if passage not in self.told]
