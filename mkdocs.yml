@@ -1,8 +1,11 @@
 # `make docs` builds the site into build/docs; its pages open from disk, without a server.
 site_name: Cluster playground
+site_description: A deterministic simulator of distributed systems, with a dashboard, chaos scripts and lessons.
 site_dir: build/docs
 use_directory_urls: false
-exclude_docs: hooks.py
+exclude_docs: |
+  *.py
+  __pycache__/
 hooks: [docs/hooks.py]
 extra_css: [site.css]
 

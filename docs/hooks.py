@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import json
 import re
 from functools import cache
 from html import escape
+from pathlib import Path
 from urllib.parse import urlencode
 
+from indexing import description_of, search_entry, with_preview
 from mkdocs.config.defaults import MkDocsConfig
+from mkdocs.plugins import event_priority
 from mkdocs.structure.files import File, Files
 from mkdocs.structure.pages import Page
 
 from playground.runs.scenarios.built_in import built_in
 from playground.runs.scenarios.scenario import load
-from playground.teaching.first_steps import SECTIONS
+from playground.teaching.first_steps import MERGED, SECTIONS
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import ENGLISH, Cover
 from playground.teaching.lessons.library import Course, names
@@ -50,17 +54,46 @@ def on_files(files: Files, config: MkDocsConfig) -> None:
                 (f"{say(phrase)} {each.title}", f"../{course.language_of(each.name)}/{each.name}.html")
                 for phrase, each in offers_after(course, cover.name)
             ]
-            page = web_page(course.load(cover.name), [(say("web-course"), "../../course.html"), *onward])
-            files.append(File.generated(config, f"lessons/{language}/{cover.name}.html", content=page))
+            links = [(say("web-course"), "../../course.html"), *onward]
+            page = web_page(course.load(cover.name), links, _live_address("../../", lesson=cover.name, lang=language))
+            files.append(File.generated(config, _location(cover, language), content=page))
+
+
+def _location(cover: Cover, language: str) -> str:
+    return f"lessons/{language}/{cover.name}.html"
+
+
+@event_priority(-100)  # The search plug-in must have written its index.
+def on_post_build(config: MkDocsConfig) -> None:
+    """Add the lessons of the course to the search index. MkDocs indexes only the pages that it makes from Markdown."""
+    file = Path(config.site_dir, "search", "search_index.json")
+    index = json.loads(file.read_text(encoding="utf-8"))
+    for language in LANGUAGES:
+        course = Course(language=language)
+        for cover in _covers(language):
+            if cover.name not in MERGED:
+                index["docs"].append(search_entry(course.load(cover.name), _location(cover, language)))
+    file.write_text(json.dumps(index, separators=(",", ":")), encoding="utf-8")
+
+
+def on_post_page(output: str, page: Page, config: MkDocsConfig) -> str:
+    """Add the tags for link previews."""
+    title = config.site_name if page.is_homepage else f"{page.title} - {config.site_name}"
+    return with_preview(output, title, page.meta["description"])
+
+
+def _live_address(root: str, **fields: str) -> str:
+    return f"{root}play/index.html#{urlencode(fields)}"
 
 
 def _live(html: str, root: str = "", **fields: str) -> str:
     """A link into the folder `play`. It is HTML, since MkDocs would miss the file, which is written afterwards."""
-    return f'<a href="{root}play/index.html#{escape(urlencode(fields))}">{html}</a>'
+    return f'<a href="{escape(_live_address(root, **fields))}">{html}</a>'
 
 
-def on_page_content(html: str, page: Page, **_: object) -> str:
-    """The name of a scenario or a lesson links to it, unless it is a link already."""
+def on_page_content(html: str, page: Page, config: MkDocsConfig, **_: object) -> str:
+    """Give the page a description, and link each name of a scenario or a lesson that is not a link already."""
+    page.meta.setdefault("description", description_of(html) or config.site_description)
 
     def linked(code: re.Match[str]) -> str:
         kind = _kinds().get(code[1])
@@ -71,7 +104,7 @@ def on_page_content(html: str, page: Page, **_: object) -> str:
 
 def _entry(cover: Cover, language: str) -> str:
     live = _live("live", lesson=cover.name, lang=language)
-    return f"- [{cover.title}](lessons/{language}/{cover.name}.html) ({live}): {cover.about}"
+    return f"- [{cover.title}]({_location(cover, language)}) ({live}): {cover.about}"
 
 
 def _list() -> str:

@@ -28,7 +28,7 @@ from playground.teaching.lessons.player import LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet
 from playground.teaching.lessons.scene import attempted
 from playground.teaching.lessons.sheet import Passage, checklist, needed, rules, solution, steps_of, verdict, what_runs
-from playground.teaching.lessons.slides import Slide, slides_of
+from playground.teaching.lessons.slides import Slide, slide_counts, slides_of
 from playground.teaching.lessons.vocabulary import code, preview
 from playground.teaching.lessons.walk import step_passage, walked_service
 from playground.teaching.lessons.wording import why_refused
@@ -57,10 +57,14 @@ class WebScene(NamedTuple):
     and `next` for the label of the button that leaves the scene."""
 
 
-def web_page(lesson: Lesson, links: Iterable[tuple[str, str]] = ()) -> str:
-    """Return the HTML of a lesson. `links`, as texts and addresses, follow its end. An address may be empty."""
+def web_page(lesson: Lesson, links: Iterable[tuple[str, str]] = (), live: str = "") -> str:
+    """Return the HTML of a lesson. `links`, as texts and addresses, follow its end. An address may be empty.
+
+    `live` is the lesson's address in the browser version, such as `play/index.html#lesson=zab`. Each goal then links to
+    its scene there. Without it, the page names the command for a terminal.
+    """
     album = Album()
-    scenes = scenes_of(lesson, album)
+    scenes = scenes_of(lesson, album, live)
     return render(
         PAGE,
         language=lesson.language,
@@ -73,14 +77,14 @@ def web_page(lesson: Lesson, links: Iterable[tuple[str, str]] = ()) -> str:
     )
 
 
-def scenes_of(lesson: Lesson, album: Album) -> list[WebScene]:
+def scenes_of(lesson: Lesson, album: Album, live: str = "") -> list[WebScene]:
     """Play a lesson with its own solutions, and return its scenes. Their frames refer to rows in `album`."""
     counters = _counters(lesson, album)
     with crash_handler(lesson.spec, lesson.seed) as crashes:
         camera = LessonCamera(album, crashes, lesson.panel_keys)
         with closing(LessonPlayer(lesson, opener=camera.open)) as player:
             player.stays_for_answers = True
-            return list(_Author(player, camera, counters).scenes())
+            return list(_Author(player, camera, counters, live).scenes())
 
 
 def _counters(lesson: Lesson, album: Album) -> dict[tuple[int, str], WebScene]:
@@ -120,11 +124,14 @@ def _counter_run(lesson: Lesson, index: int, counter: CounterRun, album: Album) 
 class _Author:
     """Plays the lesson in its own way, and writes down what a reader would see."""
 
-    def __init__(self, player: LessonPlayer, camera: LessonCamera, counters: dict[tuple[int, str], WebScene]) -> None:
+    def __init__(
+        self, player: LessonPlayer, camera: LessonCamera, counters: dict[tuple[int, str], WebScene], live: str
+    ) -> None:
         self.player = player
         self.camera = camera
         self.say = player.say
         self.counters = counters
+        self.live = live
 
     def scenes(self) -> Iterator[WebScene]:
         """Yield the scenes of all pages, and the verdicts on the last one's run."""
@@ -206,11 +213,22 @@ class _Author:
         if page.focus.press and not slides_left:
             parts.append(_html([Passage("muted", self.say("web-press"))]))
         if player.goal is not None and slides_left <= 1:  # The text before a goal tells the reader what to type.
-            parts.append(_html([Passage("muted", self.say("web-try", f"playground learn {player.lesson.name}"))]))
+            parts.append(self._invitation(slides_left))
         if terms := terms_in(slide.subject, terms_of(player.scene.setup.spec)):
             meanings = (Passage("plain", meaning, f"{term}:") for term, meaning in terms.items())
             parts.append(_folded(self.say("web-terms", ", ".join(terms)), _html(meanings), "terms"))
         return "".join(parts)
+
+    def _invitation(self, slides_left: int) -> str:
+        """Return HTML that says where the reader can type commands. The page has `slides_left` after this one."""
+        lesson = self.player.lesson
+        if not self.live:
+            return _html([Passage("muted", self.say("web-try", f"playground learn {lesson.name}"))])
+
+        scene = sum(slide_counts(lesson)[: self.player.number + 1]) - slides_left
+        address = escape(f"{self.live}&scene={scene}")
+        link = f'<a class="try" href="{address}">{escape(self.say("web-try-here"))}</a>'
+        return f'<p class="muted">{link} {escape(self.say("web-try-live"))}</p>'
 
     def _next_run(self) -> str:
         """Describe the run that answers the page's question; nothing for a quiz, or if the lesson hides its steps."""

@@ -14,6 +14,7 @@ from helpers.tiers import cases
 
 from playground.teaching.first_steps import FIRST_HOUR
 from playground.teaching.lessons import load
+from playground.teaching.lessons.slides import locate_scene
 from playground.teaching.lessons.web import web_page
 
 COUNTER = "```counter\nif all die\nkill all\nwait 100ms\n```\n"
@@ -30,6 +31,17 @@ def browser(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Browser]:
 def test_html_in_a_lesson_is_only_text() -> None:
     page = web_page(lesson("<img src=x>\n" + WRITE.replace("yes", "<img src=y>")))
     assert ("<img" in page, "&lt;img src=y&gt;" in page) == (False, True)
+
+
+@pytest.mark.slow
+def test_a_goal_links_to_its_own_scene_of_the_live_lesson_only_if_the_site_has_one() -> None:
+    taught = lesson(f"{ELECT}{WRITE.replace('1s', '100ms')}One.\n\nTwo.\n{AIM}The end.\n")
+    (goal,) = taught.goals
+    scenes = re.findall(r'href="play/#lesson=x&amp;scene=(\d+)"', web_page(taught, live="play/#lesson=x"))
+    assert [locate_scene(taught, int(scene)) for scene in scenes] == [(goal, -2), (goal, -1)]
+
+    alone = web_page(taught)
+    assert ("href=" in alone, "playground learn" in alone) == (False, True)
 
 
 def open_page(browser: Browser, file: Path, page: str, **device: int) -> None:
