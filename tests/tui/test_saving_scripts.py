@@ -45,7 +45,8 @@ async def test_each_key_becomes_a_line_and_the_script_has_the_same_digest():
         app.main.paint()
         await press(pilot, "S")
         script, _, recording = app.main.status.plain.removesuffix(")").partition(" (its recording: ")
-        assert (script, Path(recording).is_file()) == ("saved: playground run session-2.chaos", True)
+        assert script == 'saved: playground run session-2.chaos, or "learn" for a walkthrough'
+        assert Path(recording).is_file()
         answer(app, "save mine.toml")
         run = app.main.run.session.recording()
     steps = Path("session-2.chaos").read_text().partition("\n\n")[2].splitlines()

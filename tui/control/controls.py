@@ -22,6 +22,7 @@ from tui.control.growth import Growth
 from tui.control.jobs import Jobs
 from tui.control.menus import Menus
 from tui.control.node_menu import NodeMenu
+from tui.control.notes import NoteControl
 from tui.control.partitions import Partitions
 from tui.control.playback import Playback
 from tui.control.presenting import Presenting
@@ -69,7 +70,7 @@ class Controls:
         node_menu = NodeMenu(playback, selection, self.faults, self.menus, self.key_names, self.press)
         growth = Growth(playback, selection, voice)
         self.travel = Travel(playback, selection, voice, self.jobs, self.menus)
-        console.readers.append(self.travel.read)
+        console.readers += [self.travel.read, NoteControl(playback, self.key_names).read]
         self.playback.selected_service = lambda: self.selection.service
         breakpoints = BreakpointControl(playback, selection, voice, self.menus, console)
         self.following = FollowControl(playback, selection, voice, self.travel, self.jobs, console)

@@ -47,7 +47,7 @@ TRAVEL = (
 """Commands of the screen. They do nothing to the cluster, so they are not part of its language."""
 
 
-TIME_TRAVEL = ("go", "mark", "setting", "switch", "rename", "prune")
+TIME_TRAVEL = ("go", "mark", "note", "setting", "switch", "rename", "prune")
 """The console's verbs that are of no use where a run cannot go back."""
 
 WAIT = Form("wait", "wait TIME", "run for the given time, then pause", "wait 2s")
@@ -59,6 +59,7 @@ INSTRUMENTS = (
     Form("break", "break", "list the breakpoints", "break"),
     Form("unbreak", "unbreak NUMBER|all", "delete a breakpoint", "unbreak 1"),
     Form("continue", "continue", "run at full speed to the next breakpoint", "continue"),
+    Form("note", "note [TEXT]", "add a caption for the saved run's walkthrough, or list them", "note Now n1 crashes."),
     Form("load", "load FILE|SCENARIO", "open a saved session, a recording or a scenario", "load mine.toml"),
     Form("status", "status", "show the status of each service", "status"),
     Form("help", "help [COMMAND]", "explain a command, or list all commands", "help cut"),

@@ -542,7 +542,7 @@ class LessonControl:
         time travel are rejected, because a lesson goes back only by pages.
         """
         verb, _, argument = text.partition(" ")
-        if verb in TIME_TRAVEL:
+        if verb in TIME_TRAVEL and verb != "note":  # That command gives its own reason.
             return self.words("by-pages")
         if verb == "page":
             self._move(lambda: self.player.turn_to(read_whole(argument.strip()) - 1))

@@ -4,23 +4,27 @@ from __future__ import annotations
 
 import json
 import tomllib
+from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 
 import tomli_w
 from msgspec.structs import replace
 
+from playground.debug.travel.branches import Caption
 from playground.debug.travel.final_outcomes import with_final_outcomes
-from playground.debug.travel.sharing import as_scenario, timed_steps
+from playground.debug.travel.sharing import as_scenario, timed_step, timed_steps
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import adds_node, carry_out
 from playground.runs.commands.one_move_at_a_time import would_wait
 from playground.runs.scenarios.scenario import Scenario, read_scenario, script_scenario
+from playground.runs.scenarios.script_comments import as_comment, tiles_comment
 from playground.session.corrected_consumers import has_corrected_consumers, settings_to_pin, with_corrected_consumers
 from playground.session.default_cluster import CLUSTERS, SCREENS, TILES, named_cluster
 from playground.session.editions import CONSUMER_RULES, FAULT_EDITION, LOAD_EDITION, PRODUCTION_EDITION, ZONE_EDITION
-from playground.session.language import Ask, Command, Who, parse, write
+from playground.session.language import Ask, Command, Who, parse, write, write_duration
 from playground.session.language.requests import nodes_of, request_of
+from playground.session.language.steps import Wait
 from playground.session.language.values import Choice, Group, Named, OnLinks, Partition, Some
 from playground.session.recording import Intervention, Recording
 from playground.session.session import Session, play_again
@@ -33,12 +37,26 @@ TITLE = "A session on the screen"
 ADD_NODE = "add node"
 
 
-def as_script(run: Recording, seen: Collection[str] = ()) -> str | None:
+def as_script(run: Recording, seen: Collection[str] = (), captions: Sequence[Caption] = ()) -> str | None:
     """A script with the same history up to the run's end; None if `use` and `set` cannot describe its cluster.
 
-    Its report has at least the services that the user has `seen`.
+    Its report has at least the services that the user has `seen`. Its walkthrough shows their tiles, and stops at the
+    `captions`, which must lie within the run and be in its order.
     """
-    return header + _steps(run, header) if (header := header_of(run, seen)) else None
+    header = header_of(run, seen)
+    if not header:
+        return None
+    if seen and not _has_usual_tiles(run, seen):
+        header = header.removesuffix("\n") + tiles_comment(tuple(seen)) + "\n"
+    return header + _steps(run, header, captions)
+
+
+def _has_usual_tiles(run: Recording, seen: Collection[str]) -> bool:
+    """Return whether a walkthrough would choose these tiles by itself: the first ones, if no other gets a request."""
+    first_services = tuple(service.name for service in run.spec.services[:TILES])
+    commands = (parse(recorded.text) for recorded in run.interventions if recorded.is_request)
+    addressed = {command.service for command in commands if isinstance(command, Ask)}
+    return tuple(seen) == first_services and addressed <= set(first_services)
 
 
 def header_of(run: Recording, seen: Collection[str] = ()) -> str:
@@ -55,10 +73,10 @@ def header_of(run: Recording, seen: Collection[str] = ()) -> str:
     return "".join(f"{line}\n" for line in lines) + "\n"
 
 
-def as_file(run: Recording, path: str, seen: Collection[str] = ()) -> str:
-    """A script, unless the path ends in .toml or the cluster needs TOML."""
+def as_file(run: Recording, path: str, seen: Collection[str] = (), captions: Sequence[Caption] = ()) -> str:
+    """A script, unless the path ends in .toml or the cluster needs TOML. Only a script gets the `captions`."""
     if not path.lower().endswith(".toml"):
-        return as_script(run, seen) or _as_full_scenario(run)
+        return as_script(run, seen, captions) or _as_full_scenario(run)
     match _cluster_of(run, seen):
         case (name, []):
             steps = _steps(run, header_of(run, seen))
@@ -135,16 +153,57 @@ def _settings_for(spec: Spec, base: Spec) -> list[str] | None:
     return None
 
 
-def _steps(run: Recording, header: str) -> str:
+def _steps(run: Recording, header: str, captions: Sequence[Caption] = ()) -> str:
     def read(draft: Recording) -> Scenario:
         return script_scenario(header + timed_steps(draft), TITLE, "save")
 
-    actions = replace(run, interventions=tuple(_actions(run)))
-    return timed_steps(with_final_outcomes(actions, read))
+    by_place = dict(_actions(run))
+    actions = with_final_outcomes(replace(run, interventions=tuple(by_place.values())), read)
+    if not captions:
+        return timed_steps(actions)
+
+    last_command = actions.interventions[-1:]
+    if last_command and captions[-1].commands > max(by_place) and last_command[0].at == run.until:
+        # A caption below the last step would stop after the wait that a script adds there, so write that wait out.
+        aftermath = read(actions).lines[-1].step
+        assert isinstance(aftermath, Wait), "A script that ends with a command gets a final wait."
+        actions = replace(actions, until=run.until + aftermath.duration)
+    places = list(by_place)
+    renumbered = [caption._replace(commands=bisect_left(places, caption.commands)) for caption in captions]
+    return "".join(_captioned_steps(actions, renumbered)).lstrip("\n")
 
 
-def _actions(run: Recording) -> Iterator[Intervention]:
-    """The recorded commands, in the user's own terms where those are certain to do the same."""
+def _captioned_steps(run: Recording, captions: Sequence[Caption]) -> Iterator[str]:
+    """Yield the lines of `timed_steps` and the captions, with the waits that make each caption stop at its instant.
+
+    A caption stops where the step below it starts. A `wait` starts immediately, but an `at` only at its time.
+    """
+    now = 0
+    for place, command in enumerate((*run.interventions, None)):
+        end = run.until if command is None else command.at
+        own_captions = [caption for caption in captions if caption.commands == place]
+        for caption in own_captions:
+            if command is None or caption.at < end:
+                yield _wait(caption.at - now)
+                now = caption.at
+            elif own_captions[0].at < end:
+                yield _wait(end - now)
+                now = end
+            yield as_comment(caption.text)
+
+        if command is None or (own_captions and own_captions[-1].at < end):
+            yield _wait(end - now)
+        if command is not None:
+            yield f"{timed_step(command)}\n"
+        now = end
+
+
+def _wait(duration: int) -> str:
+    return f"wait {write_duration(duration)}\n" if duration else ""
+
+
+def _actions(run: Recording) -> Iterator[tuple[int, Intervention]]:
+    """Yield the recorded commands with their places, in the user's own terms where those are certain to do the same."""
     session = Session(replace(run.spec, script_rules=True), run.seed)
     place = 0
     machines: list[Who] = [Named(name) for name in (*run.spec.nodes, *run.spec.clients)]
@@ -155,9 +214,9 @@ def _actions(run: Recording) -> Iterator[Intervention]:
         if isinstance(command, Ask) and adds_node(command):
             machines += (who for who in nodes_of(command.request) if who not in machines)
         if isinstance(command, Partition | OnLinks):
-            yield replace(recorded, text=write(_with_star(command, tuple(machines), run.spec.clients)))
+            yield place, replace(recorded, text=write(_with_star(command, tuple(machines), run.spec.clients)))
         else:
-            yield replace(recorded, text=ADD_NODE if covered else _as_typed(recorded))
+            yield place, replace(recorded, text=ADD_NODE if covered else _as_typed(recorded))
         place += covered or 1
 
 

@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import count
+from typing import NamedTuple
 
 from playground.debug.travel.chronicle import Chronicle
 from playground.debug.travel.keyframes import Keyframes
@@ -26,6 +27,14 @@ from playground.session.variation import varied
 
 LOOK = 50_000
 """How often a repeated command looks for the leader that it awaits (us)."""
+
+
+class Caption(NamedTuple):
+    """A note of the user, with its instant (us) and the number of commands before it."""
+
+    at: int
+    commands: int
+    text: str
 
 
 @dataclass(eq=False)
@@ -59,6 +68,8 @@ class Branch:
     """As far as the screen has shown it."""
     remarks: tuple[str, ...] = ()
     """If it repeats its parent under other settings: the commands that were not given to the letter."""
+    captions: list[Caption] = field(default_factory=list)
+    """The user's notes, in the order of the run. They describe this history, so other settings start without them."""
 
     def extend_to(self, session: Session) -> None:
         """Let the branch end where this session of it is now."""
@@ -120,6 +131,7 @@ class Branches:
         self.all.append(new)
         new.keyframes = old.keyframes
         new.typed = {place: text for place, text in old.typed.items() if place < len(interventions) - 1}
+        new.captions = [note for note in old.captions if note.at <= first.at and note.commands < len(interventions)]
         new.steps_until = first.at if old.steps_until is None else min(first.at, old.steps_until)
 
     def with_settings(

@@ -26,7 +26,7 @@ from playground.session import recording
 from playground.session.language import read_duration, write_duration
 from playground.session.origin import Origin
 from playground.session.own_code import hosting, is_hosted
-from playground.session.recording import Recording, StoredRun
+from playground.session.recording import Intervention, Recording, StoredRun
 from playground.session.spec import Spec
 from playground.session.table_conversion import cluster_table, workload_table
 
@@ -84,15 +84,18 @@ def as_scenario(run: Recording, title: str, settle: int = Expectations().settle,
 
 def timed_steps(run: Recording) -> str:
     """A line for each command, with its time, and a last one that waits for the run's end."""
-    steps = []
-    for command in run.interventions:
-        step = f"at {write_duration(command.at)} {command.text}"
-        if command.reason and not command.is_unknown:
-            step += " refused"
-        steps.append(step)
+    steps = list(map(timed_step, run.interventions))
     if rest := run.until - (run.interventions[-1].at if steps else 0):
         steps.append(f"wait {write_duration(rest)}")
     return "".join(f"{step}\n" for step in steps)
+
+
+def timed_step(command: Intervention) -> str:
+    """Format a recorded command as the step that repeats it."""
+    step = f"at {write_duration(command.at)} {command.text}"
+    if command.reason and not command.is_unknown:
+        step += " refused"
+    return step
 
 
 def tidied(toml: str) -> str:

@@ -29,6 +29,11 @@ def is_recorded_request(line: Line) -> bool:
 
 
 def is_saved_session(lines: Sequence[Line]) -> bool:
-    """Return whether the steps are those of a saved session, with no expectation or other step added."""
+    """Return whether the steps are those of a saved session, with no expectation or other step added.
+
+    A `wait` may stand anywhere, because one leads to each note.
+    """
     is_ended_by_wait = bool(lines) and isinstance(lines[-1].step, Wait)
-    return is_ended_by_wait and all(line.is_saved for line in lines[:-1])
+    has_commands = any(line.is_saved for line in lines)
+    is_only_recorded = all(line.is_saved or isinstance(line.step, Wait) for line in lines)
+    return is_ended_by_wait and is_only_recorded and (has_commands or len(lines) == 1)

@@ -19,6 +19,7 @@ from playground.runs.reports.report import report_of
 from playground.runs.scenarios.chaos_script import WARM_UP, is_script
 from playground.runs.scenarios.compared_designs import Design, designs_of, first_design, unfixed_alternatives
 from playground.runs.scenarios.scenario import Scenario, read_file
+from playground.runs.scenarios.script_comments import MOST_CAPTIONS, Commentary, commentary_of, tiles_in
 from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
 from playground.runs.steps.line import Line
 from playground.session.language.steps import Wait
@@ -27,7 +28,6 @@ from playground.teaching.lessons.check import Flaw
 from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.lesson import Cover, Lesson, Page, Setup
 from playground.teaching.lessons.passage import Passage
-from playground.teaching.walkthroughs.comments import Commentary, commentary_of
 from playground.teaching.walkthroughs.ending import (
     comparison_slide,
     describe_failure,
@@ -38,8 +38,6 @@ from playground.teaching.walkthroughs.ending import (
 from playground.teaching.walkthroughs.pages import PageDraft, pages_of
 from playground.teaching.walkthroughs.panes import PaneChooser
 from playground.teaching.walkthroughs.stops import Position, Stop, early_captions, end_of, generated_stops, stops_at
-
-MOST_CAPTIONS = 500
 
 
 class Walkthrough(NamedTuple):
@@ -106,7 +104,7 @@ def walkthrough_of(
         *(PageDraft(stop.position, ((Passage("plain", stop.text),),), stop.line) for stop in stops),
         PageDraft(end_of(run), tuple(ending)),
     ]
-    first_page, *other_pages = pages_of(drafts, run, PaneChooser(run, result.background))
+    first_page, *other_pages = pages_of(drafts, run, PaneChooser(run, result.background, tiles_in(text)))
     warm_up = Line(0, Wait(drafts[0].position.at))
     first_page = replace(first_page, setup=setup, preparation=(warm_up,))
 

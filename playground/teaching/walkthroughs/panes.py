@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 
 from playground.runs.playing.run import Run
 from playground.session.default_cluster import TILES
@@ -12,11 +12,12 @@ from playground.teaching.walkthroughs.stops import Position
 
 
 class PaneChooser:
-    """Chooses the panes for one finished run. The `background` services get no tile."""
+    """Chooses the panes for one finished run. The `background` services get no tile, unless they are `requested`."""
 
-    def __init__(self, run: Run, background: Collection[str]) -> None:
+    def __init__(self, run: Run, background: Collection[str], requested: Sequence[str] = ()) -> None:
         self._run = run
-        self._tiles = _tiles_of(run, background)
+        services = [service.name for service in run.scenario.spec.services]
+        self._tiles = tuple(name for name in requested if name in services) or _tiles_of(run, background)
         self.panel_requests = _panel_requests(run, self._tiles)
         """The ids of the requests whose responses the client panel shows."""
 

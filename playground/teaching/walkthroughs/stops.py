@@ -15,12 +15,12 @@ from playground.runs.narration.captions.commands import caption, command_clause,
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.narration.captions.steps import captions
 from playground.runs.playing.run import Run
+from playground.runs.scenarios.script_comments import Comment
 from playground.session.language import Command, parse
 from playground.session.language.steps import Changes, Every, RollingRestart
 from playground.session.language.values import HealAll, Named, OnNodes, SetLoad
 from playground.status.words import lasting
 from playground.teaching.lessons.check import Flaw
-from playground.teaching.walkthroughs.comments import Comment
 
 MOST_GENERATED = 50
 """The most stops that are generated. Loops and random faults can give thousands of commands."""

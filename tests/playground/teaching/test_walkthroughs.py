@@ -12,12 +12,12 @@ from playground.io.errors import BadInput
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.built_in import SCRIPTS, source_of
 from playground.runs.scenarios.scenario import script_scenario
+from playground.runs.scenarios.script_comments import commentary_of
 from playground.session.digest import Digest
 from playground.session.session import Session
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.walkthroughs import as_comment, walkthrough_of
 from playground.teaching.walkthroughs.building import MOST_CAPTIONS
-from playground.teaching.walkthroughs.comments import commentary_of
 from playground.teaching.walkthroughs.stops import MOST_GENERATED
 
 RAFT = 'set services=["raft"]\nset nodes=3\nset workload.until=1ms\n'

@@ -13,11 +13,11 @@ from playground.io import amounts, input_file, ranges, tables, unpacking
 from playground.io.limits import Limit, size
 from playground.io.ranges import MOST_JOBS
 from playground.io.release import PACKAGES
+from playground.runs.scenarios.script_comments import MOST_CAPTIONS
 from playground.session.language import grammar
 from playground.session.origin import MOST_KEPT
 from playground.session.spec_tables import LONGEST_NAME
 from playground.teaching.lessons import grading, tasks
-from playground.teaching.walkthroughs.building import MOST_CAPTIONS
 
 
 def limits() -> Iterator[Limit]:

@@ -15,11 +15,14 @@ from playground.runs.scenarios.built_in import QUESTION_MARKS, question_of
 from playground.runs.scenarios.chaos_script import has_valid_syntax
 from playground.runs.scenarios.script_header import NumberedText, is_header_line
 
+MOST_CAPTIONS = 500
+
 QUOTE = "> "
 """Starts a comment that is a caption whatever follows."""
 
 _LABEL = re.compile(r"[a-z][\w-]*:")
 """The start of a directive for another tool, or of a command with its service."""
+_TILES = re.compile(r"#\s+tiles:(.*)")
 _REMINDER = re.compile(r"(TODO|FIXME)\b")
 _SENTENCE_ENDS = (".", "!", "。", "！", *QUESTION_MARKS)
 
@@ -71,6 +74,19 @@ def as_comment(text: str) -> str:
     if text.startswith(QUOTE.strip()) or not _is_prose(text):
         text = QUOTE + text
     return f"\n# {text}\n"  # The blank line separates it from a comment above.
+
+
+def tiles_comment(services: Sequence[str]) -> str:
+    """Format the comment that chooses the tiles of a walkthrough. It is not a caption."""
+    return f"# tiles: {' '.join(services)}\n"
+
+
+def tiles_in(source: str) -> tuple[str, ...]:
+    """Return the names in a script's first `tiles_comment`, if it has one. They need not be services."""
+    for line in source.split("\n"):
+        if found := _TILES.fullmatch(line.strip()):
+            return tuple(dict.fromkeys(found[1].replace(",", " ").split()))
+    return ()
 
 
 def _paragraphs(block: Sequence[NumberedText]) -> Iterator[Comment]:

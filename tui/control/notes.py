@@ -1,0 +1,61 @@
+"""The console's command `note`, which adds a caption to the present moment for the walkthrough of the saved run."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+
+from playground.debug.travel.branches import Caption
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
+from playground.runs.commands.implied_targets import read
+from tui.control.playback import Playback
+
+_QUOTED = re.compile(r'"([^"]*)"')
+
+
+class NoteControl:
+    """A reader of console lines. Notes are not recorded, so they leave the run's digest as it is."""
+
+    def __init__(self, playback: Playback, keys: Mapping[str, str]) -> None:
+        self._playback = playback
+        self._keys = keys
+
+    def read(self, line: str) -> str | None:
+        """Add or list the notes, and return the response; None for any other line. Raises BadInput."""
+        verb, _, text = line.partition(" ")
+        run = self._playback.run
+        # A service or a plug-in's command may be called "note".
+        if verb != "note" or read(run.session, line) is not None:
+            return None
+        if not run.can_go_back:
+            raise BadInput("notes can be added only on the dashboard")
+
+        if quoted := _QUOTED.fullmatch(text.strip()):
+            text = quoted[1]
+        text = " ".join(text.split())
+        return self._add(text) if text else self._list()
+
+    def _add(self, text: str) -> str:
+        from playground.debug.travel.as_script import header_of
+        from playground.runs.scenarios.script_comments import MOST_CAPTIONS
+
+        run = self._playback.run
+        captions = run.branches.current.captions
+        if len(captions) == MOST_CAPTIONS:
+            raise BadInput(f"a walkthrough can have at most {MOST_CAPTIONS} notes")
+        if not captions and not header_of(run.session.recording()):
+            raise BadInput(
+                "notes are saved in a chaos script, and no script can describe this cluster; "
+                "start from the dashboard or from a chaos script"
+            )
+
+        run.settle()
+        captions.append(Caption(run.now, len(run.session.interventions), text))
+        captions.sort(key=lambda caption: (caption.at, caption.commands))
+        return f"Added a note at {run.now / 1e6:.3f} s. Press {self._keys['save']} to save the run as a walkthrough."
+
+    def _list(self) -> str:
+        captions = self._playback.run.branches.current.captions
+        lines = [f"{caption.at / 1e6:.3f} s  {visible(caption.text)}" for caption in captions]
+        return "\n".join(lines) or 'This branch has no notes. Add one, as in "note Now the leader crashes."'
