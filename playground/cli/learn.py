@@ -67,7 +67,8 @@ def learn(lessons: tuple[str, ...], **options: Any) -> int:
     Example: playground learn first-look
 
     LESSON is a lesson name or number, a file, a topic such as "consistent hashing", or a system such as kafka (which
-    opens its first lesson). A chaos script (FILE.chaos) opens as a walkthrough, which stops at each of its comments.
+    opens its first lesson). A chaos script (FILE.chaos), or its link from `playground share`, opens as a walkthrough,
+    which stops at each of its comments.
     """
     from playground.cli.handlers.learn import learn_lessons
 

@@ -448,14 +448,24 @@ def diff(
 @click.option(
     "--at", metavar="TIME", help="Truncate the run at this simulated time, such as 2.5s (default: the end of the run)."
 )
+@click.option(
+    "--site",
+    metavar="URL",
+    help="Address of the site from `playground web --static` that opens the link (default: $PLAYGROUND_SITE).",
+)
+@click.option("--line", is_flag=True, help="Print a share line with the recorded run, even for a chaos script.")
 @one_seed
 @cluster_options
 @plantable
-def share(run: str, at: str | None, seed: int | None, settings: tuple[str, ...]) -> int:
-    """Encode a run as one line of text that others can replay."""
+def share(run: str, at: str | None, site: str | None, line: bool, seed: int | None, settings: tuple[str, ...]) -> int:
+    """Encode a run as one line of text that others can replay.
+
+    A chaos script (FILE.chaos) becomes a short link, which opens as a walkthrough in a browser or with
+    `playground learn LINK`. Any other run, or a script with --at or --plant, becomes a share line.
+    """
     from playground.cli.handlers.travel import share
 
-    return share(run, at, seed, settings)
+    return share(run, at, seed, settings, site=site, as_recording=line)
 
 
 OPEN_SECTIONS = {

@@ -51,7 +51,7 @@ def encoding_of(head: bytes) -> str:
 
 def read_text(path: str | os.PathLike[str], most: int = TEXT) -> str:
     """The text of a file. Raises BadInput."""
-    return _decoded(read_bytes(path, most), path)
+    return decoded(read_bytes(path, most), path)
 
 
 def read_standard_input(most: int = TEXT) -> str:
@@ -59,10 +59,11 @@ def read_standard_input(most: int = TEXT) -> str:
     content = standard_input().read(most + 1)
     if len(content) > most:
         raise BadInput(f"standard input is too large: the limit is {written(most)}")
-    return _decoded(content, "standard input")
+    return decoded(content, "standard input")
 
 
-def _decoded(content: bytes, path: str | os.PathLike[str]) -> str:
+def decoded(content: bytes, path: str | os.PathLike[str]) -> str:
+    """Return the text in the bytes of the file `path`, with plain line feeds. Raises BadInput."""
     encoding = encoding_of(content)
     if encoding == "utf-8" and str(path).lower().endswith(".py"):
         with suppress(SyntaxError):  # It declares no coding, or one that Python will complain about.

@@ -70,6 +70,7 @@ from playground.session.recording import Intervention, Name, Recording
 from playground.session.requests import Answers
 from playground.session.spec import Spec
 from playground.session.timelines import timelines_of
+from playground.session.untrusted import BUDGET
 from playground.status.state import ServiceState
 
 JOB_STRIDE = 10_000
@@ -109,6 +110,8 @@ class Session:
         self.interventions: list[Intervention] = []
         """The commands so far, resolved, with their times."""
 
+        if (budget := BUDGET.get()) is not None:
+            observers = (*observers, budget.count_event)
         self.world: World = build_world(spec, seed, observers, drawn)
         self.timelines = timelines_of(self.world, spec)
         """The past states of each service, by the service's name."""
@@ -137,6 +140,9 @@ class Session:
 
     def run_until(self, at: int) -> None:
         """Advance the simulation to the virtual time `at`, in microseconds. Skewed node clocks do not affect `at`."""
+        if (budget := BUDGET.get()) is not None:
+            budget.check_time(at)
+
         # A background job advances in short strides, so that it can report its progress and be cancelled.
         # `checkpoint` does both, and returns False outside such a job.
         while checkpoint(self.world.now) and self.world.now + JOB_STRIDE < at:
@@ -323,6 +329,9 @@ class Session:
         form = request_of(type(ask.request))
         if form is None or form.read_in is None:
             return ask
+        is_generated = form.needs_input is not None and form.needs_input(ask.request) and not self.given
+        if BUDGET.get() is not None and not is_generated:
+            raise BadInput("a link may not read files")
         return msgspec.structs.replace(ask, request=form.read_in(ask.request, self))
 
     def _inject_faults(self, command: Command) -> None:

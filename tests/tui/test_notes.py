@@ -59,7 +59,7 @@ def test_drawn_notes_come_back_at_their_positions_and_change_neither_digest_nor_
 def test_a_note_does_not_turn_a_pending_trigger_into_a_failure():
     session = Session(small_cluster(), 1)
     session.run_until(500_000)
-    session.do("kill n1 after sending InstallSnapshot")
+    session.do("when n1 sends InstallSnapshot kill n1")
     session.run_until(700_000)
     _, run = captions_of(as_script(session.recording(), captions=[Caption(600_000, 1, "Nothing happens.")]))
     assert run.result().verdict == "pass"

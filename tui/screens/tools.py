@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -15,6 +15,7 @@ from textual.app import App
 from textual.message import Message
 from textual.screen import Screen
 
+from playground.debug.travel.branches import Caption
 from playground.io.browser import IN_BROWSER, hint, tell_page
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
@@ -246,6 +247,9 @@ class Tools:
         from playground.debug.travel.sharing import as_line
 
         run = self._recording
+        if captions := self.saving.captions():
+            pack = partial(_packed_walkthrough, run, self._controls.view.viewpoint.tiles, captions)
+            return self._controls.jobs.work_out("preparing to share", pack, partial(_shared_script, self._screen.app))
 
         def copy(origin: Origin) -> str:
             return shared(self._screen.app, as_line(run, origin))
@@ -265,9 +269,36 @@ def copied(app: App[Any], text: str) -> str:
     return hint("sent to the terminal's clipboard", "Copied.")
 
 
+def _packed_walkthrough(run: Recording, seen: Sequence[str], captions: Sequence[Caption]) -> str:
+    """Return the run with its notes as the value of `#script=`. Raises BadInput if its recipient would reject it."""
+    from playground.debug.travel.as_script import as_script
+    from playground.debug.travel.script_links import pack
+    from playground.teaching.walkthroughs.linked import linked_walkthrough
+
+    script = as_script(run, seen, captions)
+    if script is None:
+        raise BadInput("no chaos script can describe this cluster, so its notes cannot be shared")
+    packed = pack(script, "session.chaos")
+    linked_walkthrough(packed)
+    return packed
+
+
+def _shared_script(app: App[Any], packed: str) -> str:
+    """Copy the link, or the command with it, that opens a walkthrough."""
+    from playground.debug.travel.script_links import LOCAL_SITE, link_to, site_address
+
+    if IN_BROWSER:
+        tell_page("share", fragment=f"script={packed}")
+        return "The link opens this run as a walkthrough with your notes."
+    site = site_address()
+    link = link_to(packed, site)
+    words = copied(app, f'playground learn "{link}"' if site == LOCAL_SITE else link)
+    return f"a link to the walkthrough was {words}; if it has none, save the run and use playground share FILE"
+
+
 def shared(app: App[Any], line: str) -> str:
     """Copy the command or the link that opens the run in this share line."""
     if IN_BROWSER:
-        tell_page("share", line=line)
+        tell_page("share", fragment=f"run={line}")
         return "The link opens this run at this moment."
     return f"{copied(app, f'playground open {line}')}; if it has none, save the run and use playground share FILE"

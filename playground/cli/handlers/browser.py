@@ -67,3 +67,4 @@ def write_static(folder: str, course: str | None) -> None:
     size = write_site(folder, course)
     say(f"Wrote {visible(folder)} ({size / 1e6:.0f} MB). Upload it to any static host, or preview it locally:")
     say(f"python -m http.server --bind 127.0.0.1 --directory {as_argument(folder)}")
+    say("To link to a walkthrough on it: playground share FILE.chaos --site URL")

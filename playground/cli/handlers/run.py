@@ -36,6 +36,7 @@ from playground.cli.handlers.run_options import (
 )
 from playground.cli.handlers.run_progress import RunProgress
 from playground.cli.handlers.run_recorders import Recorders, verify_determinism, write_events, write_unchecked_events
+from playground.debug.travel.links import script_in
 from playground.io.console import Report
 from playground.io.errors import BUG, BadInput
 from playground.io.escaping import as_argument, visible
@@ -235,7 +236,7 @@ def _plan(
     explicit_settings = (*settings, *first_design(option_alternatives))
     tries_each_fault = comparing is not None and comparing.each_fault
     settings_to_load = (*explicit_settings, NO_FAULT.setting) if tries_each_fault else explicit_settings
-    scenario = load(name, settings_to_load).with_profile(profile)
+    scenario = _load(name, settings_to_load).with_profile(profile)
 
     script_alternatives = scenario.source.alternatives if scenario.source else ()
     not_overridden = unfixed_alternatives(script_alternatives, explicit_settings)
@@ -246,6 +247,15 @@ def _plan(
     if alternatives or comparing:
         return _plan_comparison(scenario, options, settings, alternatives, comparing)
     return edited(scenario, settings)  # This is where `--set` is applied.
+
+
+def _load(name: str, settings: Sequence[str]) -> Scenario:
+    """Load a scenario, or the script that a link carries."""
+    if packed := script_in(name):
+        from playground.debug.travel.script_links import linked_scenario
+
+        return linked_scenario(packed)
+    return load(name, settings)
 
 
 def _plan_each_fault(

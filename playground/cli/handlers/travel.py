@@ -20,6 +20,7 @@ from playground.debug.travel.differences import (
     measured,
     recorded_and_measured,
 )
+from playground.debug.travel.script_links import site_address
 from playground.debug.travel.sharing import as_line, moment_of
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.processes import spread
@@ -27,23 +28,39 @@ from playground.io.terminal import say, say_json, tell
 from playground.runs.reports.terminal import width_of_tables
 from playground.runs.scenarios.compared_designs import heading_of
 from playground.runs.scenarios.scenario import Scenario
+from playground.session.planted_bugs.mutation import planted_now
 from playground.session.recording import Recording
 
 
-def share(argument: str, at: str | None, seed: int | None = None, settings: Sequence[str] = ()) -> int:
-    """Print the line of a run. That of a run which cannot be repeated keeps its origin, and so says the same."""
+def share(
+    argument: str,
+    at: str | None,
+    seed: int | None = None,
+    settings: Sequence[str] = (),
+    *,
+    site: str | None = None,
+    as_recording: bool = False,
+) -> int:
+    """Print the link of a script, or the line of a run. A run that cannot be repeated keeps its origin in the line."""
+    from playground.cli.handlers.script_link import print_link
+
+    needs_recording = as_recording or at is not None or planted_now()
+    if not needs_recording and print_link(argument, seed, settings, site):
+        return 0
+
+    prefix = f"{site_address(site)}#run=" if site else ""
     found = opened(argument, seed, until=at, follows="", settings=settings).varied(None, None, settings)
     run = found.run
     stored = found.stored
     if found.divergence is not None and at is not None:
         tell("playground: the saved run cannot be truncated at this time; omit --at to share the whole run")
     elif stored and at is None and (found.divergence or stored.origin.verdict):
-        say(as_line(*stored))
+        say(prefix + as_line(*stored))
     elif isinstance(run, Scenario) and at is None:
-        say(as_line(*stored_run_of(run)))
+        say(prefix + as_line(*stored_run_of(run)))
     else:
         moment = moment_of(run, at)
-        say(as_line(moment, origin_of(moment, whole=False)))
+        say(prefix + as_line(moment, origin_of(moment, whole=False)))
     return found.code
 
 

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from playground.debug.travel.links import script_in
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.input_file import read_text
@@ -32,7 +33,7 @@ def are_scripts(course: Course, words: Sequence[str], *, may_be_topic: bool) -> 
 
     Raises BadInput if they mix scripts and lessons.
     """
-    has_suffix = [word.lower().endswith(SCRIPT_SUFFIX) and not course.has(word) for word in words]
+    has_suffix = [_is_link(word) or (word.lower().endswith(SCRIPT_SUFFIX) and not course.has(word)) for word in words]
     if any(has_suffix) and not all(has_suffix):
         raise BadInput(f"expected either lessons or chaos scripts ({SCRIPT_SUFFIX}), but not both")
     if any(has_suffix):
@@ -47,13 +48,21 @@ def are_scripts(course: Course, words: Sequence[str], *, may_be_topic: bool) -> 
     return not (may_be_topic and any(hit.is_on_topic for hit in course.search(word)))
 
 
+def _is_link(word: str) -> bool:
+    return bool(script_in(word))
+
+
 def open_script(name: str, options: dict[str, Any]) -> LessonSession:
     """Run a script, warn about its misplaced captions, and return a reader's session with its walkthrough."""
     from playground.teaching.walkthroughs import WalkthroughSession
 
+    if _is_link(name) and options["watch"]:
+        raise BadInput("--watch requires a file, not a link")
     if sys.stderr.isatty():  # A comparison can take many seconds.
-        inform(f"running {visible(name)} to prepare its walkthrough")
+        inform(f"running {'the linked script' if _is_link(name) else visible(name)} to prepare its walkthrough")
     walkthrough = _read(name, options, compares=True)
+    if _is_link(name):  # The warnings are for its sender.
+        return WalkthroughSession(walkthrough, "LINK")
     for warning in walkthrough.warnings:
         inform(f"{visible(name)}, {warning}")
 
@@ -72,9 +81,15 @@ def check_script(name: str, options: dict[str, Any]) -> Proof:
 
 
 def _read(name: str, options: dict[str, Any], *, compares: bool) -> Walkthrough:
-    """Build the walkthrough of a file or, if there is no such file, of the example with that name."""
+    """Build the walkthrough of a link, of a file or, if there is no such file, of the example with that name."""
     from playground.runs.scenarios.scenario import load
     from playground.teaching.walkthroughs import walkthrough_of
+    from playground.teaching.walkthroughs.linked import linked_walkthrough
+
+    if packed := script_in(name):
+        return linked_walkthrough(
+            packed, seed=options["seed"], settings=options["settings"], profile=options["profile"], keeps_copy=True
+        )
 
     example = name.removesuffix(SCRIPT_SUFFIX)
     if example in SCRIPTS and not Path(name).is_file():

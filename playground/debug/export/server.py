@@ -19,6 +19,11 @@ LOOPBACK = "127.0.0.1"
 FOCUS = """new MutationObserver(() => document.querySelector("textarea")?.focus())
   .observe(document.body, { attributes: true });"""
 """A script that lets keys work without a click."""
+NO_LINKS = """if (location.hash.startsWith("#script=")) addEventListener("DOMContentLoaded", () => {
+  document.body.textContent = 'This server shows only the dashboard. Open the link with: playground learn "LINK", ' +
+    'or serve the site from: playground web --static site';
+});"""
+"""A script for a walkthrough's link, whose default address is also that of this server."""
 
 
 class ScreenServer(Server):
@@ -56,7 +61,8 @@ class ScreenServer(Server):
         """The page with the terminal."""
         server = f"{self.public_url.replace('http', 'ws', 1)}/ws"
         size = request.query.get("fontsize")
-        page = render("debug/export/app_index.html", title=self.title, scripts=[FOCUS], server=server, font_size=size)
+        scripts = [FOCUS, NO_LINKS]
+        page = render("debug/export/app_index.html", title=self.title, scripts=scripts, server=server, font_size=size)
         return web.Response(text=page, content_type="text/html")
 
     async def handle_websocket(self, request: web.Request) -> web.WebSocketResponse:

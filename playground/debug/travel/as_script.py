@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from playground.debug.travel.branches import Caption
 from playground.debug.travel.final_outcomes import with_final_outcomes
+from playground.debug.travel.pinned_editions import editions_of
 from playground.debug.travel.sharing import as_scenario, timed_step, timed_steps
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import adds_node, carry_out
@@ -21,7 +22,7 @@ from playground.runs.scenarios.scenario import Scenario, read_scenario, script_s
 from playground.runs.scenarios.script_comments import as_comment, tiles_comment
 from playground.session.corrected_consumers import has_corrected_consumers, settings_to_pin, with_corrected_consumers
 from playground.session.default_cluster import CLUSTERS, SCREENS, TILES, named_cluster
-from playground.session.editions import CONSUMER_RULES, FAULT_EDITION, LOAD_EDITION, PRODUCTION_EDITION, ZONE_EDITION
+from playground.session.editions import CONSUMER_RULES
 from playground.session.language import Ask, Command, Who, parse, write, write_duration
 from playground.session.language.requests import nodes_of, request_of
 from playground.session.language.steps import Wait
@@ -31,7 +32,6 @@ from playground.session.session import Session, play_again
 from playground.session.spec import Spec
 from playground.session.table_conversion import differences
 from playground.session.variation import values_by_key, varied
-from playground.session.zones import zone_names
 
 TITLE = "A session on the screen"
 ADD_NODE = "add node"
@@ -65,7 +65,7 @@ def header_of(run: Recording, seen: Collection[str] = ()) -> str:
         return ""
     name, settings = found
     stated = values_by_key(settings)
-    pinned = [f"{key}={edition}" for key, edition in _editions_of(run.spec).items() if key not in stated]
+    pinned = [f"{key}={edition}" for key, edition in editions_of(run.spec).items() if key not in stated]
     if has_corrected_consumers(run.spec) and not run.spec.production:
         pinned += settings_to_pin(stated)
     settings = [*pinned, *settings]
@@ -81,7 +81,7 @@ def as_file(run: Recording, path: str, seen: Collection[str] = (), captions: Seq
         case (name, []):
             steps = _steps(run, header_of(run, seen))
             tables: dict[str, object] = {"title": TITLE, "use": name, "seed": run.seed, "steps": steps}
-            cluster: dict[str, object] = {**_editions_of(run.spec)}
+            cluster: dict[str, object] = {**editions_of(run.spec)}
             if has_corrected_consumers(run.spec):
                 cluster |= tomllib.loads(f"{CONSUMER_RULES}=true")
             tables["cluster"] = cluster
@@ -94,23 +94,6 @@ def _as_full_scenario(run: Recording) -> str:
         return read_scenario(as_scenario(draft, TITLE), TITLE, "save")
 
     return as_scenario(with_final_outcomes(run, read), TITLE)
-
-
-def _editions_of(spec: Spec) -> dict[str, int]:
-    """Return the editions that a script must pin, by setting, because a later release may change their defaults.
-
-    No preset has gateways or programs. So `protocol_edition` is written like any other changed setting, and a run that
-    depends on `runtime_edition` is saved as a full scenario, which names its release.
-    """
-    editions = {}
-    if spec.production:
-        editions[PRODUCTION_EDITION] = spec.production_edition
-    editions[FAULT_EDITION] = spec.fault_edition
-    if spec.load.capacity:
-        editions[LOAD_EDITION] = spec.load.load_edition
-    if zone_names(spec):
-        editions[ZONE_EDITION] = spec.zone_edition
-    return editions
 
 
 def _preset_for(spec: Spec, name: str) -> Spec:
@@ -138,7 +121,7 @@ def _settings_for(spec: Spec, base: Spec) -> list[str] | None:
     is_fewer = base.clients == spec.clients and set(services) < set(offered)
     if services != offered and not is_fewer:
         return None
-    if spec.load.capacity and base.load.capacity:  # `_editions_of` pins the load edition in any case.
+    if spec.load.capacity and base.load.capacity:  # `editions_of` pins the load edition in any case.
         spec = replace(spec, load=replace(spec.load, load_edition=base.load.load_edition))
     # Other settings follow these two, and then need no line.
     settings = [f"services={json.dumps(services)}"] if is_fewer else []

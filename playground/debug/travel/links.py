@@ -1,6 +1,6 @@
 """What a link to the playground in a browser can open: the part of the address after `#`.
 
-It names things, and is never a path or a command. A terminal reads a link from its text, and contacts no address.
+It names or contains things, and is never a path. A terminal reads a link from its text, and contacts no address.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from playground.io.escaping import as_argument, brief
 
 LINK = re.compile(r"<?https?://[^#\s]*(?:#([^>]*))?>?")
 """Mail programs put a link between angle brackets, and wrap it."""
-FORMS = ({"scenario", "seed"}, {"lesson", "lang", "restart", "scene"}, {"run"})
+FORMS = ({"scenario", "seed"}, {"lesson", "lang", "restart", "scene"}, {"run"}, {"script"})
 """The fields that go together."""
-VALID = "#scenario=NAME&seed=NUMBER, #lesson=NAME&lang=LANGUAGE or #run=LINE"
+VALID = "#scenario=NAME&seed=NUMBER, #lesson=NAME&lang=LANGUAGE, #run=LINE or #script=TEXT"
 
 
 class Address(NamedTuple):
@@ -31,6 +31,8 @@ class Address(NamedTuple):
     """Whether the lesson begins again, in its newest edition."""
     scene: int | None = None
     """The scene at which the lesson opens, counted from 1 as on the screen."""
+    script: str = ""
+    """A chaos script, as `script_links.pack` encodes it."""
 
 
 def read_address(fragment: str) -> Address:
@@ -58,14 +60,24 @@ def read_address(fragment: str) -> Address:
     )
 
 
+def script_in(text: str) -> str:
+    """Return the packed script of a link, or of its end from `#script=` on; otherwise "". Raises BadInput."""
+    link = LINK.fullmatch(text.strip())
+    fragment = (link[1] or "") if link else text.strip().removeprefix("#")
+    is_link = link is not None or text.strip().startswith("#")
+    return read_address(fragment).script if is_link and fragment.startswith("script=") else ""
+
+
 def address_in(text: str) -> Address | None:
-    """The run or the scenario that a whole link names. None if the text is no link. Raises BadInput."""
+    """Return the run, script or scenario of a whole link; None if the text is no link. Raises BadInput."""
+    if script := script_in(text):
+        return Address(script=script)
     if (link := LINK.fullmatch(text.strip())) is None:
         return None
     address = read_address(link[1] or "")
     if address.lesson:
         name = as_argument(brief(address.lesson))
         raise BadInput(f'the link opens a lesson, not a run; "playground learn {name}" opens that')
-    if not address.run and not address.scenario:
+    if not (address.run or address.scenario or address.script):
         raise BadInput('the link names no run; the page\'s button Share copies one that ends in "#run=..."')
     return address

@@ -14,6 +14,7 @@ import tomli_w
 
 from playground.debug.stored.consent import must_be_allowed
 from playground.debug.travel.links import Address, address_in
+from playground.debug.travel.script_links import linked_scenario
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.io.input_file import RECORDING, encoding_of, read_bytes
@@ -126,7 +127,7 @@ Asking = Callable[[str], bool]
 def read_stored(argument: str, ask: Asking | None = None) -> StoredRun:
     """A share line or link, or a file with one or a recording. Raises BadInput, also if `ask` refuses to read files."""
     if address := address_in(argument):
-        return _allowed(read_line(_line_of(address)), "the link", ask)
+        return _linked_run(address, "the link", ask)
     if LINE.fullmatch(argument):
         return _allowed(read_line(argument), "the line", ask)
     return _stored_in(_content(argument), visible(argument), ask)
@@ -141,22 +142,32 @@ def _content(path: str) -> bytes:
 
 
 def _stored_in(content: bytes, where: str, ask: Asking | None) -> StoredRun:
+    if address := _address_in(content):
+        return _linked_run(address, where, ask)
     line = _line_in(content)
     return _allowed(read_line(line) if line else recording.read(content, where), where, ask)
 
 
-def _line_in(content: bytes) -> str:
-    """The share line that a file holds, perhaps in a link; empty if it holds something else. Raises BadInput."""
+def _address_in(content: bytes) -> Address | None:
+    """Return what the link in a file names; None if the file holds something else. Raises BadInput."""
     text = content.lstrip()
-    if text.startswith((b"http", b"<http")) and (address := address_in(text.decode(errors="replace"))):
-        return _line_of(address)
+    return address_in(text.decode(errors="replace")) if text.startswith((b"http", b"<http")) else None
+
+
+def _line_in(content: bytes) -> str:
+    """The share line that a file holds; empty if it holds something else."""
+    text = content.lstrip()
     return text.decode(errors="replace") if LINE.match(text[:32].decode(errors="replace")) else ""
 
 
-def _line_of(address: Address) -> str:
+def _linked_run(address: Address, where: str, ask: Asking | None) -> StoredRun:
+    if address.script:
+        from playground.debug.stored.saving import stored_run_of
+
+        return stored_run_of(linked_scenario(address.script))
     if not address.run:
         raise BadInput(f'the link names the scenario "{brief(address.scenario)}", but a saved run is required')
-    return address.run
+    return _allowed(read_line(address.run), where, ask)
 
 
 def _linked_scenario(address: Address) -> Scenario:
@@ -177,11 +188,16 @@ def stored_or_scenario(argument: str, ask: Asking | None = None, settings: Seque
     """What `read_stored` takes, or a scenario, perhaps as `NAME@SEED[:PROFILE]`. Raises BadInput."""
     if (address := address_in(argument)) and address.scenario:
         return _linked_scenario(address)
+    if address and address.script:
+        return linked_scenario(address.script)
     if address or LINE.fullmatch(argument):
         return read_stored(argument, ask)
     if not is_built_in(argument) and os.path.isfile(argument):
         content = _content(argument)
-        if _line_in(content) or content.lstrip().startswith(b"{"):
+        address = _address_in(content)
+        if address and address.script:
+            return linked_scenario(address.script)
+        if address or _line_in(content) or content.lstrip().startswith(b"{"):
             return _stored_in(content, visible(argument), ask)
     elif found := WITH_SEED.fullmatch(argument):
         return msgspec.structs.replace(load(found[1], settings).with_profile(found[3]), seed=int(found[2]))

@@ -20,6 +20,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, cast, runtime_checkable
 
 from playground.io.errors import BadInput, nearest
+from playground.session.untrusted import BUDGET
 
 if TYPE_CHECKING:
     from importlib.metadata import EntryPoint
@@ -226,6 +227,8 @@ def plugins() -> tuple[Installed, ...]:
 
 def _loaded(entry: EntryPoint) -> Installed:
     """A system of another package, which may have been made for another version of the playground."""
+    if BUDGET.get() is not None:  # Hints for a mistyped word load every plug-in, and skip those that raise this.
+        raise BadInput(f"a link may not start programs or load code, so it cannot use the plug-in {entry.name}")
     try:
         found = entry.load()
     except Exception as error:

@@ -131,6 +131,8 @@ class LessonSession:
         """Whether its author wants it reloaded when its file changes."""
         self.is_outdated = False
         """Whether the attempt goes on in a released edition, because today's has other pages."""
+        self.fragment = ""
+        """The end of the address that opens it in the browser version, if its name does not."""
         self.first_slide = 0
         """The index of the slide at which the lesson opens. A negative one counts from the end of its page."""
         self.has_skipped = False

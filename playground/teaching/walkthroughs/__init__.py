@@ -5,7 +5,7 @@ a lesson in memory. Dividing the script's lines instead would change the run, be
 
 Start with `building`. `runs.scenarios.script_comments` decides which comments are captions, and `stops` places them in
 the run or generates them. `results` formats what the steps have found, `panes` chooses what is drawn, and `ending`
-formats the run's report.
+formats the run's report. `linked` builds the walkthrough of a link.
 """
 
 from playground.runs.scenarios.script_comments import as_comment

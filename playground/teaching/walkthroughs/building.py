@@ -9,6 +9,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
+from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.wording import join_with_and
@@ -23,6 +24,7 @@ from playground.runs.scenarios.script_comments import MOST_CAPTIONS, Commentary,
 from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
 from playground.runs.steps.line import Line
 from playground.session.language.steps import Wait
+from playground.session.untrusted import check_budget
 from playground.session.variation import as_options, format_for_title, key_of
 from playground.teaching.lessons.check import Flaw
 from playground.teaching.lessons.consent import ask_about_programs
@@ -50,6 +52,8 @@ class Walkthrough(NamedTuple):
     """The steps and checks that keep the run from passing."""
     repeat: str
     """The command that prints the run's full report."""
+    has_own_text: bool
+    """Whether the script's author wrote any of the text, as opposed to all captions being generated."""
 
 
 def walkthrough_of(
@@ -61,17 +65,18 @@ def walkthrough_of(
     profile: str | None = None,
     compares: bool = True,
     allows_programs: Callable[[str], bool] = lambda _: False,
+    typed: str = "",
 ) -> Walkthrough:
     """Run the script `text`, and return its walkthrough. Raises BadInput as `playground run` does, or RunFailed.
 
     `path` names the script in messages, and is not opened. `seed`, `settings` and `profile` are the options of
     `playground run`. A script with `compare` plays its first configuration, and ends with the comparison of all unless
-    `compares` is false. `allows_programs` is asked before any program starts.
+    `compares` is false. `allows_programs` is asked before any program starts. `typed` replaces `path` in commands.
     """
     original = read_file(text, path, settings)
     if not is_script(text, path):
         raise BadInput(f"{visible(path)} is a TOML scenario, but a walkthrough needs a chaos script")
-    original = replace(original, typed=as_argument(path)).with_profile(profile)
+    original = replace(original, typed=typed or as_argument(path)).with_profile(profile)
     commentary = commentary_of(text)
     if len(commentary.captions) > MOST_CAPTIONS:
         count = len(commentary.captions)
@@ -91,7 +96,7 @@ def walkthrough_of(
     ask_about_programs(lesson, allows_programs)
 
     with Run.guarded(scenario, seed) as run:
-        result = run.play().result()
+        result = run.play().result(check_budget)
     result = with_suspects_tested(run.with_overview(earned(run, result)), scenario)
     report = report_of(result)
 
@@ -113,6 +118,7 @@ def walkthrough_of(
         warnings=tuple(early_captions(stops, run)) if commentary.captions else (),
         failures=tuple(Flaw(0, describe_failure(entry), []) for entry in failed_checks(report)),
         repeat=result.repeat,
+        has_own_text=bool(commentary.captions or commentary.introduction or scenario.question),
     )
 
 
@@ -151,5 +157,6 @@ def _introduction(
         paragraphs.append(f"This walkthrough plays the run with {format_for_title(settings)}.")
     if other := next((design for design in designs if not set(design) <= set(settings)), None):
         options = as_options(other).strip()
-        paragraphs[-1] += f" The script compares {len(designs)} configurations. To play another, add `{options}`."
+        paragraphs[-1] += f" The script compares {len(designs)} configurations."
+        paragraphs[-1] += hint(f" To play another, add `{options}`.", "")
     return tuple((Passage("plain", visible(paragraph)),) for paragraph in paragraphs)

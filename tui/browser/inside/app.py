@@ -56,7 +56,8 @@ class PageApp(PlaygroundApp):
             fields["lesson"] = sitting.name
             if sitting.course.language != "en":
                 fields["lang"] = sitting.course.language
-        if (lesson := urlencode(fields)) != self._lesson:
+        lesson = (sitting and sitting.fragment) or urlencode(fields)
+        if lesson != self._lesson:
             self._lesson = lesson
             tell_page("address", fragment=lesson)
 
@@ -87,7 +88,7 @@ class PageApp(PlaygroundApp):
         if self.sitting is None:
             return self.main.controls.travel.verbs["share"]("")
         tell_page("share")
-        return "The link opens this lesson."
+        return f"The link opens this {'walkthrough' if self.sitting.fragment else 'lesson'}."
 
     def download_record(self) -> str:
         """The attempt at the lesson, for `playground grade`."""

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import gc
 from collections.abc import Callable, Collection, Sequence
 from pathlib import Path
 
 from playground.debug.travel.links import Address
+from playground.io.browser import tell_page
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
 from playground.runs.scenarios.built_in import all_names
@@ -29,6 +31,8 @@ async def show(target: Target, make_app: MakeApp) -> None:
         from playground.debug.travel.sharing import read_line
 
         await _show_run(read_line(target.run), make_app)
+    elif target.script:
+        await _show_walkthrough(target.script, make_app)
     elif target.lesson:
         await _show_lesson(target, make_app)
     elif target.scenario:
@@ -65,6 +69,19 @@ async def _show_lesson(address: Address, make_app: MakeApp) -> None:
     sitting = LessonSession(course, address.lesson, ProgressStore(), address.restart)
     if address.scene is not None:
         sitting.open_at(address.scene)
+    with prepared(lesson=sitting, make_app=make_app) as screen:
+        await screen
+
+
+async def _show_walkthrough(packed: str, make_app: MakeApp) -> None:
+    from playground.teaching.walkthroughs import WalkthroughSession
+    from playground.teaching.walkthroughs.linked import linked_walkthrough
+
+    tell_page("state", text="Running the link's script to prepare its walkthrough.")
+    gc.enable()  # The start of the page has turned it off, and the script's runs may be long.
+    walkthrough = linked_walkthrough(packed)
+    sitting = WalkthroughSession(walkthrough, walkthrough.lesson.name)
+    sitting.fragment = f"script={packed}"
     with prepared(lesson=sitting, make_app=make_app) as screen:
         await screen
 

@@ -70,6 +70,7 @@ const handlers = {
   output: ({ text }) => terminal.write(text),
   // The bar always has a value. One without is animated, and painting that can take more time than Python's start.
   loading: ({ part }) => ($("progress").value = Math.max(part, $("progress").value)),
+  state: ({ text }) => ($("#state").textContent = text),
   shown() {
     $("#cover").hidden = true;
     terminal.focus();
@@ -95,7 +96,7 @@ const handlers = {
   progress: ({ key, row }) => store(PROGRESS + key, row.join("\n")),
   notice: ({ text }) => notice(text),
   copy: ({ text }) => copy(text, "Copied."),
-  share: ({ line }) => copy(line ? new URL(`#run=${line}`, location).href : location.href, "The link is copied."),
+  share: ({ fragment }) => copy(fragment ? new URL(`#${fragment}`, location).href : location.href, "The link is copied."),
 };
 worker.onmessage = ({ data }) => handlers[data.kind](data);
 worker.onerror = () => handlers.ended({ text: "The playground cannot start. Reload the page, or try a newer browser." });

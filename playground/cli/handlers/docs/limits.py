@@ -7,6 +7,7 @@ from importlib import import_module
 
 from playground.checks.histories import edn
 from playground.cli import placement
+from playground.debug.travel import script_links
 from playground.extras.serving import experience, http_server
 from playground.extras.serving.ports import Limits
 from playground.io import amounts, input_file, ranges, tables, unpacking
@@ -14,6 +15,7 @@ from playground.io.limits import Limit, size
 from playground.io.ranges import MOST_JOBS
 from playground.io.release import PACKAGES
 from playground.runs.scenarios.script_comments import MOST_CAPTIONS
+from playground.session import untrusted
 from playground.session.language import grammar
 from playground.session.origin import MOST_KEPT
 from playground.session.spec_tables import LONGEST_NAME
@@ -44,6 +46,11 @@ def _of_files() -> Iterator[Limit]:
     yield Limit("virtual time that such a solution lets pass", f"{grading.LONGEST // 1_000_000} s")
     yield Limit("options of a question in a lesson", f"{tasks.MOST_OPTIONS}")
     yield Limit("captions in a walkthrough", f"{MOST_CAPTIONS}")
+    yield Limit("the script in a link, after decompression", size(script_links.MOST_BYTES))
+    yield Limit("simulated events of a link's script, in all its runs", f"{untrusted.MOST_EVENTS:,}")
+    yield Limit("virtual time of one run of a link's script", f"{untrusted.LONGEST_RUN // 1_000_000} s")
+    yield Limit("real time to prepare a link's script", f"{untrusted.MOST_SECONDS} s")
+    yield Limit("memory to prepare a link's script, outside a browser", size(untrusted.MOST_MEMORY))
     yield Limit("waiting for the writer of a named pipe", f"{input_file.PIPE_TIMEOUT:g} s")
 
 

@@ -1,0 +1,62 @@
+"""Prints the link that `playground share` gives for a chaos script, and says how the recipient opens it."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+
+from playground.debug.travel.script_links import LOCAL_SITE, SITE_VARIABLE, link_to, pack, site_address
+from playground.debug.travel.sharing import WITH_SEED
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument, visible
+from playground.io.input_file import read_text
+from playground.io.terminal import say, tell
+from playground.runs.scenarios.chaos_script import SCRIPT_SUFFIX, is_script
+from playground.runs.scenarios.scenario import load
+from playground.runs.scenarios.what_if import edited
+from playground.teaching.walkthroughs.linked import linked_walkthrough
+
+
+def print_link(argument: str, seed: int | None, settings: Sequence[str], site: str | None) -> bool:
+    """Print the link if the argument is a script's file that a link can carry, and return whether it is.
+
+    Raises BadInput if the script or the site's address is invalid.
+    """
+    path = argument
+    with_seed = WITH_SEED.fullmatch(argument)
+    if with_seed and not with_seed[3] and not os.path.isfile(argument):
+        path = with_seed[1]
+        seed = int(with_seed[2]) if seed is None else seed
+    if not path.lower().endswith(SCRIPT_SUFFIX) or not os.path.isfile(path):
+        return False
+
+    address = site_address(site)
+    edited(load(path, settings), settings)  # Raises the errors of `playground run`.
+    text = read_text(path)
+    if not is_script(text, path):
+        return False
+    try:
+        packed = pack(text, path, seed, settings)
+        walkthrough = linked_walkthrough(packed)  # The sender should learn of a rejection before the recipient does.
+    except BadInput as reason:
+        tell(f"playground: printing a share line without captions instead of a link: {visible(str(reason))}")
+        return False
+
+    for warning in walkthrough.warnings:
+        tell(f"playground: {visible(path)}, {warning}")
+    say(link_to(packed, address))
+    tell(_instructions(path, address))
+    return True
+
+
+def _instructions(path: str, address: str) -> str:
+    in_terminal = 'In a terminal, it opens with: playground learn "LINK"'
+    if address != LOCAL_SITE:
+        return f"\nSend this link. It opens the walkthrough in a browser.\n{in_terminal}"
+    return (
+        f"\nThis link contains the whole script. {in_terminal}\n"
+        "For a browser, it needs a site. Build one with: playground web --static site\n"
+        "  to try it here:  python -m http.server --bind 127.0.0.1 --directory site\n"
+        f"  for others:      upload it, and share with --site URL (or set {SITE_VARIABLE})\n"
+        f"Or send one file that needs neither: playground learn {as_argument(path)} --html > demo.html"
+    )
