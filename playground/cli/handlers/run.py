@@ -36,7 +36,6 @@ from playground.cli.handlers.run_options import (
 )
 from playground.cli.handlers.run_progress import RunProgress
 from playground.cli.handlers.run_recorders import Recorders, verify_determinism, write_events, write_unchecked_events
-from playground.debug.travel.links import script_in
 from playground.io.console import Report
 from playground.io.errors import BUG, BadInput
 from playground.io.escaping import as_argument, visible
@@ -251,10 +250,12 @@ def _plan(
 
 def _load(name: str, settings: Sequence[str]) -> Scenario:
     """Load a scenario, or the script that a link carries."""
-    if packed := script_in(name):
+    if "#script=" in name:  # An ordinary run does not load the package `debug`.
+        from playground.debug.travel.links import script_in
         from playground.debug.travel.script_links import linked_scenario
 
-        return linked_scenario(packed)
+        if packed := script_in(name):
+            return linked_scenario(packed)
     return load(name, settings)
 
 
