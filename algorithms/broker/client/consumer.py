@@ -214,6 +214,11 @@ class Consumer:
         return self._delivery.is_revoking
 
     @property
+    def is_delaying_rebalance(self) -> bool:
+        """Whether a classic member's next step in a rebalance is waiting for the end of its batch."""
+        return self._delivery.is_busy and (self._is_waiting_to_rejoin() or self._membership.deferred is not None)
+
+    @property
     def is_closing(self) -> bool:
         """Whether the member has released its partitions in order to stop."""
         return self._is_closing

@@ -123,7 +123,10 @@ def why_unread(state: BrokerState, members: Members, partition: TopicPartition) 
         stopped = servers.absences([name for name in members.ever if not servers.runs(name)])
         return LagCause(LagReason.MEMBERS_STOPPED if stopped else LagReason.NO_MEMBER, stopped)
     for name in running:
-        if partition in members.present[name].consumer.reading():
+        consumer = members.present[name].consumer
+        if partition in consumer.reading():
+            if consumer.is_revoking:
+                return LagCause(LagReason.REBALANCE, timeout=state.timeline.timeout("client.revoke_time", name))
             return _why_slow(state, members, name, partition)
     return _why_unowned(state, members, running, partition)
 
@@ -146,7 +149,8 @@ def _why_unowned(state: BrokerState, members: Members, running: Sequence[str], p
         return cause
     clients = [members.present[name] for name in running]
     if _is_rebalancing(known, clients):
-        return LagCause(LagReason.REBALANCE, timeout=timeout(_pace_of_rebalance(clients[0]), running[0]))
+        setting, member = _awaited_application(members, running) or (_pace_of_rebalance(clients[0]), running[0])
+        return LagCause(LagReason.REBALANCE, timeout=timeout(setting, member))
     if _awaits_metadata(clients, partition):
         skips = clients[0].session.settings.auto_offset_reset == "latest"
         reason = LagReason.UNKNOWN_PARTITION_SKIPPED if skips else LagReason.UNKNOWN_PARTITION
@@ -198,6 +202,17 @@ def _awaited_session(state: BrokerState, known: GroupState) -> LagCause | None:
     stopped = [name for name in awaited if not servers.runs(name)]
     faults = servers.absences(stopped) or (servers.gap_of(known.coordinator, *awaited),)
     return LagCause(LagReason.MEMBER_ABSENT, faults, awaited=awaited, timeout=timeout)
+
+
+def _awaited_application(members: Members, running: Sequence[str]) -> tuple[str, str] | None:
+    """Return the setting and the member, if a rebalance is waiting for that member's listener or batch."""
+    for name in running:
+        consumer = members.present[name].consumer
+        if consumer.is_revoking:
+            return "client.revoke_time", name
+        if consumer.is_delaying_rebalance:
+            return "client.process_time", name
+    return None
 
 
 def _pace_of_rebalance(member: BrokerClient) -> str:

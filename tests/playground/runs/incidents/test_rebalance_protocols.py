@@ -88,6 +88,12 @@ def test_a_join_waits_for_the_listener_which_also_blocks_the_partitions_that_sta
     assert not repeated(group)
 
 
+def test_a_lag_during_a_long_listener_is_charged_to_the_listener(protocol):
+    group = group_after(protocol, "add consumer\nwait 4s", "revoke_time=2s", consumers=2)
+    (lag,) = group.of_kind(GroupIncidentKind.LAG)
+    assert "revoke_time" in lag.wait.cause
+
+
 def test_a_join_waits_for_the_end_of_a_batch(protocol):
     # Each member has a backlog, so it is always busy with a batch of three records.
     batch = 3 * 400 * MS
