@@ -183,6 +183,9 @@ class BrokerSettings(Record, frozen=True):
     reassignment_records: int = 0
     """A replication quota in records per second, for all partitions that are being reassigned. 0 means no limit;
     `transfer_throttle` sets it."""
+    topic_settings: tuple[str, ...] = ()
+    """The `initial_topics` that differ from the defaults, as in "clicks partitions=6 replicas=2 min_isr=2". A script
+    sets them with `topic.NAME.partitions` and the like."""
 
     def voters(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
         """The controllers among the cluster's first `nodes`."""

@@ -9,6 +9,7 @@ import msgspec
 from msgspec.structs import replace
 
 from playground.checks.verdict import CheckResult, Finding
+from playground.figures.experience import experience_of_topic
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.run import Run
@@ -119,7 +120,12 @@ def trouble_behind(call: Call, running: Run) -> OutageOrWait | None:
     topic = BY_QUESTION[call.function].topic
     words = [argument.text for argument in call.arguments if isinstance(argument, Word)]
     found: list[OutageOrWait] = []
-    for name, experience in running.experiences().items():
+    experiences = running.experiences()
+    if BY_QUESTION[call.function].takes_topic and words and (of_topic := experience_of_topic(experiences, words[0])):
+        service, experience = of_topic
+        experiences = {service: experience}
+        words = [service]
+    for name, experience in experiences.items():
         figures = experience.figures
         if topic is Topic.LAG:
             groups = (own for group, own in figures.groups.items() if words in ([], [name], [group]))

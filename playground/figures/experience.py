@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from nodes.observation import Observation
 from playground.checks.verdict import LINEARIZABLE, CheckResult
+from playground.figures import topics
 from playground.figures.group_meter import GroupMeter
 from playground.figures.measure.history import HistoryRecorder, RequestHistory
 from playground.figures.measure.intervals import Interval, covered
@@ -105,6 +106,18 @@ class Experience(NamedTuple):
             title=self.figures.title,
         )
 
+    def of_topic(self, topic: str) -> Experience | None:
+        """Return only the requests and outages of one topic; None if the service has had no such topic."""
+        from playground.figures.explain.periods import gravest_periods  # The screen starts without this module.
+
+        shards = topics.shards_by_topic(self.log).get(topic)
+        if shards is None:
+            return None
+        requests = topics.requests_to(topic, shards, self.requests)
+        log = topics.log_of(shards, self.log)
+        figures = replace(topics.figures_of(log, requests), periods=gravest_periods(log))
+        return Experience(figures, requests, log, (), self.slow_threshold, has_read=False)
+
     def _requests_in(self, since: int, until: int) -> list[Request]:
         """Return the requests that ended or became slow in this window.
 
@@ -145,6 +158,7 @@ class Experience(NamedTuple):
             further_outages=(),
             outage_count=None,
             total_outage=None,
+            topics={},
         )
         return self._replace(figures=figures)
 
@@ -155,6 +169,14 @@ class Experience(NamedTuple):
         if not decided:
             return None
         return 100 * sum(decided) / len(decided)
+
+
+def experience_of_topic(experiences: Mapping[str, Experience], name: str) -> tuple[str, Experience] | None:
+    """Return the first service that has the topic `name`, and the topic's part of it. A service's name comes first."""
+    for service, experience in experiences.items() if name not in experiences else ():
+        if own := experience.of_topic(name):
+            return service, own
+    return None
 
 
 def _times_behind(unread: Sequence[Unread], log: OutageLog) -> list[Unread]:
@@ -270,7 +292,9 @@ class Measurement:
 
     def _snapshot(self, now: int) -> Experience:
         log = self.meter.final_log(now)
-        return self._without_strips(self.meter.figures(now), log, self._requests)._replace(
+        experience = self._without_strips(self.meter.figures(now), log, self._requests)
+        return experience._replace(
+            figures=replace(experience.figures, topics=topics.topic_figures(log, experience.requests)),
             history=self._service_history(log),
             client_histories={client: self._client_history(client, log) for client in log.of_clients},
         )
@@ -349,7 +373,8 @@ class Measurement:
         if not stale_reads and not experience.has_read:
             stale_reads = None
 
-        return replace(experience.figures, lost_writes=lost_writes, stale_reads=stale_reads)
+        figures = replace(experience.figures, lost_writes=lost_writes, stale_reads=stale_reads)
+        return topics.with_losses_by_topic(figures, experience.requests, checks)
 
     def _count_stale_reads(self, checkers: Sequence[Checker], checks: Sequence[CheckResult]) -> int | None:
         """Return the number of stale reads, from a checker if one counts them; None if it cannot be known."""

@@ -265,7 +265,8 @@ class ServiceMeter:
             return
 
         shards = self._state_class.shards_of(self._timeline, client, request_id, command)
-        request = OpenRequest(client, request_id, turn.at, command, shards=shards, is_read=is_read)
+        topic = "" if shards else self._state_class.topic_in(command)
+        request = OpenRequest(client, request_id, turn.at, command, shards=shards, is_read=is_read, topic=topic)
         self.open[key] = request
         self._servers.context.traffic.add(shards, is_from_workload=not is_external)
         if self.load is not None:
@@ -385,6 +386,7 @@ class ServiceMeter:
             ended_outage=ended_outage,
             shards=pending.shards,
             is_read=pending.is_read,
+            topic=pending.topic,
         )
         if self.counts(request):
             self._tally.add(request)
@@ -443,8 +445,8 @@ class ServiceMeter:
     def overdue(self, now: int) -> list[Request]:
         """Return the pending requests that are already slow, as if they ended `now`."""
         waiting = (
-            Request(request.client, request.began, now, End.WAITING, shards=request.shards, is_read=request.is_read)
-            for request in self.open.values()
+            Request(own.client, own.began, now, End.WAITING, shards=own.shards, is_read=own.is_read, topic=own.topic)
+            for own in self.open.values()
         )
         return list(filter(self.counts, waiting))
 

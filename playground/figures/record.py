@@ -180,6 +180,26 @@ class GroupFigures(Record, frozen=True):
         return any(wait.is_open and wait.length >= LONG_UNREAD for wait in waits)
 
 
+class TopicFigures(Record, frozen=True):
+    """The part of a service's requests and outages that concerns one topic."""
+
+    shards: tuple[str, ...]
+    requests: int
+    failed: int
+    waiting: int
+    outage: Outage | None
+    """The longest outage of any of its partitions."""
+    shards_down: int
+    """The number of its partitions that had an outage at some time."""
+    latency_p99: int | None
+    lost_writes: int | None = None
+    """None if the lost writes are unknown, or cannot all be traced to a topic."""
+
+    @property
+    def longest_outage(self) -> int:
+        return self.outage.length if self.outage else 0
+
+
 class ServiceFigures(Record, frozen=True):
     """How one service did. A figure is None if it was not measured: nobody asked, or nothing can tell it."""
 
@@ -295,6 +315,8 @@ class ServiceFigures(Record, frozen=True):
     rebalance_time: int | None = None
     read_twice_in_healing: int = 0
     """The part of `read_twice` that came after the last step, while the final checks cleared the faults."""
+    topics: dict[str, TopicFigures] = field(default_factory=dict)
+    """By name, if the service has several topics."""
 
     def is_lower_bound(self, name: str) -> bool:
         """Whether what this figure measures had not ended. `at_least` has only figures of what the clients got."""

@@ -39,6 +39,9 @@ CONSUMER_CHOICES = (
     "broker.client.*auto_commit*",
     "broker.group_consumer_*",
     "broker.group_initial_rebalance_delay",
+    # No earlier release has declared topics, so there is no digest to keep.
+    "topic.*",
+    "broker.topic.*",
 )
 """The patterns of the keys that choose how consumers behave, under any of their names and for any client."""
 

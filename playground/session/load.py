@@ -11,7 +11,7 @@ from algorithms.machine import Save
 from algorithms.units import SECOND
 from nodes.lifted_faults import shorten_timer
 from playground.io.ranges import TRAFFIC
-from playground.session.workload import LOAD, LOOP_TIMER, Load, Workload
+from playground.session.workload import LOAD, LOOP_TIMER, Load, Workload, WorkloadSpec
 
 if TYPE_CHECKING:
     from nodes.world import World
@@ -22,19 +22,26 @@ NO_CAPACITY = 'the servers have no capacity limit to change; set one first, for 
 
 def busy_clients(spec: Spec) -> list[tuple[str, str]]:
     """Each client machine that runs a workload, as its node and its service."""
-    works = ((service.name, spec.work(service.name)) for service in spec.services)
-    return [
-        (client, service)
-        for service, work in works
-        if work is not None
-        for client in work.clients or spec.clients
-        if client not in spec.gateways
-    ]
+    return [(client, service.name) for service in spec.services for client in senders(spec, service.name)]
+
+
+def senders(spec: Spec, service: str) -> list[str]:
+    """List the clients that run the service's workload."""
+    work = spec.work(service)
+    if work is None:
+        return []
+    own_rates = work.own_rates()
+    return [name for name in work.clients or spec.clients if name not in spec.gateways and own_rates.get(name) != 0]
+
+
+def _usual_senders(spec: Spec, service: str, work: WorkloadSpec) -> int:
+    """Count the clients that have no rate of their own."""
+    return len(set(senders(spec, service)).difference(work.own_rates()))
 
 
 def senders_to(spec: Spec, service: str) -> int:
     """Count the clients that run the service's workload."""
-    return sum(name == service for _, name in busy_clients(spec))
+    return len(senders(spec, service))
 
 
 def usual_rate(spec: Spec, service: str) -> float:
@@ -42,12 +49,15 @@ def usual_rate(spec: Spec, service: str) -> float:
     work = spec.work(service)
     if work is None:
         return 0
-    clients = senders_to(spec, service)
+    own_rates = sum(work.own_rates().values())
+    clients = _usual_senders(spec, service, work)
+    if not clients:
+        return own_rates
     if work.kind == "open":
-        return spec.load.traffic or clients * work.rate
+        return own_rates + (spec.load.traffic or clients * work.rate)
     if not work.think:
-        return float("inf") if clients else 0  # A trickle does not slow such a loop down.
-    return clients * work.concurrency * SECOND / work.think
+        return float("inf")  # A trickle does not slow such a loop down.
+    return own_rates + clients * work.concurrency * SECOND / work.think
 
 
 def random_rate(spec: Spec, service: str) -> float:
@@ -59,13 +69,15 @@ def random_rate(spec: Spec, service: str) -> float:
     if work is None or work.kind != "open":
         return 0
     if spec.load.traffic:
-        return spec.load.traffic / max(1, senders_to(spec, service))
+        return spec.load.traffic / max(1, _usual_senders(spec, service, work))
     return work.rate if spec.load.capacity and not spec.load.regular_arrivals else 0
 
 
 def why_too_heavy(spec: Spec, factor: float) -> str:
     """Say why this load is past the limit on the traffic; empty if it is not."""
-    traffic = factor * spec.load.traffic
+    works = filter(None, (spec.work(service.name) for service in spec.services))
+    own_rates = max((sum(work.own_rates().values()) for work in works), default=0)
+    traffic = factor * (spec.load.traffic + own_rates)
     if traffic in TRAFFIC:
         return ""
     return f"this load would raise traffic to {traffic:,.0f} req/s; the limit is {TRAFFIC.most:,} req/s"

@@ -24,6 +24,7 @@ def without_shorthands(spec: Spec, settings: Sequence[str], where: str) -> list[
     used: list[str] = []
     for service in cluster.services:
         keys = [key for key in values if _name_in(service, key) and key not in used]
+        keys = [key for key in keys if not _is_for_other_service(cluster, service, key)]
         if not keys:
             continue
         asked = {_name_in(service, key): values[key] for key in keys}
@@ -54,11 +55,21 @@ def is_shorthand(spec: Spec, key: str) -> bool:
 def refuse_foreign_shorthand(key: str, where: str) -> None:
     """Raise BadInput if a key that no service has taken is the shorthand of a system that the cluster lacks."""
     for kind in IMITATIONS:
-        if key in system_of(kind).machines.shorthands:
+        if _is_shorthand_of(kind, key):
             raise BadInput(f'{where}: "{key}" applies to the "{kind}" service, which this cluster does not have')
+
+
+def _is_for_other_service(cluster: Spec, service: ServiceSpec, key: str) -> bool:
+    """Return whether the key starts with the name of another service, which a user may have called `topic`."""
+    return any(key.startswith(f"{other.name}.") for other in cluster.services if other is not service)
 
 
 def _name_in(service: ServiceSpec, key: str) -> str:
     """`consumers` for that key, with or without the service before it; empty if it is no shorthand of the service."""
     name = key.removeprefix(f"{service.name}.")
-    return name if name in system_of(service.kind).machines.shorthands else ""
+    return name if _is_shorthand_of(service.kind, name) else ""
+
+
+def _is_shorthand_of(kind: str, name: str) -> bool:
+    machines = system_of(kind).machines
+    return name in machines.shorthands or name.startswith(machines.shorthand_prefixes)

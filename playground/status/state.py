@@ -294,6 +294,11 @@ class ServiceState:
         return ()
 
     @classmethod
+    def topic_in(cls, command: Record) -> str:
+        """Return the topic that a request names; empty if it names none."""
+        return ""
+
+    @classmethod
     def topic_of(cls, shard: str) -> str:
         """Return the topic to which a shard belongs; empty if the system has no topics."""
         return ""

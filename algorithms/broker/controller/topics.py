@@ -13,6 +13,7 @@ from algorithms.broker import rules
 from algorithms.broker.controller.draft import Draft
 from algorithms.broker.controller.elections import forget_eligible
 from algorithms.broker.controller.placement import placements
+from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AdministrationResponse,
@@ -88,10 +89,14 @@ def create_initial(draft: Draft, waiting: Sequence[Record], has_waited: bool) ->
     up = len(draft.image.active_brokers())
     expected = len(settings.brokers(draft.nodes))
     factor = min(settings.default_replication_factor, expected)
+    declared = read_topics(settings.topic_settings)
+    largest_factor = max((factor, *(topic.replicas or factor for topic in declared.values())))
     is_pressed = any(isinstance(request, CreateTopicsRequest) for request in waiting)
-    if up >= expected or (has_waited and up >= factor) or (is_pressed and up):
-        for topic in settings.initial_topics:
-            create(draft, CreateTopicsRequest("", 0, topic, 0, min(factor, up)))
+    if up >= expected or (has_waited and up >= largest_factor) or (is_pressed and up):
+        for name in settings.initial_topics:
+            topic = declared.get(name, DeclaredTopic(name))
+            replicas = min(topic.replicas or factor, up)
+            create(draft, CreateTopicsRequest("", 0, name, topic.partitions or 0, replicas, topic.config))
 
 
 def _what_is_wrong(config: TopicConfig) -> str:

@@ -54,6 +54,8 @@ MANY_POINTS = 20
 """The same if the difference may be chance."""
 MANY_FAILURES = 0.05
 """If this fraction of a run's requests fails outside the faults, the availability of the whole run keeps its row."""
+ALL_TOPICS = "all topics"
+"""The key under which the rows of topics stay together. The space makes it differ from the usual names of groups."""
 MOST_CLIENTS = 3
 """Of more clients than this, only the best and the worst get a row."""
 DESCRIBES = {SHARDS_DOWN: OUTAGE, RANGES: "imbalance", "even_share": "moved_share"}
@@ -125,7 +127,7 @@ class RowChoice:
 
     def _rank(self, row: Row) -> tuple[bool, bool, int]:
         """First the clear differences, then those that may be chance, then what is equal."""
-        figure = row.fault_metric or row.group_metric or row.figure
+        figure = OUTAGE if row.topic else row.fault_metric or row.group_metric or row.figure
         place = LEADING.index(figure) if figure in LEADING else len(LEADING)
         if row.figure == BUSIEST and self.tells_of_scale(row):
             return False, False, place
@@ -145,6 +147,8 @@ class RowChoice:
             row = self._rows[key]
             if row.group:
                 groups.setdefault((row.service, row.group), []).append(key)
+            elif row.topic:
+                groups.setdefault((row.service, ALL_TOPICS), []).append(key)
             elif self.is_impact(row):
                 is_availability = AVAILABILITY in (row.figure, row.fault_metric)
                 groups.setdefault((row.service, is_availability), []).append(key)
@@ -221,7 +225,7 @@ class RowChoice:
     # ------------------------------------------------------------ the choice
 
     def _has_room(self, row: Row) -> bool:
-        if row.group:
+        if row.group or row.topic:
             return True
         if self.is_impact(row):
             is_uniform = not any(own.differs for own in self._with_clients(row)) or self.is_similar(row)

@@ -24,6 +24,7 @@ from playground.debug.travel.balance_readings import BUSIEST, OF_THE_SPREAD
 from playground.debug.travel.differences import NETWORK, OUTAGE, Column, Row, differences, with_common_windows
 from playground.debug.travel.fault_rows import FaultRows, rows_by_fault, telling_rows
 from playground.debug.travel.group_rows import LAG, UNREAD_NOTE, group_rows
+from playground.debug.travel.topic_rows import topic_rows
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES, measure_of, time_range
 from playground.figures.words.load import lasting_overload
@@ -78,7 +79,7 @@ class ComparisonTable:
         self._designs = designs
         self.has_one_design = len(columns) == 1
         self.group_rows = group_rows(columns)
-        self.all_rows = [*differences(columns), *self.group_rows]
+        self.all_rows = [*differences(columns), *topic_rows(columns), *self.group_rows]
         self._choice = RowChoice(columns, self.all_rows, verbose, always, with_impact)
         self.rows = self._choice.rows()
         self.all_faults = rows_by_fault(columns)

@@ -32,7 +32,7 @@ from playground.runs.reports.outage_table import OUTAGE_LEGEND
 from playground.runs.reports.phase_table import phase_blocks, phase_grid, phase_legend
 from playground.runs.reports.report import RunReport, report_of
 from playground.runs.reports.sentences import check_lines, guarantee_words, summary_lines
-from playground.runs.reports.setup_lines import zone_line
+from playground.runs.reports.setup_lines import topic_lines, zone_line
 from playground.runs.reports.terminal import MARKS, WIDEST
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.events.explanation import explanation
@@ -105,7 +105,7 @@ def _report_values(report: RunReport) -> dict[str, object]:
     values: dict[str, object] = {
         "result": result,
         "report": report,
-        "facts": list(filter(None, (report.cluster, zone_line(result.setup)))),
+        "facts": list(filter(None, (report.cluster, zone_line(result.setup), *topic_lines(result.setup)))),
         "summary_table": report.summary_table(),
         "holdings": list(holdings_tables(report.holdings, WIDEST)),
         "token_notes": [*idle_notes(report.holdings), *token_notes(report.holdings)],

@@ -118,7 +118,7 @@ def _settings_for(spec: Spec, base: Spec) -> list[str] | None:
     """The settings that make `spec` of `base`; None if there are none."""
     services = [service.name for service in spec.services]
     offered = [service.name for service in base.services]
-    is_fewer = base.clients == spec.clients and set(services) < set(offered)
+    is_fewer = set(base.clients) <= set(spec.clients) and set(services) < set(offered)
     if services != offered and not is_fewer:
         return None
     if spec.load.capacity and base.load.capacity:  # `editions_of` pins the load edition in any case.

@@ -223,6 +223,8 @@ class Row(NamedTuple):
     group: str = ""
     group_metric: str = ""
     """If the row covers only the consumer `group`: which of the metrics in `group_rows` it has."""
+    topic: str = ""
+    """The topic to which the row is limited, if any."""
 
     @property
     def is_fault_total(self) -> bool:

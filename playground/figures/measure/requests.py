@@ -47,6 +47,7 @@ class OpenRequest(NamedTuple):
     kind: Kind = Kind.PLAIN
     shards: tuple[str, ...] = ()
     is_read: bool = False
+    topic: str = ""
 
     @property
     def parts(self) -> list[tuple[str, bool]]:
@@ -67,6 +68,8 @@ class Request(NamedTuple):
     """How long the full outage was that its success has ended."""
     shards: tuple[str, ...] = ()
     is_read: bool = False
+    topic: str = ""
+    """The topic that it names, if it has no `shards` because its client did not know the partitions yet."""
 
     @property
     def took(self) -> int:

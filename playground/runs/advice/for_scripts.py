@@ -25,11 +25,11 @@ from playground.runs.advice.for_the_console import LONGEST, as_hinted, intent_of
 from playground.runs.advice.intents import KEY, ON_REBALANCING, Intent
 from playground.runs.advice.situation import Situation
 from playground.runs.conditions.impossible import asks_nothing
-from playground.runs.conditions.unknown_names import declared_names
 from playground.runs.steps.follow import without_follow
 from playground.session.language import Names, parse_step
 from playground.session.language.figures import QUESTION_BY_SPELLING
 from playground.session.language.table import FIGURES, STEPS, language, question_for
+from playground.session.language.validity import declared_names
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.session.variation import is_other_name_of_setting, is_setting

@@ -18,12 +18,12 @@ from playground.runs.advice.intents import INTENTS, KEY, ON_REBALANCING, Intent
 from playground.runs.advice.situation import Advice, Situation, capital, sentence
 from playground.runs.advice.typed_settings import can_replay, remark_on_name, settings_in, way_to_set
 from playground.runs.commands.implied_targets import read
-from playground.runs.conditions.unknown_names import declared_names
 from playground.session.language import Ask, affected_nodes, parse, write, write_who
 from playground.session.language.faults import undoing
 from playground.session.language.names import typo_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.table import STEPS, language
+from playground.session.language.validity import declared_names
 from playground.session.language.values import OnNodes
 from playground.status.words import listed
 

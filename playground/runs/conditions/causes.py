@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from playground.figures.experience import Experience
+from playground.figures.experience import Experience, experience_of_topic
 from playground.figures.record import ServiceFigures
 from playground.figures.words.load import of_load
 from playground.figures.words.moves import balance_sentences
@@ -45,6 +45,11 @@ def causes_behind(calls: Sequence[Call], session: Session) -> tuple[str, ...]:
 def _behind(call: Call, run: CheckedSession) -> Iterator[str]:
     figure = BY_QUESTION[call.function]
     words = [argument.text for argument in call.arguments if isinstance(argument, Word)]
+    if figure.takes_topic and words and (found := experience_of_topic(run.experiences(), words[0])):
+        if figure.topic is not Topic.CONSISTENCY:
+            yield from of_requests(f"topic {words[0]}", found[1].figures)
+        return
+
     services = [name for name in run.measurements if name in words[:1]] or list(run.measurements)
     if figure.topic is Topic.DELIVERY:
         for service, figures in run.figures(*run.misread(*services)).items():

@@ -15,14 +15,16 @@ from weakref import WeakKeyDictionary
 from algorithms.kv import Value
 from algorithms.units import MS
 from playground.checks.invariants import INVARIANTS
+from playground.figures.experience import Experience, experience_of_topic
 from playground.figures.record import GroupFigures, ServiceFigures
+from playground.figures.topics import percentile_of, shards_by_topic
 from playground.io.errors import BadInput
 from playground.runs.checking.checked_session import LOOK, CheckedSession
 from playground.runs.checking.second_run import SecondRun
 from playground.runs.conditions.subjects import Subjects
-from playground.session.language.figures import BY_QUESTION, Figure, Topic
+from playground.session.language.figures import BY_QUESTION, SERVICE_OR_TOPIC, Figure, Topic
 from playground.session.language.names import no_such
-from playground.session.language.validity import checks_of
+from playground.session.language.validity import checks_of, declared_names
 from playground.session.session import Session
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
@@ -73,9 +75,25 @@ def _latency(inquiry: Subjects, service: str, which: str) -> float | None:
     percent = PERCENTILE.fullmatch(which)
     if percent is None:
         raise BadInput(no_percentile(which))
+    if topic := _topic(inquiry, service):
+        own = percentile_of(topic.requests, float(percent[1]), topic.slow_threshold)
+        return own.value / MS if own else None
     meter = _run(inquiry).measurements[inquiry.service(service)].meter
     found = meter.percentiles(inquiry.world.now, float(percent[1]))
     return found[0].value / MS if found else None
+
+
+def _topic(inquiry: Subjects, name: str) -> Experience | None:
+    """Return the requests and outages of the topic `name`; None if that means a service. Raises BadInput."""
+    if not name or inquiry.is_service(name):
+        return None
+    experiences = _run(inquiry).experiences(*inquiry.services())
+    if found := experience_of_topic(experiences, name):
+        return found[1]
+    if name in (declared_names(inquiry.session.spec, "TOPIC") or ()):
+        raise BadInput(f'the topic "{name}" has no metrics, because it is internal or has not been created yet')
+    known = [*experiences, *(topic for own in experiences.values() for topic in shards_by_topic(own.log))]
+    raise BadInput(no_such("service or topic" if len(known) > len(experiences) else "service", name, known, known))
 
 
 def _figures(inquiry: Subjects, service: str) -> list[ServiceFigures]:
@@ -87,13 +105,15 @@ def _is_plain(figure: Figure) -> bool:
     """Whether `_worst` can answer its question: that takes only a service, and needs no checker."""
     if figure.question is None or figure.topic in (Topic.CONSISTENCY, Topic.DELIVERY):
         return False
-    return figure.question.form.endswith("([SERVICE])")
+    return figure.question.form.endswith(("([SERVICE])", f"([{SERVICE_OR_TOPIC}])"))
 
 
 def _worst(figure: Figure, inquiry: Subjects, service: str = "") -> float | None:
     """The figure of one service, or the worst among all. A time is in milliseconds."""
     if figure.topic is Topic.BALANCE or figure.field == "rebalance_time":  # Tables list that one with the load.
         values = [_run(inquiry).balance[name].fields()[figure.field] for name in inquiry.services(service)]
+    elif figure.takes_topic and (topic := _topic(inquiry, service)):
+        values = [getattr(topic.figures, figure.field)]
     else:
         values = [getattr(figures, figure.field) for figures in _figures(inquiry, service)]
     measured: list[float] = [value for value in values if value is not None]
@@ -109,6 +129,10 @@ def _longest(times: list[int | None]) -> float | None:
 
 
 def _outage(inquiry: Subjects, service: str = "", client: str = "") -> float | None:
+    if topic := _topic(inquiry, service):
+        if client:
+            raise BadInput(f"outage takes either a topic, or a service and a client; did you mean outage({service})?")
+        return _longest([topic.figures.longest_outage])
     found = _figures(inquiry, service)
     if not client:
         return _longest([figures.longest_outage for figures in found])
@@ -125,7 +149,9 @@ def _served_within(inquiry: Subjects, service: str, time: str) -> float | None:
     """`time` has become a number of milliseconds."""
     if not re.fullmatch(r"\d+(\.\d+)?(e\+?\d{1,2})?", time, re.ASCII):
         raise BadInput(f'invalid duration "{time}"; example: served-within({service}, 1s)')
-    (experience,) = _run(inquiry).experiences(inquiry.service(service)).values()
+    experience = _topic(inquiry, service)
+    if experience is None:
+        (experience,) = _run(inquiry).experiences(inquiry.service(service)).values()
     return experience.served_within(round(float(time) * MS))
 
 
@@ -170,9 +196,19 @@ def _misread(kind: str, inquiry: Subjects, name: str = "") -> int | None:
 
 def _lost_writes(inquiry: Subjects, service: str = "") -> int | None:
     """A sum is unknown as soon as one service that was asked may have lost something."""
+    if _topic(inquiry, service):
+        return _lost_in_topic(_run(inquiry), service)
     services = _run(inquiry).figures(*inquiry.services(service)).values()
     counts = [figures.lost_writes for figures in services if figures.requests or figures.lost_writes]
     return sum(filter(None, counts)) or (0 if counts and None not in counts else None)
+
+
+def _lost_in_topic(run: CheckedSession, topic: str) -> int | None:
+    found = experience_of_topic(run.experiences(), topic)
+    assert found is not None, f"The caller has found the topic {topic}."
+    service, _ = found
+    figures = run.figures(service)[service]
+    return figures.topics[topic].lost_writes if topic in figures.topics else figures.lost_writes
 
 
 def _stale_reads(inquiry: Subjects, service: str = "") -> int | None:

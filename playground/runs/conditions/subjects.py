@@ -46,6 +46,10 @@ class Subjects:
             raise BadInput(no_such("service", name, self._kinds, self._kinds))
         return name
 
+    def is_service(self, name: str) -> bool:
+        """Return whether a service has this name, or imitates this product."""
+        return self.service_called(name) in self._kinds
+
     def service_called(self, word: str) -> str:
         """The service that a product such as `kafka` stands for. Any other word stays."""
         return service_called(word, self._kinds)

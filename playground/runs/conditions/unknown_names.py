@@ -16,11 +16,16 @@ from playground.io.escaping import brief
 from playground.runs.conditions.evaluation import calls_in
 from playground.session.language import Step, write_step
 from playground.session.language.conditions import Both, Call, Condition, ValueComparison, Word
+from playground.session.language.figures import SERVICE_OR_TOPIC
+from playground.session.language.names import no_such
 from playground.session.language.steps import Expect, ExpectFor, WaitUntil, requests
 from playground.session.language.table import question_for
+from playground.session.language.validity import declared_names
 from playground.session.language.write import write_term
-from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
+
+INTERNAL_PREFIX = "__"
+"""Starts the names of a broker's internal topics, which have no metrics."""
 
 
 def words_of_requests(steps: Sequence[Step]) -> set[str]:
@@ -42,6 +47,14 @@ def unknown_names(step: Step, spec: Spec, given: Collection[str]) -> Iterator[st
         first = call.arguments[0] if call.arguments else None
         if question is None or not isinstance(first, Word):
             continue
+        if SERVICE_OR_TOPIC in question.form:
+            subjects = (*(service.name for service in spec.services), *(declared_names(spec, "TOPIC") or ()))
+            if first.text not in subjects and first.text not in given:
+                public = [name for name in subjects if not name.startswith(INTERNAL_PREFIX)]
+                yield no_such("service or topic", first.text, public, public)
+            continue
+        if "| GROUP" in question.form and _is_only_a_topic(first.text, spec, given):
+            yield f'{call.function} takes a service or a consumer group, but "{brief(first.text)}" is a topic'
         what = re.split(r"\W", question.form.partition("(")[2])[0]
         name, slash, number = first.text.partition("/")
         known = declared_names(spec, what)
@@ -54,6 +67,11 @@ def unknown_names(step: Step, spec: Spec, given: Collection[str]) -> Iterator[st
         yield mistake
 
 
+def _is_only_a_topic(name: str, spec: Spec, given: Collection[str]) -> bool:
+    others = (*given, *(service.name for service in spec.services), *(declared_names(spec, "GROUP") or ()))
+    return name in (declared_names(spec, "TOPIC") or ()) and name not in others
+
+
 def _needed(condition: Condition) -> Iterator[Call]:
     """The questions that must have an answer. Under `not`, `or` and `!=`, a script may count on there being none."""
     match condition:
@@ -64,12 +82,3 @@ def _needed(condition: Condition) -> Iterator[Call]:
             yield condition
         case ValueComparison(operator) if operator != "!=":
             yield from calls_in(condition)
-
-
-def declared_names(spec: Spec, what: str) -> tuple[str, ...] | None:
-    """The names of this kind that the settings give; None if no service can tell."""
-    answers = (
-        system_of(service.kind).inspection.declared(service, spec.work(service.name), what) for service in spec.services
-    )
-    found = [names for names in answers if names is not None]
-    return tuple(dict.fromkeys(name for names in found for name in names)) if found else None

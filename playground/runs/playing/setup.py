@@ -9,6 +9,7 @@ from nodes.draws import typical
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.language.write import write_step
 from playground.session.load import busy_clients, usual_rate
+from playground.session.plugin.registry import system_of
 from playground.session.timings import cluster_line, short_timeouts
 from playground.session.zones import nodes_in, zone_names
 
@@ -34,6 +35,8 @@ class RunSetup(Record, frozen=True):
     """The question in the first line of the script; empty if it has none."""
     script: str
     """A chaos script with the settings and steps of the run; empty for a scenario in TOML."""
+    topics: tuple[str, ...] = ()
+    """A description of each topic, if the script declares any."""
 
 
 def setup_of(scenario: Scenario, nodes: Sequence[str]) -> RunSetup:
@@ -41,7 +44,9 @@ def setup_of(scenario: Scenario, nodes: Sequence[str]) -> RunSetup:
     spec = scenario.spec
     network = spec.network
     rates = {}
+    topics: list[str] = []
     for service in spec.services:
+        topics += system_of(service.kind).inspection.declared_topics(service, spec)
         workload = spec.work(service.name)
         if workload is not None and workload.kind == "open":
             rates[service.name] = usual_rate(spec, service.name)
@@ -55,6 +60,7 @@ def setup_of(scenario: Scenario, nodes: Sequence[str]) -> RunSetup:
         rates=rates,
         question=scenario.question,
         script=_script(scenario) if scenario.is_script else "",
+        topics=tuple(topics),
     )
 
 

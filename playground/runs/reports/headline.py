@@ -18,6 +18,7 @@ from playground.figures.record import LoadWindow, ServiceFigures
 from playground.figures.words.load import load_headline, overload_sentence
 from playground.figures.words.moves import expired_sentence, moved_sentence
 from playground.figures.words.sentences import what_stopped
+from playground.figures.words.topics import topic_outages_sentence
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
 from playground.runs.playing.overview import Overview
@@ -122,7 +123,7 @@ def _paragraph(service: str, figures: ServiceFigures, impact: ServiceImpact, res
     if figures.overloads and is_overload_first:
         sentences.append(overload_sentence(figures))
     if has_incidents:
-        sentences.append(impact.text())
+        sentences += [impact.text(), topic_outages_sentence(figures)]
     if figures.overloads and not is_overload_first:
         sentences.append(overload_sentence(figures, with_requests=False))
     if remaining:

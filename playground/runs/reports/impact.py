@@ -18,6 +18,7 @@ from playground.figures.request_stats import fail_differently
 from playground.figures.words.labels import AT_LEAST, value_of
 from playground.figures.words.outages import instant
 from playground.figures.words.sentences import what_stopped
+from playground.figures.words.topics import topics_of
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
 from playground.runs.incidents.degradations import LONGEST_PAUSE
@@ -164,9 +165,12 @@ class ServiceImpact:
             count = period.shard_count
             place = f"all {count:,} of {self.title}'s {self._figures.shard_noun}s"
         if not period.is_asked and period.shards and self._figures.shard_noun == "partition":
-            place += f" ({visible(listed(period.shards))}, without traffic)"
+            names = topics_of(period.shards, self._figures) or visible(listed(period.shards))
+            place += f" ({names}, without traffic)"
         elif period.has_all_asked:
             place += " (the others have no traffic)"
+        elif names := topics_of(period.shards, self._figures):
+            place += f" ({names})"
 
         if period.only:
             return f"{'Reads from' if period.only == 'reads' else 'Writes to'} {place}", "were"

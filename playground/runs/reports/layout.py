@@ -18,7 +18,7 @@ from playground.runs.reports.outage_table import HEADINGS, OutageTable
 from playground.runs.reports.phase_table import LATENCY_NOTE, phase_blocks, phase_lines
 from playground.runs.reports.report import RunReport
 from playground.runs.reports.results import Results
-from playground.runs.reports.setup_lines import zone_line
+from playground.runs.reports.setup_lines import topic_lines, zone_line
 from playground.runs.reports.strips import LONGEST_NAME, Strips
 from playground.runs.reports.timeline import Timeline
 from playground.status.words import fitted
@@ -35,7 +35,7 @@ def caveat_lines(report: RunReport, width: int) -> Iterator[Text]:
     """Yield the warnings and the facts about the cluster that qualify the headline."""
     yield from (Text(line, "yellow") for line in _in_few_lines(report.caveats, width))
     if report.results is not None:
-        for fact in (report.cluster, zone_line(report.result.setup)):
+        for fact in (report.cluster, zone_line(report.result.setup), *topic_lines(report.result.setup)):
             yield from (Text(line, "dim") for line in wrapped(fact, width))
 
 

@@ -9,10 +9,11 @@ from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.figures.explain.causes import main_cause
 from playground.figures.measure.service_context import MANY
-from playground.figures.record import CausePhase, Period
+from playground.figures.record import CausePhase, Period, ServiceFigures
 from playground.figures.words.labels import AT_LEAST
 from playground.figures.words.outages import NO_CAUSE, NOTICEABLE, instant, main_phases, of_divided_period
 from playground.figures.words.sentences import format_unavailability
+from playground.figures.words.topics import topics_of
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
 from playground.runs.commands.fault_spans import FaultSpan
@@ -124,7 +125,7 @@ def _row(incident: Incident, overview: Overview, *, verbose: bool) -> OutageRow:
     period = incident.period
     noun = overview.figures[incident.service].shard_noun
     failed = f"{len(incident.failed):,}" if period.is_asked else "-"
-    sentences = [_opening(incident, noun)]
+    sentences = [_opening(incident, overview.figures[incident.service])]
     if verbose or not _shares_cause_of_outage(incident, overview):
         sentences += _causes(incident, noun, None if verbose else MOST_CAUSES)
     return OutageRow(
@@ -256,7 +257,7 @@ def _is_same(one: CausePhase, other: CausePhase) -> bool:
     return is_simultaneous and one.cause.is_like(other.cause)
 
 
-def _opening(incident: Incident, noun: str) -> str:
+def _opening(incident: Incident, figures: ServiceFigures) -> str:
     """Return what the cells of a row leave open, as a sentence; empty if there is nothing."""
     period = incident.period
     if incident.kind is IncidentKind.DEGRADATION:
@@ -269,8 +270,12 @@ def _opening(incident: Incident, noun: str) -> str:
         return ""
 
     # The name of a ring's range tells a reader nothing. Without traffic, only the names show the topic.
-    has_names = noun == "partition" and period.shards and (len(period.shards) <= MOST_PARTITIONS or not period.is_asked)
-    names = visible(listed(period.shards)) if has_names else ""
+    is_few = len(period.shards) <= MOST_PARTITIONS
+    names = ""
+    if not is_few and (topics := topics_of(period.shards, figures)):
+        names = topics[0].upper() + topics[1:]
+    elif figures.shard_noun == "partition" and period.shards and (is_few or not period.is_asked):
+        names = visible(listed(period.shards))
     if incident.is_outage and not period.is_asked:
         return f"{names} (no traffic)." if names else "No traffic at the time."
     return f"{names}." if names else ""

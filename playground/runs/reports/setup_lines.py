@@ -23,6 +23,11 @@ def zone_line(setup: RunSetup | None) -> str:
     return visible(f"zones: {', '.join(zones)}")
 
 
+def topic_lines(setup: RunSetup | None) -> list[str]:
+    """Describe each topic of a script that declares any."""
+    return [visible(f"topic: {topic}") for topic in setup.topics] if setup else []
+
+
 def add_setup(document: Document, setup: RunSetup) -> None:
     """Add the body of the section "Setup" to a Markdown report."""
     network = f"network: {lasting(setup.latency)} one-way latency"
@@ -33,6 +38,7 @@ def add_setup(document: Document, setup: RunSetup) -> None:
         f"simulation of {counted(len(setup.servers), 'server')}",
         setup.cluster,
         zone_line(setup),
+        *topic_lines(setup),
         network,
         _workload(setup),
     ]

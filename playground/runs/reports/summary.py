@@ -19,9 +19,11 @@ from playground.figures.end_state import UP, EndState
 from playground.figures.experience import Experience
 from playground.figures.measure.moves import expired_sessions
 from playground.figures.measure.requests import End
-from playground.figures.record import ServiceFigures
+from playground.figures.record import ServiceFigures, TopicFigures
+from playground.figures.topics import lost_by_shard
 from playground.figures.words.labels import adds_nothing, has_load_row, measure_of, numbers_of, value_of, written
 from playground.figures.words.outages import instant
+from playground.figures.words.topics import outage_length
 from playground.io.escaping import visible
 from playground.runs.incidents.group_record import GroupIncidentKind, GroupRecord, unread_times
 from playground.runs.playing.overview import Overview
@@ -59,6 +61,8 @@ DISPLAYED_LABELS = {"availability": "requests succeeded", "client recovery": ""}
 every request was retried until it succeeded."""
 GROUP_PREFIX = "group "
 """Starts the label of a row for one consumer group. A service has these if it has several groups."""
+TOPIC_PREFIX = "topic "
+"""Starts the label of a row for one topic. A service has these if it has several topics."""
 DUPLICATE_CHECK = "duplicate"
 """The check that finds records which were written more than once."""
 MAX_NAMED = 3
@@ -115,9 +119,11 @@ def summary_rows(
 
 
 def _place_of(label: str) -> int:
-    """Return the place of a row in `ORDER`. The row of one group follows that of all groups."""
+    """Return the place of a row in `ORDER`. A group's row follows that of all groups, and a topic's the latency."""
     if label.startswith(GROUP_PREFIX):
         label = "consumer group"
+    elif label.startswith(TOPIC_PREFIX):
+        label = "latency p50/p99"
     return ORDER.index(label) if label in ORDER else len(ORDER)
 
 
@@ -151,6 +157,7 @@ def _standard_values(service: _Service) -> Iterator[SummaryValue]:
 
     yield _availability(figures)
     yield _latency(figures)
+    yield from (_one_topic(name, topic) for name, topic in figures.topics.items())
     if figures.shows_load:
         for name in OF_LOAD:
             if has_load_row(name, [figures]):
@@ -363,13 +370,33 @@ def _log_replication(service: _Service) -> SummaryValue:
 def _lost_writes(service: _Service) -> SummaryValue:
     """Count the lost writes, by partition if the checks have dated all of them."""
     lost = service.figures.lost_writes
-    by_partition: Counter[str] = Counter()
+    by_partition = None
     if lost and service.end.has_shard_leaders:
-        lost_at = set(service.lost_at)
-        for request in service.experience.requests:
-            if request.ended in lost_at and request.is_served and not request.is_read:
-                by_partition.update(request.shards)
-    return _count("lost writes", lost, _shares(by_partition) if by_partition.total() == lost else ())
+        by_partition = lost_by_shard(service.experience.requests, service.lost_at, lost)
+    return _count("lost writes", lost, _shares(by_partition) if by_partition else ())
+
+
+def _one_topic(name: str, topic: TopicFigures) -> SummaryValue:
+    details = []
+    if topic.outage:
+        details.append(f"{topic.shards_down:,} of {counted(len(topic.shards), 'partition')}")
+    if topic.lost_writes:
+        details.append(f"{counted(topic.lost_writes, 'write')} lost")
+
+    remarks = []
+    if not topic.requests:
+        details.append(f"no traffic; set topic.{name}.traffic to add some")
+    elif topic.failed:
+        details.append(f"{topic.failed:,} of {counted(topic.requests, 'request')} failed")
+    else:
+        remarks.append(f"0 of {counted(topic.requests, 'request')} failed")
+    if topic.waiting:
+        details.append(f"{topic.waiting:,} pending")
+    if topic.latency_p99 is not None:
+        remarks.append(f"p99 {written('latency_p99', topic.latency_p99, bool(topic.waiting))}")
+
+    text = f"longest outage {outage_length(topic)}" if topic.outage else "no outage"
+    return SummaryValue(f"{TOPIC_PREFIX}{name}", text, topic.longest_outage, tuple(details), tuple(remarks))
 
 
 def _stale_reads(service: _Service) -> SummaryValue:

@@ -16,6 +16,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
+from playground.figures.topics import acknowledged_at
 from playground.figures.words.moves import Dated, with_time
 from playground.figures.words.outages import instant
 from playground.runs.commands.fault_spans import FaultSpan
@@ -181,10 +182,7 @@ def lost_write_times(result: RunResult) -> dict[str, Sequence[int]]:
         name_without_service = check.name.rpartition(":")[2]
         if HARMS.get(name_without_service) != LOST:
             continue
-        if check.began_at:
-            lost_at[check.service] = check.began_at
-        else:
-            lost_at[check.service] = [finding.at for finding in check.findings if finding.lasting and finding.at]
+        lost_at[check.service] = acknowledged_at(check)
     return lost_at
 
 

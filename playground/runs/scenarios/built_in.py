@@ -34,7 +34,7 @@ TOPICS = {
         "replace-member",
         "raft-or-paxos",
     ),
-    "Kafka": ("acks", "add-consumer", "rolling-deploy", "rolling-restart", "zone-outage"),
+    "Kafka": ("acks", "add-consumer", "rolling-deploy", "rolling-restart", "two-topics", "zone-outage"),
     "Load and overload": (
         "scale-out",
         "lose-a-node",

@@ -22,6 +22,7 @@ from playground.runs.scenarios.single_fault import (
 )
 from playground.runs.steps.line import Line
 from playground.search.each_fault.answer import NOUNS, Survey, what_fails, with_same_targets
+from playground.search.each_fault.by_topic import topic_sentences
 from playground.search.each_fault.table import (
     Detail,
     FaultRow,
@@ -154,6 +155,7 @@ class FaultReport:
         survey = self._survey
         is_brief = self._detail is Detail.BRIEF
         yield from map(visible, islice(self._causes(), MOST_CAUSES if is_brief else None))
+        yield from topic_sentences(survey.effects)
         if survey.failed:
             fault, run = next(iter(survey.failed.items()))
             yield visible(f"{faults_in_words([fault], survey.tried)}: {run.details.run.complaints[0]}")

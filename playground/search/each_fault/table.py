@@ -11,12 +11,14 @@ from typing import NamedTuple, TypeVar
 from algorithms.machine import counted
 from playground.figures.measure.moves import expired_sessions
 from playground.figures.words.labels import time_range
+from playground.figures.words.topics import MOST_NAMED
+from playground.io.escaping import visible
 from playground.io.wording import join_with_and
 from playground.runs.reports.layout import wrapped
 from playground.runs.scenarios.single_fault import KINDS, NO_FAULT, SingleFault
 from playground.search.each_fault.effects import Effect
 from playground.status.unavailability import Work
-from playground.status.words import lasting
+from playground.status.words import lasting, listed
 
 T = TypeVar("T")
 
@@ -138,6 +140,9 @@ def _stopped(work: Work, effects: Sequence[Effect]) -> str:
     if min(counts) >= whole:
         return str(work)
     shards = f"{_range(counts)} of {counted(whole, effects[0].figures.shard_noun)}"
+    down = {shard for own in unavailabilities for unavailability in own for shard in unavailability.shards}
+    if topics := [name for name, topic in effects[0].figures.topics.items() if down.intersection(topic.shards)]:
+        shards += f" (in {visible(listed(topics, MOST_NAMED))})"
     return f"{work} {'from' if work is Work.READS else 'to'} {shards}"
 
 

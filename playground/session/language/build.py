@@ -29,7 +29,7 @@ from playground.io.ranges import CAPACITY, PERIOD, Range
 from playground.session.language import conditions, steps, values
 from playground.session.language.faults import BY_RULE, undoing
 from playground.session.language.faults.description import Description
-from playground.session.language.figures import BY_QUESTION, Unit
+from playground.session.language.figures import BY_QUESTION, SERVICE_OR_TOPIC, Unit
 from playground.session.language.keywords import RESERVED
 from playground.session.language.names import IT, Names, kinds_in, no_such
 from playground.session.language.namesakes import OWN_RULE, question_meant
@@ -38,7 +38,7 @@ from playground.session.language.requests import as_node_shutdown
 from playground.session.language.steps import HOLDINGS
 from playground.session.language.table import language, question_for, service_function_names
 from playground.session.language.words import GrammarError, Words, role_in_partition
-from playground.session.plugin.catalogue import all_forms, service_called
+from playground.session.plugin.catalogue import all_forms, service_called, system_called
 from playground.session.plugin.forms import NUMBER, Question
 
 _PLACEHOLDER = re.compile(r"[A-Z]+(?: \| [A-Z]+)?")
@@ -389,10 +389,24 @@ class Builder(Words):
         """Return whether `word` is known to be the name of a service."""
         return self._names is not None and word in self._names.services
 
+    def _may_be_topic(self, word: str, names: Names) -> bool:
+        """Return whether `word` can name a topic. A step may create one, so only a service's name is ruled out."""
+        if service_called(word, kinds_in(names)) in names.services:
+            return False
+        if word in names.topics:
+            return True
+        is_other_name = word in names.nodes or system_called(word)
+        return bool(names.topics) and not is_other_name
+
     def _check_argument(self, function: Token, word: str, placeholder: str) -> conditions.Word:
         """Return an argument of `function`. Raise GrammarError if it names a node or the like that does not exist."""
         if self._names is None:
             return conditions.Word(word)
+
+        if placeholder == SERVICE_OR_TOPIC:
+            if self._may_be_topic(word, self._names):
+                return conditions.Word(word)
+            placeholder = "SERVICE"
 
         nodes = (*self._names.nodes, IT)  # `it` stands for the nodes of the previous command.
         services = self._names.services

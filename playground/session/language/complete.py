@@ -201,6 +201,8 @@ def _arguments(function: str, cluster: ClusterNames) -> list[str]:
             return cluster.roles
         case "SERVICE | NODE":
             return [*cluster.services, *cluster.nodes]
+        case "SERVICE | TOPIC":
+            return [*cluster.services, *cluster.named(("TOPIC",))]
         case "SERVICE":
             return [
                 service.name

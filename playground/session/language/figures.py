@@ -12,6 +12,9 @@ from typing import NamedTuple
 
 from playground.session.plugin.forms import NUMBER, Question
 
+SERVICE_OR_TOPIC = "SERVICE | TOPIC"
+"""The placeholder in the form of a question that can also be limited to one topic."""
+
 
 class Unit(Enum):
     """What kind of number a figure is. A time is microseconds in JSON, ms in conditions, and seconds in Python."""
@@ -77,6 +80,11 @@ class Figure(NamedTuple):
         return self.question is not None and self.question.least == 0
 
     @property
+    def takes_topic(self) -> bool:
+        """Whether a condition can query the metric of one topic, as in `outage(clicks)`."""
+        return self.question is not None and SERVICE_OR_TOPIC in self.question.form
+
+    @property
     def spellings(self) -> list[str]:
         """The names by which a user may know the metric, each with spaces between its words."""
         names = {self.field, self.label, *self.synonyms}
@@ -95,7 +103,7 @@ def _question(form: str, meaning: str, example: str) -> Question:
 
 
 LATENCY = _question(
-    "latency(SERVICE, PERCENTILE)",
+    "latency(SERVICE | TOPIC, PERCENTILE)",
     "the request latency so far, including pending requests, at p50, p99, p100 or any other percentile",
     "latency(raft, p99) < 50ms",
 )
@@ -112,7 +120,9 @@ DECLARED = (
         "requests succeeded",
         Unit.PERCENT,
         Topic.REQUESTS,
-        _question("availability([SERVICE])", "the percentage of requests served so far", "availability(raft) >= 95%"),
+        _question(
+            "availability([SERVICE | TOPIC])", "the percentage of requests served so far", "availability(raft) >= 95%"
+        ),
         can_fall=True,
     ),
     Figure(
@@ -121,7 +131,7 @@ DECLARED = (
         Unit.PERCENT,
         Topic.REQUESTS,
         _question(
-            "served-within(SERVICE, TIME)",
+            "served-within(SERVICE | TOPIC, TIME)",
             "the percentage of requests so far that were served within this time",
             "served-within(raft, 1s) >= 99%",
         ),
@@ -133,7 +143,7 @@ DECLARED = (
         Unit.DURATION,
         Topic.OUTAGES,
         _question(
-            "outage([SERVICE [, CLIENT]])",
+            "outage([SERVICE | TOPIC [, CLIENT]])",
             "the longest outage so far, of the worst shard or of one client; no value if there was no traffic",
             "outage(raft) < 1s",
         ),
@@ -144,7 +154,7 @@ DECLARED = (
         Unit.COUNT,
         Topic.OUTAGES,
         _question(
-            "outages([SERVICE])",
+            "outages([SERVICE | TOPIC])",
             "the number of outages so far; concurrent outages of several shards count as one",
             "outages(raft) <= 2",
         ),
@@ -155,7 +165,7 @@ DECLARED = (
         Unit.DURATION,
         Topic.OUTAGES,
         _question(
-            "total-outage([SERVICE])",
+            "total-outage([SERVICE | TOPIC])",
             "the total time so far during which the service or any of its shards was down",
             "total-outage(raft) < 5s",
         ),
@@ -228,7 +238,9 @@ DECLARED = (
         "lost writes",
         Unit.COUNT,
         Topic.CONSISTENCY,
-        _question("lost-writes([SERVICE])", "the number of acknowledged writes that were lost", "lost-writes() == 0"),
+        _question(
+            "lost-writes([SERVICE | TOPIC])", "the number of acknowledged writes that were lost", "lost-writes() == 0"
+        ),
     ),
     Figure(
         "stale_reads",

@@ -49,6 +49,8 @@ class Names(Record, frozen=True):
     zones: tuple[str, ...] = ()
     kinds: tuple[str, ...] = ()
     """The system of each of the `services`."""
+    topics: tuple[str, ...] = ()
+    """The topics that the settings name; empty if no service can have any. Commands can create more."""
 
     def and_nodes(self, names: Iterable[str]) -> Names:
         return replace(self, nodes=(*self.nodes, *names))

@@ -32,14 +32,25 @@ def names_of(spec: Spec) -> Names:
     taken = (IT, *chain(*names))
     refuses = partial(_refusal_in, spec)
     kinds = tuple(service.kind for service in spec.services)
-    return Names(*names, refuses, taken, messages_of(spec), checks_of(spec), zones=zone_names(spec), kinds=kinds)
+    topics = declared_names(spec, "TOPIC") or ()
+    zones = zone_names(spec)
+    return Names(*names, refuses, taken, messages_of(spec), checks_of(spec), zones=zones, kinds=kinds, topics=topics)
+
+
+def declared_names(spec: Spec, what: str) -> tuple[str, ...] | None:
+    """Return the names for a placeholder such as `TOPIC` that the settings give; None if no service can tell."""
+    answers = (
+        system_of(service.kind).inspection.declared(service, spec.work(service.name), what) for service in spec.services
+    )
+    found = [names for names in answers if names is not None]
+    return tuple(dict.fromkeys(name for names in found for name in names)) if found else None
 
 
 def bare_names(spec: Spec, nodes: tuple[str, ...]) -> Names:
-    """Only the nodes and the services: enough to read a line, and too little to refuse what it asks for."""
-    return Names(
-        nodes, tuple(service.name for service in spec.services), kinds=tuple(service.kind for service in spec.services)
-    )
+    """Only the nodes, services and topics: enough to read a line, and too little to refuse what it asks for."""
+    services = tuple(service.name for service in spec.services)
+    kinds = tuple(service.kind for service in spec.services)
+    return Names(nodes, services, kinds=kinds, topics=declared_names(spec, "TOPIC") or ())
 
 
 def checks_of(spec: Spec) -> tuple[str, ...]:

@@ -22,7 +22,7 @@ from playground.status.story import Narrator
 from playground.status.summary_rows import SummaryValue
 
 if TYPE_CHECKING:
-    from playground.session.spec import ServiceSpec
+    from playground.session.spec import ServiceSpec, Spec
 
 
 class Ledger(Protocol):
@@ -178,6 +178,10 @@ class Inspection:
         """The names for a placeholder such as `TOPIC` that can exist although no command gives them, the likeliest
         first. With None, a script may ask for any name."""
         return None
+
+    def declared_topics(self, service: ServiceSpec, spec: Spec) -> Iterable[str]:
+        """Describe each topic for a report, if the settings of any differ from the defaults."""
+        return ()
 
     def why_clock_is_ignored(self, service: ServiceSpec) -> str:
         """If a wrong clock on a server does less than people expect: what it does not do and why, as a predicate."""

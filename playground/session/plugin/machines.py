@@ -58,6 +58,8 @@ class Machines:
     """The few settings that are worth trying out on the screen."""
     shorthands: tuple[str, ...] = ()
     """Names that `set` takes in place of several settings, such as `consumers`; see `spelt_out`."""
+    shorthand_prefixes: tuple[str, ...] = ()
+    """Every name that starts with one of these, such as `topic.`, is a shorthand too."""
 
     def server(self, name: str, nodes: tuple[str, ...], settings: Any) -> Factory:
         """What makes the server at each boot. `nodes` are the first members; any other node has been added."""

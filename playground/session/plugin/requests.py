@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
@@ -111,6 +112,10 @@ class Workloads:
     def operations(self, workload: Any) -> Operations:
         """Create what turns the workload's draws into requests, for one life of one client."""
         return KvOperations()
+
+    def operations_for(self, workload: Any, settings: Any) -> Callable[[], Operations]:
+        """Return a factory for the `operations`, for a system whose requests depend on its servers' `settings`."""
+        return partial(self.operations, workload)
 
     def why_ineffective(self, workload: Any, name: str) -> str:
         """Why the field of this name does less in the workload than a user would expect; usually empty."""

@@ -6,6 +6,7 @@ Kafka's defaults are from `ReplicationConfigs`, `ServerLogConfigs` and `GroupCoo
 from __future__ import annotations
 
 from algorithms.broker.commands import AlterTopic, CreateTopic
+from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from playground.figures.words.moves import REASSIGNMENT
 from playground.session.language.faults import LOSSY
 from playground.session.plugin.assumptions import CUTS, NO_BATCHING, STARTS, STOPS, Assumption, ServiceFacts, data_size
@@ -19,12 +20,19 @@ def _topic_commands(run: ServiceFacts) -> list[CreateTopic | AlterTopic]:
     return [command for command in commands if run.workload is None or command.topic == run.workload.topic]
 
 
+def _declared(run: ServiceFacts) -> DeclaredTopic:
+    """Return what the script declares about the workload's main topic."""
+    name = run.workload.topic if run.workload else ""
+    return read_topics(run.settings.topic_settings).get(name, DeclaredTopic(name))
+
+
 def _own_replicas(run: ServiceFacts) -> int:
-    return max((command.replicas for command in _topic_commands(run) if isinstance(command, CreateTopic)), default=0)
+    created = (command.replicas for command in _topic_commands(run) if isinstance(command, CreateTopic))
+    return _declared(run).replicas or max(created, default=0)
 
 
 def _has_own_minimum(run: ServiceFacts) -> bool:
-    return any(command.config.min_insync_replicas for command in _topic_commands(run))
+    return bool(_declared(run).min_isr) or any(command.config.min_insync_replicas for command in _topic_commands(run))
 
 
 def _counts(run: ServiceFacts) -> dict[str, int]:

@@ -8,6 +8,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from algorithms.broker.commands import AlterTopic, CreateTopic
+from algorithms.broker.declared_topics import read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Record
 from playground.session.plugin.cures import Cure, Exposure
@@ -79,7 +80,9 @@ def caveats(service: ServiceSpec, members: tuple[str, ...], stopped: Collection[
         )
     if client.acks != "all":
         yield "A leader does not wait for its followers, so a crash or a shutdown can lose its last records too."
-    if settings.min_insync_replicas < USUAL_MINIMUM or settings.unclean_leader_election_enable:
+    declared = read_topics(settings.topic_settings).values()
+    has_risky_topic = any(topic.unclean or topic.min_isr == 1 for topic in declared)
+    if has_risky_topic or settings.min_insync_replicas < USUAL_MINIMUM or settings.unclean_leader_election_enable:
         yield "A second fault can lose writes, unless min.insync.replicas is 2 and unclean elections are off."
 
 
@@ -100,6 +103,15 @@ def _with_enough_replicas(service: ServiceSpec, settings: BrokerSettings, exposu
     acks = dict.fromkeys(("client.acks", *(f"client.{client.client}.acks" for client in service.special)), "all")
     values = {"controllers": settings.controllers, **factors, "min_insync_replicas": minimum, **acks}
     has_more_replicas = any(factor > getattr(settings, name) for name, factor in factors.items())
+    for topic in read_topics(settings.topic_settings).values():
+        factor = topic.replicas or proposed.default_replication_factor
+        own_minimum = replication.minimum(factor, topic.min_isr or minimum)
+        needed = replication.factor(factor, min(own_minimum, factor))
+        if topic.min_isr:
+            values[f"topic.{topic.name}.min_isr"] = own_minimum
+        if needed > factor:
+            values[f"topic.{topic.name}.replicas"] = needed
+            has_more_replicas = True
     return Cure(
         settings=tuple(f"{service.name}.{name}={value}" for name, value in values.items()),
         requests=topics,

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.controller.topics import MOST_PARTITIONS
+from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL, is_topic_name
 from algorithms.broker.transactions.transaction import LAST_EPOCH
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
 FACTORS = ("default_replication_factor", "offsets_topic_replication_factor", "transaction_topic_replication_factor")
 PARTITIONS = Range(1, 200)
 """The number of partitions that a topic may have."""
+NAME_RULE = "use letters, digits, dots, hyphens and underscores, and avoid the names of internal topics"
 
 RANGES: Ranges = {
     **dict.fromkeys(
@@ -78,14 +80,12 @@ def _check_client(table: Table, settings: BrokerClientSettings) -> None:
 def _check_topics(table: Table, key: str, topics: tuple[str, ...]) -> None:
     for topic in topics:
         if not is_topic_name(topic) or topic in INTERNAL:
-            rule = "use letters, digits, dots, hyphens and underscores, and avoid the names of internal topics"
-            raise table.wrong(key, f'"{key}": "{brief(topic)}" is not a valid topic name; {rule}')
+            raise table.wrong(key, f'"{key}": "{brief(topic)}" is not a valid topic name; {NAME_RULE}')
 
 
 def _check_brokers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...]) -> None:
     _check_topics(table, "initial_topics", settings.initial_topics)
-    if len(settings.initial_topics) * settings.num_partitions > MOST_PARTITIONS:
-        raise table.wrong("initial_topics", f"these topics would have more than {MOST_PARTITIONS:,} partitions")
+    _check_initial_topics(table, settings, table.texts("members", ()) or nodes)
     if settings.racks and len(settings.racks) < len(nodes):
         sentence = f"there are {len(nodes)} nodes but {len(settings.racks)} racks; specify one rack per node, in order"
         raise table.wrong("racks", sentence)
@@ -110,6 +110,38 @@ def _check_brokers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...
         if key in table.values and getattr(settings, key) > len(nodes):
             raise table.wrong(key, f"replication factor {getattr(settings, key)} exceeds the node count ({len(nodes)})")
     _check_fetching(table, settings)
+
+
+def _check_initial_topics(table: Table, settings: BrokerSettings, nodes: tuple[str, ...]) -> None:
+    try:
+        declared = read_topics(settings.topic_settings)
+    except ValueError:
+        example = '"clicks partitions=6 replicas=2 min_isr=2"'
+        raise table.wrong("topic_settings", f'"topic_settings" must have entries such as {example}') from None
+
+    for topic in declared.values():
+        if mistake := _topic_mistake(topic, settings, len(settings.brokers(nodes))):
+            raise table.wrong("topic_settings", f'topic "{brief(topic.name)}": {mistake}')
+    topics = [declared.get(name, DeclaredTopic(name)) for name in settings.initial_topics]
+    if sum(topic.partitions or settings.num_partitions for topic in topics) > MOST_PARTITIONS:
+        raise table.wrong("initial_topics", f"these topics would have more than {MOST_PARTITIONS:,} partitions")
+
+
+def _topic_mistake(topic: DeclaredTopic, settings: BrokerSettings, brokers: int) -> str:
+    """Return what is invalid about a topic's own settings; empty if nothing is."""
+    if topic.name not in settings.initial_topics:
+        return 'it has settings, but is not among the "initial_topics"'
+    for other in settings.initial_topics:
+        if other != topic.name and other.replace(".", "_") == topic.name.replace(".", "_"):
+            return f'Kafka rejects this name beside "{other}", because metrics do not tell dots from underscores'
+    if topic.partitions is not None and topic.partitions not in PARTITIONS:
+        return f"partitions must be between {PARTITIONS.least} and {PARTITIONS.most}, not {topic.partitions}"
+    if topic.replicas is not None and not 1 <= topic.replicas <= brokers:
+        return f"replicas must be between 1 and the number of brokers ({brokers}), not {topic.replicas}"
+    replicas = topic.replicas or min(settings.default_replication_factor, brokers)
+    if topic.min_isr is not None and not 1 <= topic.min_isr <= replicas:
+        return f"min_isr must be between 1 and the number of replicas ({replicas}), not {topic.min_isr}"
+    return ""
 
 
 def _check_separate_controllers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...]) -> None:

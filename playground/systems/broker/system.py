@@ -60,7 +60,7 @@ from playground.session.plugin.system import (
 )
 from playground.status.group_history import GroupHistory
 from playground.status.unavailability import Work
-from playground.systems.broker import checks
+from playground.systems.broker import checks, topic_keys
 from playground.systems.broker.checks.checker import BrokerChecker
 from playground.systems.broker.checks.translator import BrokerTranslator, answer
 from playground.systems.broker.checks.watcher import BrokerWatcher
@@ -84,6 +84,7 @@ from playground.systems.broker.lookup import (
 from playground.systems.broker.narration.event_log import BrokerLog
 from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.narration.report import recovery_in, section_of
+from playground.systems.broker.narration.topic_setup import describe_topics
 from playground.systems.broker.narration.what_happened.narrator import BrokerNarrator
 from playground.systems.broker.production import PRODUCTION
 from playground.systems.broker.rebalance_protocol import refuse_contradiction
@@ -140,6 +141,7 @@ class BrokerMachines(Machines):
     client_ranges = CLIENT_RANGES
     variables = VARIABLES  # The settings that the dashboard's "what if" form offers.
     shorthands = SHORTHANDS  # Names that stand for several settings.
+    shorthand_prefixes = (topic_keys.PREFIX,)
     spelt_out = staticmethod(spelt_out)  # Expands the shorthands.
     check_shorthands = staticmethod(refuse_contradiction)
     validate = staticmethod(check)
@@ -221,6 +223,7 @@ class BrokerInspection(Inspection):
     ledger = staticmethod(BrokerLedger)  # Records the history that reports need.
     backlog = staticmethod(GroupBacklog)  # Tracks the records that wait for consumers.
     deliveries = staticmethod(GroupDeliveries)  # Finds the records that a group misses or gets twice.
+    declared_topics = staticmethod(describe_topics)
     section = staticmethod(section_of)  # Builds the service's section of a report.
 
     def group_histories(self, ledger: BrokerLedger) -> Iterable[GroupHistory]:

@@ -7,7 +7,9 @@ part of the workload: after `consume` they poll on their own.
 from __future__ import annotations
 
 from collections import Counter
-from typing import Literal
+from collections.abc import Callable, Iterable, Mapping
+from functools import partial
+from typing import Any, Literal, NamedTuple
 
 from msgspec.structs import replace
 
@@ -20,11 +22,31 @@ from algorithms.broker.commands import (
     ProduceRecords,
     Transact,
 )
+from algorithms.broker.declared_topics import read_topics
 from algorithms.machine import Ok, Record
-from playground.io.ranges import PERCENT, Range
+from playground.io.ranges import PERCENT, TRAFFIC, Range
 from playground.io.tables import Table
 from playground.session.plugin.system import Workloads
 from playground.session.workload import Operations, WorkloadSpec
+
+SLOWEST_RATE = 0.01
+"""One record per second, divided among the most clients that a cluster can have."""
+
+
+class Producer(NamedTuple):
+    """A client that produces to one topic, at its own rate in records per second."""
+
+    topic: str
+    rate: float
+
+    def entry(self, client: str) -> str:
+        """Format its string in `BrokerWorkload.producers`."""
+        return f"{client} {self.topic} {self.rate:g}"
+
+
+def read_producers(entries: Iterable[str]) -> dict[str, Producer]:
+    """Parse `BrokerWorkload.producers` into the producers by client. Raises ValueError for a malformed entry."""
+    return {client: Producer(topic, float(rate)) for client, topic, rate in map(str.split, entries)}
 
 
 class BrokerWorkload(WorkloadSpec, frozen=True):
@@ -62,15 +84,25 @@ class BrokerWorkload(WorkloadSpec, frozen=True):
     """The percentage of transactions that stay open for several operations: begin, one for each record, and the end."""
     further_topics: tuple[str, ...] = ()
     """Operations go to `topic` and to these in turn."""
+    producers: tuple[str, ...] = ()
+    """The clients with a topic and a rate of their own, as in "app3 clicks 30". A script sets them with
+    `topic.NAME.traffic`."""
+
+    def own_rates(self) -> Mapping[str, float]:
+        return {client: producer.rate for client, producer in read_producers(self.producers).items()}
 
     def of(self, client: str) -> BrokerWorkload:
+        if producer := read_producers(self.producers).get(client):
+            return replace(self, kind="open", topic=producer.topic, further_topics=())
         return replace(self, produce=0, transact=1) if client in self.transactors else self
 
 
 class BrokerOperations(Operations):
     """Creates the requests. A transaction's number decides whether it is aborted, without a random choice."""
 
-    def __init__(self, workload: BrokerWorkload) -> None:
+    def __init__(self, workload: BrokerWorkload, own_partitions: Mapping[str, int] | None = None) -> None:
+        """`own_partitions` replaces `round_robin` for the topics that have their own number of partitions."""
+        self._own_partitions = own_partitions or {}
         self._topics = (workload.topic, *getattr(workload, "further_topics", ()))  # A flat workload lacks them.
         self._topic = workload.topic
         self._operations = 0
@@ -120,7 +152,9 @@ class BrokerOperations(Operations):
         """Each topic has its own turn, or two topics would each get only every second partition."""
         earlier = self._singles[self._topic]
         self._singles[self._topic] += 1
-        return earlier % self._round_robin if self._round_robin else None
+        if not self._round_robin:
+            return None
+        return earlier % self._own_partitions.get(self._topic, self._round_robin)
 
     def _transaction(self, key: str, value: str) -> Record:
         self._transactions += 1
@@ -158,6 +192,13 @@ class BrokerWorkloads(Workloads):
     default = BrokerWorkload()
     operations = staticmethod(BrokerOperations)
 
+    def operations_for(self, workload: BrokerWorkload, settings: Any) -> Callable[[], Operations]:
+        declared = read_topics(settings.topic_settings).values()
+        own_partitions = {topic.name: topic.partitions for topic in declared if topic.partitions}
+        if not own_partitions:
+            return super().operations_for(workload, settings)
+        return partial(BrokerOperations, workload, own_partitions)
+
     def why_ineffective(self, workload: BrokerWorkload, name: str) -> str:
         if name in ("keys", "skew") and workload.round_robin:
             return f"round_robin={workload.round_robin} fills the partitions in turn; with 0, a key decides its own"
@@ -167,3 +208,15 @@ class BrokerWorkloads(Workloads):
         super().validate(table, workload, settings, nodes)
         if not all((workload.topic, *workload.further_topics)):
             raise table.wrong("topic", "a workload needs a topic to produce to")
+        if not _are_valid_producers(workload):
+            rule = f"a client of the workload, a topic, and a rate of at most {TRAFFIC.most:,} per second"
+            raise table.wrong("producers", f'each of the "producers" must name {rule}, as in "app3 clicks 30"')
+
+
+def _are_valid_producers(workload: BrokerWorkload) -> bool:
+    try:
+        rates = workload.own_rates()
+    except ValueError:
+        return False
+    is_in_range = all(rate == 0 or SLOWEST_RATE <= rate <= TRAFFIC.most for rate in rates.values())
+    return is_in_range and set(rates) <= set(workload.clients)

@@ -84,10 +84,10 @@ NOUNS = {
     "member-state": "the state of {1} in the group {0}",
     "partition-owner": "the consumer of {1}",
     "latency": "the {0} latency",
-    "outage": "the longest outage",
-    "availability": "the percentage of requests served",
+    "outage": "the longest outage{of}",
+    "availability": "the percentage of requests served{for_first}",
     "faults": "the number of faults",
-    "lost-writes": "the number of lost writes",
+    "lost-writes": "the number of lost writes{for_first}",
     "stale-reads": "the number of stale reads",
     "recovery": "the number of {0}",
     "imbalance": "the greatest load of a node in percent of the mean",
@@ -171,10 +171,11 @@ def _parts(call: Call, naming: Naming) -> tuple[list[str], str]:
 
 def _filled(template: str, call: Call, naming: Naming, number: str = "") -> str:
     arguments, service = _parts(call, naming)
-    phrases = dict.fromkeys(("of", "known_to", "on_first", "on", "within"), "")
+    phrases = dict.fromkeys(("of", "for_first", "known_to", "on_first", "on", "within"), "")
     if arguments:
         first = arguments[0]
         phrases.update(of=f" of {first}", known_to=f", as far as {first} knows", on_first=f" on {first}")
+        phrases["for_first"] = f" for {first}"
     if len(arguments) > 1:
         second = arguments[1]
         phrases.update(on=f" on {second}", within=f" in {second}")
@@ -238,6 +239,8 @@ def _noun(term: Term, naming: Naming) -> str:
             return f"{_noun(left, naming)} {'plus' if sign > 0 else 'minus'} {_noun(right, naming)}"
         case Call(function) if _is_role(term):
             return naming.role(function, _parts(term, naming)[1])
+        case Call("latency") if len(_parts(term, naming)[0]) > 1:  # The first argument is a topic.
+            return _filled("the {1} latency{of}", term, naming)
         case Call(function) if function in NOUNS or function in PLACES:
             return _filled(NOUNS.get(function) or PLACES[function], term, naming)
         case Call():

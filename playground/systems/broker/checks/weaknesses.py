@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from algorithms.broker.declared_topics import read_topics
 from playground.checks.invariants import INVARIANTS
 from playground.session.language.values import Ask, Command
 from playground.session.plugin.checking import Weakness, erases_disks
@@ -25,6 +26,7 @@ COMMITTED_LOSS = (
 )  # fmt: skip
 """The same for committed records, which replicas and consumers have already built on."""
 RETRIES = ("duplicate", "nonmonotonic-send")
+UNCLEAN = "an unclean election picks a leader that is missing records"
 
 
 def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterator[Weakness]:
@@ -43,7 +45,10 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         yield Weakness(RETRIES, "without idempotence, a retry can duplicate a record", "client.enable_idempotence=true")
     if settings.unclean_leader_election_enable or any(getattr(request, "unclean", False) for request in requests):
         prevention = "unclean_leader_election_enable=false" if settings.unclean_leader_election_enable else ""
-        yield Weakness(COMMITTED_LOSS, "an unclean election picks a leader that is missing records", prevention)
+        yield Weakness(COMMITTED_LOSS, UNCLEAN, prevention)
+    for topic in read_topics(settings.topic_settings).values():
+        if topic.unclean:
+            yield Weakness(COMMITTED_LOSS, UNCLEAN, f"topic.{topic.name}.unclean=false")
     if settings.truncation != "leader_epoch":
         yield Weakness(COMMITTED_LOSS, "older Kafka truncates logs at the wrong offset", "truncation=leader_epoch")
     if not settings.fence_old_generations:

@@ -62,6 +62,12 @@ class BrokerState(PartitionState):
         return partitions_of(timeline, client, request_id, command)
 
     @classmethod
+    def topic_in(cls, command: Record) -> str:
+        """Return the topic of a single record, or of the first of several."""
+        first = next(iter(getattr(command, "records", ())), command)
+        return getattr(first, "topic", "")
+
+    @classmethod
     def topic_of(cls, shard: str) -> str:
         """Return the topic of a partition such as `orders/3`."""
         return shard.rpartition("/")[0]

@@ -119,6 +119,12 @@ def test_etcd_survives_the_loss_of_the_leaders_region_after_one_outage(seed):
     assert (figures.outage_count, stays_down(figures), figures.lost_writes) == (1, False, 0)
 
 
+def test_only_the_topic_with_two_replicas_stays_down_without_one_broker(seed):
+    topics = result_of("two-topics", seed).figures["broker"].topics
+    assert topics["clicks"].longest_outage > 2 * topics["payments"].longest_outage > 0
+    assert topics["payments"].failed == 0
+
+
 def test_raft_and_paxos_each_stop_for_one_election(seed):
     for figures in result_of("raft-or-paxos", seed).figures.values():
         assert figures.outage_count == 1

@@ -1,0 +1,44 @@
+"""Summarizes what the faults of `--each-fault` have done to each topic."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from playground.figures.record import TopicFigures
+from playground.io.escaping import visible
+from playground.search.each_fault.effects import Effect
+from playground.status.unavailability import Work
+from playground.status.words import lasting
+
+
+def topic_sentences(effects: Sequence[Effect]) -> Iterator[str]:
+    """Yield a sentence for each topic of a service that has several."""
+    for service, name in dict.fromkeys((effect.service, name) for effect in effects for name in effect.figures.topics):
+        own = [effect for effect in effects if effect.service == service and name in effect.figures.topics]
+        yield visible(f"Topic {name} {_outcome(name, own)}.")
+
+
+def _outcome(name: str, effects: Sequence[Effect]) -> str:
+    tried = len({effect.fault for effect in effects if effect.fault.place})
+    down = {effect.fault for effect in effects if _stays_down(effect.figures.topics[name], effect)}
+    losing = {effect.fault for effect in effects if effect.figures.topics[name].lost_writes}
+    clauses = []
+    if down:
+        clauses.append(f"stays down in {len(down):,} of {tried:,} faults")
+    if losing:
+        clauses.append(f"loses writes in {len(losing):,} of {tried:,} faults")
+    if clauses:
+        return " and ".join(clauses)
+
+    if any(effect.lost and effect.figures.topics[name].lost_writes is None for effect in effects):
+        return "never stays down, but some lost writes could not be traced to a topic"
+    if any(effect.is_undecided or effect.strands_clients for effect in effects):
+        return "keeps the servers that it needs, but some clients had not recovered when a run ended"
+    longest = max(effect.figures.topics[name].longest_outage for effect in effects)
+    return f"survives every fault, with {f'outages of up to {lasting(longest)}' if longest else 'no outage'}"
+
+
+def _stays_down(topic: TopicFigures, effect: Effect) -> bool:
+    """Return whether the servers cannot read or write some partition of the topic for as long as the fault lasts."""
+    stopped = (down for down in effect.unavailabilities if down.work in (Work.WRITES, Work.READS))
+    return any(not down.shards or not set(down.shards).isdisjoint(topic.shards) for down in stopped)

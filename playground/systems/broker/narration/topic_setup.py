@@ -1,0 +1,52 @@
+"""Describes the topics that a script has declared, with the defaults that they inherit."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from math import inf
+
+from algorithms.broker.declared_topics import DeclaredTopic, read_topics
+from algorithms.broker.settings import BrokerSettings
+from algorithms.machine import counted
+from playground.session.load import senders, usual_rate
+from playground.session.spec import ServiceSpec, Spec
+from playground.status.words import listed
+from playground.systems.broker.language.consumers import client_settings
+from playground.systems.broker.workload import BrokerWorkload, read_producers
+
+
+def describe_topics(service: ServiceSpec, spec: Spec) -> Iterator[str]:
+    """Yield a description of each initial topic, as in "clicks (6 partitions, 2 replicas, min. ISR 2)"."""
+    settings = service.settings
+    assert isinstance(settings, BrokerSettings), f"Brokers have BrokerSettings, not {settings}."
+    declared = read_topics(settings.topic_settings)
+    if not declared:
+        return
+    work = spec.work(service.name)
+    producers = {}
+    shared_topics: tuple[str, ...] = ()
+    if isinstance(work, BrokerWorkload):
+        producers = read_producers(work.producers)
+        shared_topics = (work.topic, *work.further_topics)
+    usual_clients = [client for client in senders(spec, service.name) if client not in producers]
+    usual_traffic = usual_rate(spec, service.name) - sum(producer.rate for producer in producers.values())
+    brokers = len(settings.brokers(spec.members(service.name)))
+
+    for name in settings.initial_topics:
+        topic = declared.get(name, DeclaredTopic(name))
+        replicas = topic.replicas or min(settings.default_replication_factor, brokers)
+        facts = [
+            counted(topic.partitions or settings.num_partitions, "partition"),
+            counted(replicas, "replica"),
+            f"min. ISR {min(topic.min_isr or settings.min_insync_replicas, replicas)}",
+        ]
+        own = {client: producer.rate for client, producer in producers.items() if producer.topic == name}
+        rate = sum(own.values())
+        if name in shared_topics:
+            own |= dict.fromkeys(usual_clients, 0)
+            rate += usual_traffic / len(shared_topics)
+        if 0 < rate < inf:
+            facts.append(f"{rate:,.0f} records/s from {listed(list(own))}")
+        if groups := sorted({client.group_id for client in client_settings(service) if name in client.subscribe}):
+            facts.append(f"consumed by {' and '.join(groups)}")
+        yield f"{name} ({', '.join(facts)})"
