@@ -64,6 +64,8 @@ class _Reader:
         self.topic_id = topic_id
         self.position = position
         """The offset of the first record that the group has not read."""
+        self.awaits_start = False
+        """Whether the group will start at the end of the log, and has not yet. It is owed no earlier record."""
         self.marks: deque[_Mark] = deque()
         """One for each time that the log grew beyond the position, oldest first."""
         self.causes: Counter[Cause | LagCause] = Counter()
@@ -82,6 +84,9 @@ class _Reader:
     def follow_log(self, replica: Replica, now: int) -> None:
         """Adjust to the log of the partition's leader, which may have grown, or lost records at either end."""
         log = replica.log
+        if self.awaits_start:
+            self.position = replica.last_stable_offset
+            return
         while self.marks and self.marks[-1].offset > log.end_offset:  # A new leader lacks these records.
             self.marks.pop()
         self.position = min(self.position, log.end_offset)
@@ -107,6 +112,8 @@ class GroupBacklog:
 
         self._subscriptions: dict[tuple[str, str], bool] = {}
         """By group and topic: whether the group begins with the oldest record."""
+        self._started: set[tuple[str, str]] = set()
+        """The subscriptions in which a member has had a position. All records of a later partition count as lag."""
         self._members: dict[str, dict[str, None]] = {}
         """By group: the clients that have ever been in it."""
         self._readers: dict[_GroupPartition, _Reader] = {}
@@ -248,6 +255,7 @@ class GroupBacklog:
                 if reader is None:
                     position = 0 if is_from_start else replica.last_stable_offset
                     reader = _Reader(replica.topic_id, position)
+                    reader.awaits_start = not is_from_start and (group, topic) not in self._started
                     self._readers[group, partition] = reader
                     needs_all_positions = True
 
@@ -279,8 +287,13 @@ class GroupBacklog:
             group = client.consumer.group
             for consumed in client.consumer.consumed_view():
                 reader = self._readers.get((group, consumed.partition))
-                if reader is not None:
-                    reader.position = max(reader.position, consumed.position)
+                if reader is None:
+                    continue
+                if reader.awaits_start and consumed.position >= 0:
+                    reader.awaits_start = False
+                    reader.position = consumed.position
+                    self._started.add((group, consumed.partition.topic))
+                reader.position = max(reader.position, consumed.position)
 
     def _update_lags(self, now: int) -> None:
         """End the waits of the records that have been read, and record each group's lag."""

@@ -121,15 +121,23 @@ class GroupState:
 
     @cached_property
     def positions(self) -> dict[TopicPartition, int]:
-        """The next offset to read in each partition: the owner's position, or the committed offset, or the start."""
+        """The next offset to read in each partition: the owner's position, or the committed offset, or the start.
+
+        A new group with `auto.offset.reset=latest` starts at the end instead, so that earlier records are no lag.
+        """
         topics = self._topics()
-        positions = {partition: start for partition, (start, _) in self._ends.items() if partition.topic in topics}
+        clients = [client for name in self.members if (client := self._client(name)) is not None]
+        policies = {client.session.settings.auto_offset_reset for client in clients}
+        starts_at_end = policies == {"latest"} and not self.group.offsets
+        positions = {}
+        for partition, (start, end) in self._ends.items():
+            if partition.topic in topics:
+                positions[partition] = end if starts_at_end else start
 
         # Later entries override earlier ones. A negative offset means that the position is not known yet.
         offsets = [(partition, commit.offset) for partition, commit in self.group.offsets.items()]
-        for name in self.members:
-            if (client := self._client(name)) is not None:
-                offsets += [(entry.partition, entry.position) for entry in client.consumer.consumed_view()]
+        for client in clients:
+            offsets += [(entry.partition, entry.position) for entry in client.consumer.consumed_view()]
         for partition, offset in offsets:
             if partition in positions and offset >= 0:
                 positions[partition] = offset
