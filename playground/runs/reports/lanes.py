@@ -238,7 +238,9 @@ class _Painter:
         self._width = width
         self._most_lanes = most_lanes
         self._labels = _labels_of(panels)
-        longest = LONGEST_LABEL if len(self._labels) > most_lanes else max(map(len, ("lag", *self._labels.values())))
+        longest = max(map(len, ("lag", *self._labels.values())))
+        if len(self._labels) > most_lanes:
+            longest += len(f" +{len(self._labels)}")
         self._margin = min(LONGEST_LABEL, longest) + 1
         self.room = max(1, width - self._margin)
 
@@ -246,6 +248,8 @@ class _Painter:
         self._members = sorted({stretch.member for lane in lanes for stretch in lane}, key=_natural_order)
         peaks = [panel.record.history.lag.peak(panel.time) for panel in panels]
         self._lag_scale = max(LEAST_LAG_SCALE, *peaks)
+        self._has_records = any(any(panel.record.history.lag.lags) for panel in panels)
+        """Whether any record has been waiting. Otherwise only the owners and their pauses are of interest."""
         self._drawn: set[str] = set()
         """The signs that have been drawn, for the legend."""
 
@@ -259,9 +263,13 @@ class _Painter:
         if any(marks):
             yield self._row("", [[Span(text, Ink.ACTION)] for text in marks], width)
         yield from self._lane_rows(panels, width)
-        yield self._row("lag", [[Span(self._lag_bars(panel, width), Ink.LAG)] for panel in panels], width)
+        if self._has_records:
+            yield self._row("lag", [[Span(self._lag_bars(panel, width), Ink.LAG)] for panel in panels], width)
 
-        captions = [list(_caption(panel, width)) for panel in panels]
+        captions = [list(_pause_caption(panel, width)) for panel in panels]
+        if self._has_records:
+            for caption, panel in zip(captions, panels, strict=True):
+                caption += _record_caption(panel, width)
         for spans in zip_longest(*captions, fillvalue=Span("")):
             yield self._row("", [[span] for span in spans], width)
 
@@ -316,7 +324,7 @@ class _Painter:
                 lines[-1] += [Span(" " * GAP), *entry]
             elif len(as_text(entry)) <= self.room:
                 lines.append(entry)
-        if not any(panel.record.history.process_time for panel in self._panels):
+        if self._has_records and not any(panel.record.history.process_time for panel in self._panels):
             assumption = "Assumes that consumers process records instantly (process_time=0)."
             lines += [[Span(line)] for line in wrap(assumption, self.room)]
         yield from (self._row("", [line], self.room) for line in lines)
@@ -368,17 +376,24 @@ def _action_marks(panel: Panel, width: int) -> str:
     return text
 
 
-def _caption(panel: Panel, width: int) -> Iterator[Span]:
-    """Yield the lines below a panel: how long its partitions were unread, and the lag and the duplicates."""
-    record = panel.record
-    total = len(record.history.lanes)
+def _pause_caption(panel: Panel, width: int) -> Iterator[Span]:
+    """Yield the lines that state how long a panel's partitions were unread."""
+    total = len(panel.record.history.lanes)
     phrases = unread_phrases(panel.pauses, total) or ["no pauses"]
     if len(phrases[0]) > width:
         phrases = unread_phrases(panel.pauses, total, with_noun=False) or phrases
     yield from (Span(line, Ink.TITLE) for line in wrap(", ".join(phrases), width))
 
+
+def _record_caption(panel: Panel, width: int) -> Iterator[Span]:
+    """Yield the lines that state a panel's peak lag, its duplicates and any skipped records."""
+    record = panel.record
     repeats = [it for it in record.of_kind(GroupIncidentKind.DUPLICATES) if it.since in panel.time]
     duplicates = counted(sum(incident.records for incident in repeats), "duplicate")
     peak = f"peak lag {record.history.lag.peak(panel.time):,}"
     lines = [f"{peak}, {duplicates}"] if len(peak) + len(duplicates) + 2 <= width else [peak, duplicates]
     yield from (Span(_cut(line, width)) for line in lines)
+
+    skips = [it for it in record.of_kind(GroupIncidentKind.SKIPPED) if it.since in panel.time]
+    if skipped := sum(incident.records for incident in skips):
+        yield Span(_cut(f"{counted(skipped, 'record')} skipped", width), Ink.TITLE)
