@@ -1,4 +1,4 @@
-"""Draws the answer to a question "what if": a sentence, and the quantity that differs or the requests of both runs."""
+"""Draws the answer to a question "what if": a sentence, and what differs, the lanes or the requests of both runs."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.figures.measure.history import Quality, RequestHistory
+from playground.io.escaping import visible
+from playground.runs.reports.lanes import Panel, paint_lanes, window_of
 from playground.session.timelines import title_of
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
@@ -18,6 +20,7 @@ from tui.live.answering import Answer
 from tui.live.contrast import LEAST_UNREAD
 from tui.live.effects import Effect
 from tui.systems.what_if import LastFault, Question
+from tui.tiles.lanes import draw_lanes
 
 WIDTH = 78
 WIDE = 60
@@ -25,6 +28,8 @@ WIDE = 60
 MARGIN = 3
 MOST_ROWS = 4
 """For a question or a sentence."""
+MOST_LANES = 7
+"""With more, the window would not fit into 24 rows."""
 
 RUNS = ("original", "what if")
 BEFORE = 8
@@ -40,7 +45,9 @@ def draw_answer(canvas: Canvas, answer: Answer) -> int:
     y = 2 + draw_sentence(inner.part(0, 2, inner.width, inner.height), answer) + 1
     chart = inner.part(0, y, inner.width, inner.height)
     main = answer.differences[0] if answer.differences else None
-    if main is not None and main.sizes is not None:
+    if panels := lane_panels(answer):
+        y += draw_lanes(chart, paint_lanes(panels, chart.width, MOST_LANES))
+    elif main is not None and main.sizes is not None:
         y += _draw_bars(chart, answer.question, main.sizes, main.amounts)
     else:
         y += _draw_strips(chart, answer)
@@ -61,6 +68,30 @@ def draw_sentence(canvas: Canvas, answer: Answer) -> int:
 def run_names(question: Question) -> list[str]:
     """What the two runs are called: `as it is: 150 ms`."""
     return [f"{run}: {value}" if value else run for run, value in zip(RUNS, question.values, strict=True)]
+
+
+def lane_panels(answer: Answer) -> list[Panel]:
+    """Return the lanes of the most affected consumer group in both runs; none unless the answer is about its pauses.
+
+    Both panels have the fault in the same column, although it may have come later in the new run.
+    """
+    old, new = answer.effects
+    others = {record.name: record for record in new.groups}
+    pairs = [(record, others[record.name]) for record in old.groups if record.name in others]
+    if not pairs or not answer.is_about_consumers:
+        return []
+    records = max(pairs, key=lambda pair: max(record.longest_unread for record in pair))
+    runs = list(zip(run_names(answer.question), records, (old.since, new.since), strict=True))
+
+    after = 0
+    for _, record, since in runs:
+        if window := window_of([record], since):
+            after = max(after, window.stop - since)
+    if not after:
+        return []
+    before = min(after // BEFORE, old.since, new.since)
+    group = f" ({visible(records[0].name)})" if len(pairs) > 1 else ""
+    return [Panel(title + group, record, range(since - before, since + after)) for title, record, since in runs]
 
 
 def _draw_bars(canvas: Canvas, question: Question, sizes: tuple[float, float], amounts: tuple[str, str]) -> int:

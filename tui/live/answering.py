@@ -15,11 +15,14 @@ from msgspec import Struct
 
 from algorithms.units import SECOND
 from playground.debug.travel.branches import Branch, Branches, Repetition
+from playground.figures.record import Outage
 from playground.io.job import measure_progress
 from playground.runs.incidents.ranking import Weight
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.session.timings import time_to_settle
+from playground.status.backlog import Unread
+from playground.status.group_history import Pause
 from tui.live.contrast import LEAST_UNREAD, Difference, Topic, differences, longest_unread, sentence
 from tui.live.effects import Effect, PostFaultRun
 from tui.live.last_fault import last_fault
@@ -57,7 +60,10 @@ class Answer(Struct, frozen=True):
         """The longest wait of each run that had one, counted from its fault."""
         found = []
         for effect in self.effects:
-            if wait := longest_unread(effect) if self.is_about_reading else effect.outage:
+            wait: Pause | Unread | Outage | None = effect.outage
+            if self.is_about_reading:
+                wait = max(effect.pauses, key=lambda pause: pause.length, default=None) or longest_unread(effect)
+            if wait is not None:
                 found.append((max(0, wait.since - effect.since), wait.until - effect.since))
         return found
 
@@ -65,6 +71,11 @@ class Answer(Struct, frozen=True):
     def is_about_reading(self) -> bool:
         """Whether the main difference is one for consumers, who send no requests that could wait."""
         return bool(self.differences) and self.differences[0].topic is Topic.READING
+
+    @property
+    def is_about_consumers(self) -> bool:
+        """Whether the main difference is one for consumers, or else there is none after a consumer's fault."""
+        return self.is_about_reading or (not self.differences and self.fault.kind is FaultKind.CONSUMER)
 
     @property
     def telling_moment(self) -> int:
@@ -203,7 +214,7 @@ def _both(runs: Sequence[PostFaultRun], time: int) -> dict[str, Effects]:
 
 def _is_at_rest(earlier: Effect, effect: Effect, count: Count | None) -> bool:
     """Whether the waits have ended, and the recovery that was asked about has taken place by the time of `earlier`."""
-    if effect.is_still_down:
+    if effect.is_still_down or effect.is_still_paused:
         return False
     if any(wait.is_open and wait.length >= LEAST_UNREAD for wait in effect.unread):
         return False

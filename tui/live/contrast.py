@@ -20,11 +20,12 @@ from playground.figures.words.labels import measure_of
 from playground.figures.words.outages import what_is_down
 from playground.runs.incidents.ranking import Weight
 from playground.status.backlog import Unread
-from playground.status.words import lasting
+from playground.status.words import at_least, lasting
 from tui.live.effects import Effect
 from tui.systems.what_if import FULLEST, MOVED_COPIES, SERVED_REQUESTS, STOPPED, STOPPED_PARTITIONS, Count
 
 LEAST_UNREAD = 300 * MS
+LEAST_PAUSE = 100 * MS
 LEAST_LATENCY = 2 * MS
 LEAST_COUNT = 5
 """By so much two figures must differ, besides their ratio."""
@@ -61,9 +62,13 @@ def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Di
     """The gravest difference of each topic, the gravest first. A `count` that was asked about comes before all."""
     if count == SERVED_REQUESTS and old.load and new.load:
         return [_throughput(old.load, new.load)]  # Other counts would mislead: who serves fewer has fewer slow ones.
-    asked = list(_recovery(old, new, count)) if count else []
+    asked: list[Difference] = []
     if count == MOVED_COPIES:
         asked = [_moved(old, new)]
+    elif count == STOPPED_PARTITIONS:
+        asked = [_pauses(old, new)]
+    elif count:
+        asked = list(_recovery(old, new, count))
     if _trades_stale_reads(old, new):
         clause = _count_change(old.figures.failed, new.figures.failed, "failed requests")
         failures = Difference(Topic.WAITING, clause, new.figures.failed > old.figures.failed, weight=Weight.ERRORS)
@@ -74,7 +79,7 @@ def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Di
         for difference in _recovery(old, new, Count(kind, measure_of(kind).label))
     )
     of_clients = (*_harm(old, new), *_waiting(old, new), *_reading(old, new), *_latency(old, new))
-    moved = (difference for kind in (MOVED_COPIES, STOPPED_PARTITIONS) for difference in _recovery(old, new, kind))
+    moved = _recovery(old, new, MOVED_COPIES)
     found: dict[Topic, Difference] = {}
     gravest_first = sorted(of_clients, key=lambda difference: difference.weight, reverse=True)
     for difference in (*asked, *gravest_first, *moved, *others):
@@ -197,7 +202,41 @@ def _throughput(old: LoadWindow, new: LoadWindow) -> Difference:
     return Difference(Topic.WAITING, clause, is_worse, (before, after), sizes=(old.served, new.served))
 
 
+def _pauses(old: Effect, new: Effect) -> Difference:
+    """Compare how many partitions consumers stop reading and for how long, even if both are alike."""
+    before = old.count(STOPPED)
+    after = new.count(STOPPED)
+    clause = "1 partition stops" if after == 1 else f"{after or 'no'} partitions stop"
+    clause += " in both runs" if before == after else f" instead of {before or 'none'}"
+    if not before and not after:
+        clause = f"no partition stops within {lasting(new.length)} in either run"
+    elif after:
+        time = _longest_pause(new)
+        clause += f", for {time}" if new.is_still_paused else f", for up to {time}"
+        if before and _longest_pause(old) != time:
+            clause += f" instead of {_longest_pause(old)}"
+
+    old_total, new_total = (sum(pause.length for pause in effect.pauses) for effect in (old, new))
+    return Difference(Topic.READING, clause, new_total > old_total, weight=Weight.DELAY)
+
+
+def _longest_pause(effect: Effect) -> str:
+    if effect.is_still_paused:
+        return f"at least {at_least(effect.longest_pause)}"
+    return lasting(effect.longest_pause)
+
+
+def _pauses_differ(old: Effect, new: Effect) -> bool:
+    """A pause that has not ended may go on for any time, so it cannot be the shorter one."""
+    shorter, longer = sorted((old, new), key=lambda effect: effect.longest_pause)
+    if _differ(old.count(STOPPED), new.count(STOPPED), 1):
+        return longer.longest_pause >= LEAST_PAUSE
+    return not shorter.is_still_paused and _differ(shorter.longest_pause, longer.longest_pause, LEAST_PAUSE)
+
+
 def _reading(old: Effect, new: Effect) -> Iterator[Difference]:
+    if _pauses_differ(old, new):
+        yield _pauses(old, new)
     before = longest_unread(old)
     after = longest_unread(new)
     if not _last_differently(before, after, LEAST_UNREAD):
@@ -244,11 +283,8 @@ def _recovery(old: Effect, new: Effect, count: Count) -> Iterator[Difference]:
             clause = f"the largest node holds {after}% {count.noun} {other}"
             amounts = f"largest {before}%", f"largest {after}%"
             yield Difference(Topic.RECOVERY, clause, after > before, amounts, sizes=(before, after))
-    elif _differ(before, after, 1 if count.kind == STOPPED else LEAST_COUNT):
-        subject = f"{after or 'no'} {count.noun} {count.verb}"
-        clause = (
-            f"{'1 partition stops' if (count.kind, after) == (STOPPED, 1) else subject} instead of {before or 'none'}"
-        )
+    elif _differ(before, after, LEAST_COUNT):
+        clause = f"{after or 'no'} {count.noun} {count.verb} instead of {before or 'none'}"
         amounts = f"{before:,} {count.noun}", f"{after:,} {count.noun}"
         yield Difference(Topic.RECOVERY, clause, after > before, amounts, sizes=(before, after))
 

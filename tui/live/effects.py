@@ -16,14 +16,15 @@ from playground.checks.harm import Harm
 from playground.debug.travel.branches import Branch
 from playground.figures.balance import BalanceMeter
 from playground.figures.experience import Measurement
+from playground.figures.group_meter import GroupMeter
 from playground.figures.measure.history import RequestHistory
 from playground.figures.measure.latencies import Latencies
-from playground.figures.measure.moves import stopped_items
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import LoadWindow, Outage, ServiceFigures
 from playground.figures.recovery import RecoveryWork
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.commands.fault_spans import fault_spans
+from playground.runs.incidents.group_record import GroupRecord, unread_times
 from playground.runs.incidents.ranking import Impact, total_impact
 from playground.runs.incidents.record import Incident
 from playground.runs.narration.story.outcome import Account
@@ -31,6 +32,7 @@ from playground.session.failure import crash_handler
 from playground.session.plugin.system import Watcher
 from playground.session.session import Session, play_again
 from playground.status.backlog import Unread
+from playground.status.group_history import Pause
 from playground.status.holdings import MemberChange, Move
 from tui.systems.what_if import FULLEST, MOVED, STOPPED
 
@@ -51,6 +53,23 @@ class Effect(Struct, frozen=True):
     """The moves of the whole run, including those in progress. `figures` has only the finished ones `since`."""
     incidents: Sequence[Incident] = ()
     """The incidents that reach beyond `since`. Each has its whole length, as in the impact table."""
+    groups: Sequence[GroupRecord] = ()
+    """The record of each consumer group, with the incidents that reach beyond `since`."""
+
+    @property
+    def pauses(self) -> list[Pause]:
+        """The times in which a consumer group was not reading a partition."""
+        return [pause for record in self.groups for pause in record.pauses if pause.length]
+
+    @property
+    def is_still_paused(self) -> bool:
+        """Whether one of the `pauses` has not ended."""
+        return not all(pause.successor for pause in self.pauses)
+
+    @property
+    def longest_pause(self) -> int:
+        """The most time for which a group was not reading any one partition."""
+        return max((record.longest_unread for record in self.groups), default=0)
 
     @property
     def outages(self) -> list[Incident]:
@@ -102,7 +121,7 @@ class Effect(Struct, frozen=True):
         if kind == FULLEST:
             return (data[-1].after.imbalance or 0) if data else 0
         if kind == STOPPED:
-            return len({item for move in self.figures.moves if move.after.group for item in stopped_items(move)})
+            return sum(len(unread_times(record.pauses)) for record in self.groups)
         return self.figures.recovery.get(kind, 0)
 
 
@@ -126,6 +145,11 @@ class EffectMeter:
         if hasattr(watcher, "harm"):  # Any other watcher only checks invariants.
             session.world.add_observer(Watch(getattr(watcher, "observe_harm", watcher.observe), service))
         session.world.add_observer(self.meter.watch(self._observe))
+        if measurement.groups is None:
+            deliveries = session.system(service).inspection.recent_deliveries(session, service)
+            measurement.groups = GroupMeter(session, service, deliveries)
+        else:
+            measurement.groups.attach()
         if balance is not None:  # A new one would not know whose partitions a rebalance under way hands on.
             balance.attach()
         self._balance = balance or BalanceMeter(session, service, self.meter, partial(removed_nodes, session))
@@ -169,7 +193,14 @@ class EffectMeter:
         load = log.window(cost.since, now) if log else None
         all_moves = self._balance.fields()["moves"]
         incidents = self._incidents(range(cost.since, now))
-        return Effect(cost.since, self._measurement.history(now), figures, unread, load, all_moves, incidents)
+        history = self._measurement.history(now)
+        return Effect(cost.since, history, figures, unread, load, all_moves, incidents, self._groups(cost.since))
+
+    def _groups(self, since: int) -> list[GroupRecord]:
+        from playground.runs.reports.groups_so_far import groups_so_far, record_since  # As in `_incidents`.
+
+        records = groups_so_far(self._session, self._service, self._measurement, since)
+        return [record_since(record, since) for record in records]
 
     def _incidents(self, time: range) -> list[Incident]:
         from playground.runs.reports.so_far import recent_incidents  # The first screen needs nothing of the reports.

@@ -32,6 +32,7 @@ def last_fault(commands: Sequence[Intervention], spec: Spec) -> LastFault:
     """Whether or not it is still in force. A command that only mends something is no fault."""
     found = LastFault()
     servers = list(spec.nodes)
+    consumers = _first_consumers(spec)
     in_force: list[Part] = []
     load = 1.0
     for given in commands:
@@ -43,8 +44,10 @@ def last_fault(commands: Sequence[Intervention], spec: Spec) -> LastFault:
         if isinstance(command, Ask):
             if adds_node(command):
                 servers += (name for name in names_in(nodes_of(command.request)) if name not in servers)
-            if not is_welcome:
-                found = _of_request(command, given.at) or found
+            if not is_welcome and (fault := _of_request(command, given.at)):
+                found = fault
+                if fault.kind is FaultKind.CONSUMER:
+                    consumers.append(str(command.client))
             continue
         if isinstance(command, SetLoad):
             if spec.load.capacity and command.factor > max(1, load):
@@ -56,7 +59,7 @@ def last_fault(commands: Sequence[Intervention], spec: Spec) -> LastFault:
         parts = [part for fault in done for part in lasting_parts(fault, servers)]
         in_force = [*(part for part in in_force if part not in ended), *parts]
         if parts and not (is_welcome and parts[0][0] in CUTS):
-            found = _of_parts(given, parts, in_force, servers)
+            found = _of_parts(given, parts, in_force, servers, consumers)
     return found
 
 
@@ -67,6 +70,14 @@ def first_fault(commands: Sequence[Intervention], spec: Spec, since: int = 0) ->
         if fault.kind is not FaultKind.NONE and fault.at >= since:
             return fault
     return LastFault()
+
+
+def _first_consumers(spec: Spec) -> list[str]:
+    """Return the clients that subscribe to a topic when they start."""
+    consumers = []
+    for service in spec.services:
+        consumers += [name for name in spec.clients if getattr(service.client_settings(name), "subscribe", ())]
+    return consumers
 
 
 def _of_request(command: Ask, at: int) -> LastFault | None:
@@ -82,7 +93,9 @@ def _of_request(command: Ask, at: int) -> LastFault | None:
     return None
 
 
-def _of_parts(given: Intervention, parts: list[Part], in_force: list[Part], servers: list[str]) -> LastFault:
+def _of_parts(
+    given: Intervention, parts: list[Part], in_force: list[Part], servers: list[str], consumers: list[str]
+) -> LastFault:
     """`parts` are what the command has broken."""
     kind = parts[0][0]
     hit = tuple(name for name in servers if any(name in place for _, place in parts))
@@ -92,6 +105,9 @@ def _of_parts(given: Intervention, parts: list[Part], in_force: list[Part], serv
             return LastFault(FaultKind.KILL, given.at, f"{down[0]} was {STOPS[kind]}", down)
         return LastFault(FaultKind.KILLS, given.at, f"{listed(down)} went down", down)
     ends = list(dict.fromkeys(name for _, place in parts for name in place[:2]))
+    if kind in STOPS and (stopped := [name for name in ends if name in consumers]):
+        who = f"consumer {stopped[0]} was" if len(stopped) == 1 else f"consumers {listed(stopped)} were"
+        return LastFault(FaultKind.CONSUMER, given.at, f"{who} {STOPS[kind]}")
     if kind in ON_LINKS and len(ends) == 2:
         return LastFault(FaultKind.LINK, given.at, f"the link between {listed(ends)} was {ON_LINKS[kind]}", hit)
     if kind in CUTS:

@@ -12,7 +12,7 @@ from playground.figures.record import Cost
 from playground.runs.incidents.record import Incident
 from playground.session.spec import ServiceSpec
 
-# The counts that come from moves: the copies that moved, the imbalance after them, and the partitions left unread.
+# The counts that are no recovery work: the replicas that moved, the imbalance after that, and the unread partitions.
 MOVED = "moved"
 FULLEST = "fullest"
 STOPPED = "stopped"
@@ -32,7 +32,7 @@ class FaultKind(Enum):
     NODE = auto()
     """A server has joined or left."""
     CONSUMER = auto()
-    """A consumer has joined or left its group."""
+    """A consumer has joined or left its group, or is down or paused."""
     LOAD = auto()
     """The load was raised on servers that have a capacity."""
     OTHER = auto()
@@ -76,7 +76,7 @@ class Count(Struct, frozen=True):
 
 MOVED_COPIES = Count(MOVED, "replicas", "move")
 STOPPED_PARTITIONS = Count(STOPPED, "partitions", "stop")
-"""To compare assignors by their times would be unfair, because only eager members pay `revoke_time`."""
+"""How many partitions a consumer group stops reading, and for how long."""
 SERVED_REQUESTS = Count("served", "requests")
 """What full servers get done in a second."""
 

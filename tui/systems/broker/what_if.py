@@ -9,9 +9,11 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.units import SECOND
 from playground.session.language import write_duration
 from playground.status.words import lasting
+from playground.systems.broker.rebalance_protocol import COOPERATIVE, EAGER, KEY, KIP_848, PROTOCOLS, protocol_of
 from tui.systems.what_if import STOPPED_PARTITIONS, FaultKind, Question, Situation
 
 LONG_SESSION = 2 * SECOND
+LABELS = {EAGER: "eager", COOPERATIVE: "cooperative", KIP_848: "KIP-848"}
 
 
 def questions(situation: Situation) -> Iterator[Question]:
@@ -66,27 +68,25 @@ def _leader_alone(situation: Situation) -> Question:
 
 
 def _other_rebalances(situation: Situation) -> Iterator[Question]:
-    """In an eager rebalance, every consumer stops reading until the last one has let go of its partitions."""
+    """Yield a question for each of the other two rebalance protocols, and one for a slower consumer."""
     client = _client(situation)
-    prefix = f"{situation.service.name}.client"
-    if client.group_protocol != "classic" or client.partition_assignment_strategy == "cooperative_sticky":
-        return
-    yield Question(
-        words="consumers released only the partitions that move",
-        settings=(f"{prefix}.partition_assignment_strategy=cooperative_sticky",),
-        values=("eager", "cooperative"),
-        count=STOPPED_PARTITIONS,
-    )
+    name = situation.service.name
+    present = protocol_of(client)
+    words = {
+        EAGER: "consumers released all their partitions in a rebalance (eager)",
+        COOPERATIVE: "consumers released only the partitions that move (cooperative)",
+        KIP_848: f"{situation.title} itself assigned the partitions (KIP-848)",
+    }
+    for protocol in PROTOCOLS:
+        if protocol != present:
+            settings = (f"{name}.{KEY}={protocol}",)
+            yield Question(words[protocol], settings, (LABELS[present], LABELS[protocol]), count=STOPPED_PARTITIONS)
+
     slow = client.revoke_time + 2 * SECOND
     yield Question(
         words="a consumer took 2 s longer to release its partitions",
-        settings=(f"{prefix}.revoke_time={write_duration(slow)}",),
+        settings=(f"{name}.client.revoke_time={write_duration(slow)}",),
         values=(lasting(client.revoke_time), lasting(slow)),
-    )
-    yield Question(
-        words=f"{situation.title} itself assigned the partitions, as Kafka 4 can",
-        settings=(f"{prefix}.group_protocol=consumer",),
-        values=("classic", "KIP-848"),
         count=STOPPED_PARTITIONS,
     )
 
