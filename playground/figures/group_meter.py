@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from playground.session.session import Session
-from playground.status.backlog import Backlog, Deliveries
+from playground.status.backlog import Backlog, Deliveries, DeliveryAnomaly
 from playground.status.group_history import GroupHistory
 
 
@@ -23,12 +23,15 @@ class GroupMeter:
         if self._deliveries is not None and hasattr(self._deliveries, "attach"):
             self._deliveries.attach()
 
+    def anomalies(self) -> list[DeliveryAnomaly]:
+        """Return the records that the groups have skipped or received again so far."""
+        if self._deliveries is None or not hasattr(self._deliveries, "anomalies"):
+            return []
+        return list(self._deliveries.anomalies())
+
     def histories(self, backlog: Backlog | None) -> list[GroupHistory]:
         """Return the history so far of each group."""
-        anomalies = []
-        if self._deliveries is not None and hasattr(self._deliveries, "anomalies"):
-            anomalies = self._deliveries.anomalies()
-
+        anomalies = self.anomalies()
         histories = []
         for history in self._system.inspection.group_histories(self._ledger):
             lag = history.lag

@@ -8,6 +8,7 @@ from typing import Any, ClassVar
 from algorithms.machine import Note, Record, Rule
 from nodes.agenda import Arrival
 from nodes.observation import Turn
+from playground.status.backlog import DeliveryAnomaly
 from playground.status.response import Response
 from playground.status.timeline import Timeline
 from playground.status.values import Health, Line, LineKind, Offer, Status
@@ -26,6 +27,8 @@ class Narrator:
     """A timer that messages keep from running out. `timer_set` has, by node, when one last did."""
     awaits_holders = False
     """Whether to tell the end of a move only once the new holders are at work. A program looks at them at once."""
+    anomalies: Sequence[DeliveryAnomaly] = ()
+    """The records that consumer groups have skipped or received again. The monitor sets it before `narrate`."""
 
     def __init__(self, timeline: Timeline, tell: Callable[[Line], None]) -> None:
         self.timeline = timeline

@@ -22,6 +22,7 @@ from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Scene
+from tui.systems.broker.group_news import GroupNews, draw_group_lines
 from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import EMPTY_GROUP, Group, Reader, clients_of
 
@@ -65,7 +66,12 @@ def unassigned_consumers(group: Group, lists_members: bool) -> list[tuple[Sequen
 
 
 def draw_notes(
-    canvas: Canvas, scene: Scene, state: BrokerState, partitions: Sequence[Partition], groups: Sequence[Group]
+    canvas: Canvas,
+    scene: Scene,
+    state: BrokerState,
+    partitions: Sequence[Partition],
+    groups: Sequence[Group],
+    news: Sequence[GroupNews] = (),
 ) -> int:
     """Draw the notes from the top of the canvas, most important first. Return the number of rows used."""
 
@@ -82,6 +88,7 @@ def draw_notes(
             reason = reason.partition(":")[0]
         flow.line().say(f"{names} {reason}", canvas.colors.gold)
 
+    draw_group_lines(flow, news, is_only_group=len(news) == 1)
     if not scene.is_calm:
         _draw_details(flow, scene, state, partitions, groups)
     return min(canvas.height, canvas.height - flow.rows_left)

@@ -3,6 +3,7 @@
 `draw_tile` is the entry point. The usual tile has a *panel* with the table of partitions. As far as space allows, the
 panel adds notes on consumers, the replicas' logs of one *featured* partition, and a legend. A large tile also shows the
 brokers as a graph beside or above the panel, or else as a *strip* of one row. Sibling modules draw these elements.
+During a rebalance and just after it, a large tile shows the group's *lanes* instead of the logs.
 
 The layout also depends on the `Scene`. A *calm* scene omits details, and a *staged* one belongs to a lesson. The user
 may *follow* a request step by step, or follow the cluster's reaction to a fault, which is called a *walk*.
@@ -24,6 +25,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Scene
 from tui.systems.broker.graph import graph_of
+from tui.systems.broker.group_news import GroupNews, draw_recent_lanes, news_of
 from tui.systems.broker.key import draw_key
 from tui.systems.broker.lesson_partition import draw_partition
 from tui.systems.broker.lesson_topic import TopicPicture, topic_fits
@@ -183,7 +185,18 @@ def _draw_panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
     canvas.marks.items += [partition.name for partition in partitions]  # Makes them selectable by key.
     groups = groups_of(scene, state)
     featured = _pick_featured_partition(scene, partitions, needs_one=is_detailed or len(partitions) <= FEW)
-    budget = _allocate_rows(canvas, scene, len(partitions), groups, featured, is_detailed)
+    news = [] if scene.moment.aim.is_staged else news_of(scene)
+    if news and groups and is_detailed and not scene.chosen and scene.followed is None:
+        height = _draw_lanes(canvas, scene, groups[0], news, len(partitions))
+    has_lanes = height < canvas.height
+    if has_lanes:  # They take the place of the logs.
+        if not height:
+            return
+        featured = None
+        canvas = canvas.part(0, 0, width, height)
+    budget = _allocate_rows(canvas, scene, len(partitions), groups, featured, is_detailed, len(news))
+    if has_lanes:  # Notes come and go during a rebalance, and must not rearrange the table.
+        budget = budget._replace(table=max(budget.table, min(height, len(partitions) + 1)))
 
     y = 0
     if budget.table:
@@ -193,7 +206,7 @@ def _draw_panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
         highlighted = featured.name if featured and budget.logs else scene.chosen
         table = Table(scene, state, listed, groups[0] if groups else EMPTY_GROUP)
         y = table.draw(canvas.part(0, 0, width, budget.table), highlighted)
-        y += draw_notes(canvas.part(0, y, width, height - y - budget.logs), scene, state, partitions, groups)
+        y += draw_notes(canvas.part(0, y, width, height - y - budget.logs), scene, state, partitions, groups, news)
 
     if featured is not None and budget.logs:
         if y and height - y > budget.logs + 1:
@@ -202,6 +215,22 @@ def _draw_panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
         y += _draw_logs(logs_area, scene, state, partitions, featured, groups)
 
     draw_key(canvas.part(0, y, width, height), scene)
+
+
+def _draw_lanes(canvas: Canvas, scene: Scene, group: Group, news: Sequence[GroupNews], partition_count: int) -> int:
+    """Draw the lanes of the table's `group` at the bottom, if they are due. Return the rows that stay free above them.
+
+    While members of the consumer protocol have not reached their targets, the table and the list of those come first.
+    """
+    table_rows = min(partition_count, USUAL_PARTITIONS) + 1
+    member_rows = rows_of_members(scene, group, canvas.width)
+    if not member_rows or not (group.is_rebalancing or group.former):
+        return draw_recent_lanes(canvas, news, group.name, rows_above=table_rows)
+
+    reserved = table_rows + 2 * len(news) + member_rows + 1
+    below = canvas.part(0, reserved, canvas.width, canvas.height)
+    free_rows = draw_recent_lanes(below, news, group.name, rows_above=0)
+    return min(canvas.height, reserved + free_rows)
 
 
 class _RowBudget(NamedTuple):
@@ -218,6 +247,7 @@ def _allocate_rows(
     groups: Sequence[Group],
     featured: Partition | None,
     is_detailed: bool,
+    news_rows: int,
 ) -> _RowBudget:
     """Divide the panel's rows among the table, the notes, and the logs of the `featured` partition."""
     height = canvas.height
@@ -230,6 +260,7 @@ def _allocate_rows(
     group = groups[0] if groups else EMPTY_GROUP
     member_rows = rows_of_members(scene, group, canvas.width)
     note_rows = len(unassigned_consumers(group, lists_members=member_rows > 0))
+    note_rows += max(0, min(news_rows, height - table_rows - note_rows))
     if member_rows:
         note_rows += member_rows
         # Each group also gets a row, as far as the table leaves room.

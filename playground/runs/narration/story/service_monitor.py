@@ -194,6 +194,8 @@ class ServiceMonitor:
         state = self.state()
         self.narrator.is_expecting = False
         self._leader = self.timeline.leader
+        if self.measurement.groups is not None:
+            self.narrator.anomalies = self.measurement.groups.anomalies()
         self.narrator.narrate(state, turn)
         status = self.latest = self._assess(state)
         if not (self._has_started or status.is_starting) and self._monitor.episode.since is None:
@@ -528,12 +530,19 @@ def _with_outage(status: Status, outage: Outage, noun: str) -> Status:
 
 def is_unserved(world: World, service: str) -> bool:
     """Whether the service is down, or has served nobody since an outage began, even if the clients have given up."""
-    owners = (getattr(observer, "__self__", None) for observer in world.observers)
-    return any(
-        owner.status().health is Health.DOWN or owner.meter.outages.full.unfinished(world.now)
-        for owner in owners
-        if isinstance(owner, ServiceMonitor) and owner.timeline.servers.service == service
-    )
+    monitor = monitor_of(world, service)
+    if monitor is None:
+        return False
+    return monitor.status().health is Health.DOWN or bool(monitor.meter.outages.full.unfinished(world.now))
+
+
+def monitor_of(world: World, service: str) -> ServiceMonitor | None:
+    """Return the monitor that observes a service, if there is one."""
+    for observer in world.observers:
+        owner = getattr(observer, "__self__", None)
+        if isinstance(owner, ServiceMonitor) and owner.timeline.servers.service == service:
+            return owner
+    return None
 
 
 def _are_cut_off(state: ServiceState, clients: Sequence[str]) -> bool:

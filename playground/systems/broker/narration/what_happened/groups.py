@@ -10,6 +10,7 @@ from algorithms.broker.messages.consumer_group import ConsumerGroup, partitions_
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
 from nodes.observation import Turn
+from playground.status.backlog import NEVER_READ
 from playground.status.story import Narrator, cites
 from playground.status.values import Health, LineKind
 from playground.status.words import lasting, listed, they
@@ -45,6 +46,10 @@ class GroupAccount:
         """With the consumer protocol: the last assignment epoch, and what each client had yet to give up."""
         self.revoking: dict[str, tuple[TopicPartition, ...]] = {}
         self.is_behind = self.cannot_rebalance = False
+        self.skipped: Counter[str] = Counter()
+        """By cause: the records that the group has skipped."""
+        self.skipped_when_behind = 0
+        """How many it had skipped when it last fell behind."""
 
 
 class GroupNarrator:
@@ -78,7 +83,9 @@ class GroupNarrator:
                 known.lives = Counter(group_state.members)
             known.coordinator = coordinator
             known.epoch = group_state.home.leader_epoch
-            self._tell_lag(state, group_state, known)
+            skipped = self._skipped_by(group.name)
+            self._tell_lag(state, group_state, known, skipped.total())
+            self._tell_skipped(group_state, known, skipped)
             self._tell_absent(state, group, known)
             self._tell_members(state, group, known, turn)
             if group.consumer is not None:
@@ -89,14 +96,33 @@ class GroupNarrator:
             if not group_state.cannot_rebalance:
                 self._tell_assignment(state, group, known)
 
-    def _tell_lag(self, state: BrokerState, group: GroupState, known: GroupAccount) -> None:
+    def _skipped_by(self, group: str) -> Counter[str]:
+        """Count the records that a group has skipped, by cause."""
+        skipped: Counter[str] = Counter()
+        for anomaly in self._narrator.anomalies:
+            if (anomaly.group, anomaly.kind) == (group, NEVER_READ):
+                skipped[anomaly.cause] += anomaly.records
+        return skipped
+
+    def _tell_skipped(self, group: GroupState, known: GroupAccount, skipped: Counter[str]) -> None:
+        for cause, count in (skipped - known.skipped).items():
+            records = counted(count, "more record" if known.skipped else "record")
+            text = f'The group "{group.name}" skips {records}: {cause}.'
+            self._say(text, group.members, Health.DOWN, is_outcome=not known.skipped)
+        known.skipped |= skipped
+
+    def _tell_lag(self, state: BrokerState, group: GroupState, known: GroupAccount, skipped_so_far: int) -> None:
         if group.group.state != STABLE or group.absent or group.is_behind == known.is_behind or state.leaderless():
             return
         known.is_behind = not known.is_behind
         if known.is_behind:
+            known.skipped_when_behind = skipped_so_far
             text = f'The group "{group.name}" is {counted(group.lag, "record")} behind.'
             text += f" {group.why_blocked(state.shard_leaders, state.names)}"
             self._say(text.rstrip(), group.members, Health.DEGRADED)
+        elif (skipped := skipped_so_far - known.skipped_when_behind) > 0:
+            text = f'The group "{group.name}" is no longer behind, but it has skipped {counted(skipped, "record")}.'
+            self._say(text, group.members, Health.DEGRADED)
         elif all(at >= state.ends[key][0] for key, at in group.positions.items()):  # Deletion lowers the lag too.
             how = f"nearly caught up: its lag is {group.lag}" if group.lag else "caught up"
             self._say(f'The group "{group.name}" has {how}.', group.members)
