@@ -116,8 +116,10 @@ def grid_as_page(
     plots: Mapping[str, list[Bar]] | None = None,
 ) -> bytes:
     """A page with any cells. A `table` adds its failures, and the worst runs of the `plots`."""
+    from playground.debug.reports.group_plot import page_lanes
     from playground.io.pages import render  # Jinja is slow to import.
 
+    lanes = table.lanes() if table else []
     return render(
         "debug/reports/templates/comparison.html",
         marks=MARKS,
@@ -128,6 +130,7 @@ def grid_as_page(
         table=table,
         notes=notes,
         plots=plots,
+        partition_lanes=[page_lanes(panels, heading) for heading, panels in lanes],
     ).encode()
 
 

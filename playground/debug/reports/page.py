@@ -17,6 +17,7 @@ from playground.debug.causes.diagram import Diagram, as_svg
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_violation
 from playground.debug.event_report import first_violation, trouble_behind, unmet_calls
+from playground.debug.reports.group_plot import lag_plot, page_lanes
 from playground.debug.reports.holdings_plot import holdings_plot
 from playground.debug.reports.latency_plot import LatencyPlot, fault_lanes
 from playground.debug.reports.trace import Excerpt, RunTrace, traced
@@ -115,6 +116,8 @@ def _report_values(report: RunReport) -> dict[str, object]:
         "phases": (),
         "plot": "",
         "holdings_plot": "",
+        "partition_lanes": (),
+        "lag_plot": "",
     }
     results = report.results
     if results is None:
@@ -125,6 +128,10 @@ def _report_values(report: RunReport) -> dict[str, object]:
     values["outages"] = results.outages
     if moved := [history for history in developments(result.figures, only_changed=False) if history.moves]:
         values["holdings_plot"] = holdings_plot(moved, overview.until)
+    groups = [group for record in overview.incidents.values() for group in record.groups]
+    if any(group.incidents for group in groups):
+        values["partition_lanes"] = [page_lanes([panel]) for panel in results.group_panels()]
+        values["lag_plot"] = lag_plot(groups, overview.until)
     if overview.has_load:
         values["plot"] = LatencyPlot(overview).svg()
     if overview.has_load and results.shown_phases:

@@ -13,6 +13,7 @@ from playground.debug.travel.differences import RunFigures
 from playground.figures.record import ServiceFigures
 from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
+from playground.runs.incidents.group_record import GroupIncidentKind, GroupRecord
 from playground.runs.incidents.ranking import COMMIT_DISCOUNT, Impact
 from playground.runs.scenarios.single_fault import SingleFault, fault_duration
 from playground.search.sweeps.batch import SeedResult
@@ -80,6 +81,25 @@ class Effect(NamedTuple):
     @property
     def strands_consumers(self) -> bool:
         return not self.unavailabilities and any(group.is_behind for group in self.figures.groups.values())
+
+    @property
+    def groups(self) -> list[GroupRecord]:
+        """The record of each consumer group."""
+        return list(self.run.groups_of(self.service).values())
+
+    @property
+    def longest_unread(self) -> int:
+        """The most time for which a consumer group was not reading any one partition."""
+        return max((record.longest_unread for record in self.groups), default=0)
+
+    @property
+    def duplicates(self) -> int:
+        """The records that consumer groups received again."""
+        return sum(record.count_records(GroupIncidentKind.DUPLICATES) for record in self.groups)
+
+    def longest_group_incident(self, kind: GroupIncidentKind) -> int:
+        """Return the length of the consumer groups' longest incident of one kind; 0 without any."""
+        return max((incident.length for record in self.groups for incident in record.of_kind(kind)), default=0)
 
     @property
     def is_undecided(self) -> bool:

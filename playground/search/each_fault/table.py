@@ -14,6 +14,7 @@ from playground.figures.words.labels import time_range
 from playground.figures.words.topics import MOST_NAMED
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
+from playground.runs.incidents.group_record import GroupIncidentKind
 from playground.runs.reports.layout import wrapped
 from playground.runs.scenarios.single_fault import KINDS, NO_FAULT, SingleFault
 from playground.search.each_fault.effects import Effect
@@ -159,8 +160,22 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
         yield f"{_range(failed)} {'request fails' if {*failed} == {1} else 'requests fail'}"
     if any(stale := [metrics.stale_reads or 0 for metrics in figures]):
         yield f"{_range(stale)} stale {'read' if max(stale) == 1 else 'reads'}"
+    yield from _consumer_troubles(effects)
     if any(expired := [len(expired_sessions(metrics.moves)) for metrics in figures]):
         yield f"{_range(expired)} {'session expires' if {*expired} == {1} else 'sessions expire'}"
+
+
+def _consumer_troubles(effects: Sequence[Effect]) -> Iterator[str]:
+    """Yield what consumer groups go through until they recover. A lag that lasts is among the `lasting_troubles`."""
+    if any(pauses := [effect.longest_unread for effect in effects]):
+        yield f"partitions go unread for {_times_in_words(pauses)}"
+    recovered = [effect for effect in effects if not effect.strands_consumers]
+    if any(lags := [effect.longest_group_incident(GroupIncidentKind.LAG) for effect in recovered]):
+        yield f"consumers lag for {_times_in_words(lags)}"
+    if any(stalls := [effect.longest_group_incident(GroupIncidentKind.STALLED_COMMITS) for effect in effects]):
+        yield f"offset commits stall for {_times_in_words(stalls)}"
+    if any(duplicates := [effect.duplicates for effect in effects]):
+        yield f"{_range(duplicates)} {'duplicate' if max(duplicates) == 1 else 'duplicates'}"
 
 
 def lasting_troubles(effects: Sequence[Effect]) -> Iterator[str]:
@@ -181,10 +196,13 @@ def lasting_troubles(effects: Sequence[Effect]) -> Iterator[str]:
 
 def outages_in_words(effects: Sequence[Effect]) -> str:
     """`30 s`, `8.1-12 s` or `up to 1.2 s`; empty if there was no outage."""
-    outages = [effect.outage for effect in effects]
-    if not all(outages):
-        return f"up to {lasting(max(outages))}" if any(outages) else ""
-    return time_range(min(outages), max(outages))
+    return _times_in_words([effect.outage for effect in effects])
+
+
+def _times_in_words(times: Sequence[int]) -> str:
+    if not all(times):
+        return f"up to {lasting(max(times))}" if any(times) else ""
+    return time_range(min(times), max(times))
 
 
 def _lost(effects: Sequence[Effect]) -> str:
