@@ -75,13 +75,20 @@ def for_slide(
     if rows <= most:
         return with_strip(width, height, view, max(band, rows))
     overflows_column = rows_of(slide.passages, _column(width)) >= height
-    has_table = any(passage.tone == "table" for passage in slide.passages)  # A column would wrap its rows.
+    has_table = any(_would_wrap(passage, _column(width)) for passage in slide.passages)
     needs_screen = slide.kind == "block" and (overflows_column or _needs_whole_labels(view, width))
     return (
         alone(width, height)
         if needs_screen or has_table or width < layout.MIN_SIDE_BY_SIDE_WIDTH
         else with_column(width, height, view)
     )
+
+
+def _would_wrap(passage: Passage, column: int) -> bool:
+    """Whether a column of this width would wrap the rows of a table or a drawing."""
+    if passage.tone == "drawing":
+        return any(len(line) > line_width(column) for line in passage.text.splitlines())
+    return passage.tone == "table"
 
 
 def room_for_pane(width: int, height: int, view: Viewpoint, slide: Slide) -> int:

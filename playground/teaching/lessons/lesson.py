@@ -225,6 +225,8 @@ class Focus(Record, frozen=True):
     """The pane below the tiles, from this page on until the next cluster."""
     tiles: tuple[str, ...] = ()
     """The services in the pane `overview`; empty for all."""
+    lanes: tuple[str, ...] = ()
+    """A title for each of the last clusters whose consumer groups are drawn side by side. This page's is the last."""
 
 
 class Page(Record, frozen=True):

@@ -136,6 +136,7 @@ class _Assembly:
             self._end()
         for page in self.pages:
             showing.check_page(page, self.place)
+        showing.check_lanes(self.pages, self.place)
         addresses = addresses_in("\n\n".join(page.text for page in self.pages))
         return tuple(replace(page, text=with_addresses(page.text, addresses)) for page in self.pages)
 

@@ -51,7 +51,7 @@ def spoken(passage: Passage) -> str:
     if passage.tone == "table":
         return passage.text
     if passage.tone in ("code", "drawing"):
-        return "\n".join(f"    {line.lstrip(BARS)}" for line in passage.text.splitlines())
+        return "\n".join(f"    {_without_bar(line)}" for line in passage.text.splitlines())
     return f"{passage.label} {passage.text}".strip()
 
 
@@ -65,6 +65,12 @@ def _case_lines(case: tuple[tuple[str, ...], ...]) -> list[str]:
         facts = (f"{heading}: {cell}" for heading, cell in zip(headings, cells, strict=True) if cell)
         lines.append(f"  {name}. {'; '.join(facts)}")
     return lines
+
+
+def _without_bar(line: str) -> str:
+    """Remove the bar of an operation from the start of a line. Any other line keeps its indentation."""
+    text = line.lstrip(BARS)
+    return line if text == line.lstrip() else text
 
 
 class _Dialogue:

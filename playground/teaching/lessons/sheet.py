@@ -38,6 +38,7 @@ from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.teaching.lessons.catalogue import Phrases, translated_captions
+from playground.teaching.lessons.compared_lanes import lanes_drawing
 from playground.teaching.lessons.free_hint import has_free_hint
 from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Need, Predict, Quiz
 from playground.teaching.lessons.operation_bars import draw_bars
@@ -476,6 +477,8 @@ def readings(player: LessonPlayer) -> Iterator[Passage]:
         yield Passage("value", text, f"{gauge.text}:")
     if focus.operations is not None:
         yield _draw_history(player, focus.operations)
+    if focus.lanes and (drawing := lanes_drawing(player.lesson, player.number)):
+        yield Passage("drawing", drawing)
 
     options = chain.from_iterable(bet.asked.options for bet in player.decided)
     failing = _failing_checks((option.condition for option in options), player)

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from typing import NamedTuple, get_args
 
 from msgspec.structs import replace
 
-from algorithms.machine import RECORD_KINDS
+from algorithms.machine import RECORD_KINDS, counted
 from playground.debug.sequence.events import CLOCKS
 from playground.io.errors import nearest
 from playground.io.escaping import brief
@@ -26,7 +27,7 @@ PANES = ("tile", "map", "overview", "service", "events", "inspect", "time", "dia
 IN_SEQUENCE = ("draw", "beside", "clocks")
 SHOWABLE = (
     "service", "pane", "node", "key", "events", "moment", "diagram", "operations", "check", "value", "follow", "modulo",
-    "hide", "case", "press", "sequence", *IN_SEQUENCE, "replicas", "below",
+    "hide", "case", "press", "sequence", *IN_SEQUENCE, "replicas", "below", "lanes",
 )  # fmt: skip
 NOTHING = "nothing"
 
@@ -72,7 +73,7 @@ def _shown(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
             return {"follows": True, "followed": entry.text}
         case "hide":
             return {"hidden": (*(shown.hidden or ()), *_details(entry, place))}
-        case "modulo" | "case" | "sequence" | "replicas" | "below":
+        case "modulo" | "case" | "sequence" | "replicas" | "below" | "lanes":
             return _sketch(entry, shown, place)
         case "press":
             return {"press": _key(entry, place)}
@@ -106,6 +107,13 @@ def _details(entry: Entry, place: Place) -> list[Detail]:
     return [detail for detail in DETAILS if detail in words]
 
 
+def _titles(entry: Entry, place: Place) -> tuple[str, ...]:
+    titles = tuple(title.strip() for title in entry.text.split(","))
+    if not all(titles):
+        raise place.wrong(entry.number, 'lanes takes a title for each cluster, as in "lanes eager, cooperative"')
+    return titles
+
+
 def _lower_pane(entry: Entry, place: Place) -> LowerPane:
     match entry.text.split():
         case ["nothing"]:
@@ -129,6 +137,8 @@ def _sketch(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
     """What takes the place of the cluster's picture, or of its lowest rows."""
     if entry.word == "below":
         return {"below": _lower_pane(entry, place)}
+    if entry.word == "lanes":
+        return {"lanes": _titles(entry, place)}
     if entry.word == "sequence":
         return {"ends_sequence": True} if entry.text == "off" else {"sequence": _columns(entry, place)}
     if entry.word == "replicas":
@@ -184,6 +194,16 @@ def _row_of_case(entry: Entry, shown: Focus, place: Place) -> tuple[str, ...]:
     if shown.case and len(cells) != len(shown.case[0]):
         raise place.wrong(entry.number, 'each line of a case has as many cells as the first, with "|" between them')
     return cells
+
+
+def check_lanes(pages: Sequence[Page], place: Place) -> None:
+    """Raise BadInput if a page's `lanes` have more titles than there have been clusters."""
+    clusters = 0
+    for page in pages:
+        clusters += page.setup is not None
+        if len(page.focus.lanes) > clusters:
+            so_far = f"the lesson has had only {counted(clusters, 'cluster')} so far"
+            raise place.wrong(page.line, f"lanes has {len(page.focus.lanes)} titles, but {so_far}")
 
 
 def check_page(page: Page, place: Place) -> None:
