@@ -13,6 +13,7 @@ Times are microseconds.
 
 from __future__ import annotations
 
+import re
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -39,6 +40,7 @@ LONGEST_LABEL = 14
 TITLE_LINES = 3
 LEAST_MARGIN = 100 * MS
 """The least time that a window shows before and after its incidents."""
+NO_BREAK = "\N{NO-BREAK SPACE}"
 BARS = " ▁▂▃▄▅▆▇█"
 LEAST_LAG_SCALE = 8
 """The lag that fills a bar is at least this many records, or a healthy group would seem to lag."""
@@ -382,7 +384,10 @@ def _pause_caption(panel: Panel, width: int) -> Iterator[Span]:
     phrases = unread_phrases(panel.pauses, total) or ["no pauses"]
     if len(phrases[0]) > width:
         phrases = unread_phrases(panel.pauses, total, with_noun=False) or phrases
-    yield from (Span(line, Ink.TITLE) for line in wrap(", ".join(phrases), width))
+    text = ", ".join(phrases)
+    for phrase in [text] if len(text) <= width else phrases:
+        with_whole_times = re.sub(r" (?=m?s\b)", NO_BREAK, phrase)
+        yield from (Span(line.replace(NO_BREAK, " "), Ink.TITLE) for line in wrap(with_whole_times, width))
 
 
 def _record_caption(panel: Panel, width: int) -> Iterator[Span]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from algorithms.units import SECOND
+from algorithms.units import MS, SECOND
 from playground.io.escaping import visible
 from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord, unread_times
 from playground.runs.narration.story.service_monitor import monitor_of
@@ -28,6 +28,8 @@ JUST_AFTER = 5 * SECOND
 """For how long after its end a detailed tile keeps its lanes (us)."""
 SAME_EPISODE = SECOND
 """Interruptions that are at most this far apart are shown together (us)."""
+BRIEF = 100 * MS
+"""A consumer that seeks, or resets its offset, has found its position again within this time."""
 FEWEST_LANES = 3
 MOST_OTHERS = 2
 """The lanes of one group leave room for the lines of this many other groups."""
@@ -143,7 +145,7 @@ def draw_recent_lanes(canvas: Canvas, news: Sequence[GroupNews], group: str, row
     Unless they can leave at least `rows_above`, they take the whole canvas, together with the other groups' lines.
     """
     shown = next((own for own in news if visible(own.record.name) == group), None)
-    if shown is None or shown.interrupted is None or not shown.record.longest_unread:
+    if shown is None or shown.interrupted is None or not _deserves_lanes(shown.record):
         return canvas.height
     if shown.record.until - shown.interrupted.stop >= JUST_AFTER:
         return canvas.height
@@ -159,6 +161,12 @@ def draw_recent_lanes(canvas: Canvas, news: Sequence[GroupNews], group: str, row
         return 0
     draw_lanes(canvas.part(0, top, canvas.width, len(rows)), rows)
     return top - 1
+
+
+def _deserves_lanes(record: GroupRecord) -> bool:
+    """Return whether some partition has paused, and not merely for the moment that a new position takes."""
+    has_changed = any(incident.member_events or incident.reassigned for incident in record.incidents)
+    return record.longest_unread > (0 if has_changed else BRIEF)
 
 
 def _fitted_lanes(record: GroupRecord, width: int, height: int) -> list[Row]:

@@ -187,7 +187,7 @@ def _draw_panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
     featured = _pick_featured_partition(scene, partitions, needs_one=is_detailed or len(partitions) <= FEW)
     news = [] if scene.moment.aim.is_staged else news_of(scene)
     if news and groups and is_detailed and not scene.chosen and scene.followed is None:
-        height = _draw_lanes(canvas, scene, groups[0], news, len(partitions))
+        height = _draw_lanes(canvas, scene, groups, news, len(partitions))
     has_lanes = height < canvas.height
     if has_lanes:  # They take the place of the logs.
         if not height:
@@ -217,14 +217,19 @@ def _draw_panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
     draw_key(canvas.part(0, y, width, height), scene)
 
 
-def _draw_lanes(canvas: Canvas, scene: Scene, group: Group, news: Sequence[GroupNews], partition_count: int) -> int:
-    """Draw the lanes of the table's `group` at the bottom, if they are due. Return the rows that stay free above them.
+def _draw_lanes(
+    canvas: Canvas, scene: Scene, groups: Sequence[Group], news: Sequence[GroupNews], partition_count: int
+) -> int:
+    """Draw the lanes of the first group at the bottom, if they are due. Return the rows that stay free above them.
 
-    While members of the consumer protocol have not reached their targets, the table and the list of those come first.
+    The table and its notes have priority while they show more than the lanes can: the pending steps of members of the
+    consumer protocol, or the rebalance of another group.
     """
+    group, *others = groups
     table_rows = min(partition_count, USUAL_PARTITIONS) + 1
     member_rows = rows_of_members(scene, group, canvas.width)
-    if not member_rows or not (group.is_rebalancing or group.former):
+    has_pending_steps = member_rows > 0 and (group.is_rebalancing or bool(group.former))
+    if not has_pending_steps and not any(other.is_rebalancing for other in others):
         return draw_recent_lanes(canvas, news, group.name, rows_above=table_rows)
 
     reserved = table_rows + 2 * len(news) + member_rows + 1
