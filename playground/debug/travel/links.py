@@ -37,6 +37,9 @@ class Address(NamedTuple):
 
 def read_address(fragment: str) -> Address:
     """Raises BadInput."""
+    if fragment.startswith("run=") and "#script=" in fragment:
+        # A program has appended the output of `playground share` to `#run=`, as it could in earlier releases.
+        fragment = fragment.rpartition("#")[2]
     pairs = parse_qsl(fragment, keep_blank_values=True)
     fields = dict(pairs)
     lacks_lesson = "lesson" not in fields and not fields.keys().isdisjoint({"lang", "restart", "scene"})
@@ -65,7 +68,7 @@ def script_in(text: str) -> str:
     link = LINK.fullmatch(text.strip())
     fragment = (link[1] or "") if link else text.strip().removeprefix("#")
     is_link = link is not None or text.strip().startswith("#")
-    return read_address(fragment).script if is_link and fragment.startswith("script=") else ""
+    return read_address(fragment).script if is_link and "script=" in fragment else ""
 
 
 def address_in(text: str) -> Address | None:

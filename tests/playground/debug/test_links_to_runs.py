@@ -20,6 +20,7 @@ RUN = Recording(load("raft-leader-crash").spec, 7, (), 1_000)
         ("lesson=first-look&lang=zh", Address(lesson="first-look", lang="zh")),
         ("lesson=first-look&restart=yes", Address(lesson="first-look", restart=True)),
         ("lesson=first-look&scene=11", Address(lesson="first-look", scene=11)),
+        ("run=http://127.0.0.1:8000/#script=ab_-", Address(script="ab_-")),
         ("run=playground1%3Aab_-", Address(run="playground1:ab_-")),
     ],
 )

@@ -5,8 +5,10 @@ from playground.extras.protocols.kafka.adapter import LARGEST_REQUEST, LARGEST_W
 from playground.extras.protocols.kafka.batches import MOST_INFLATED, MOST_RECORDS
 from playground.io.limits import Limit, size
 from playground.systems.broker.settings import PARTITIONS
+from playground.systems.broker.topic_keys import MOST_TOPICS
 
 LIMITS = (
+    Limit("topics that a script declares", f"{MOST_TOPICS}"),
     Limit("partitions of a topic", f"{PARTITIONS.most:,}"),
     Limit("partitions of a cluster", f"{MOST_PARTITIONS:,}", "The controller refuses the topic."),
     Limit("a request of a Kafka client", size(LARGEST_REQUEST), "The connection ends."),
