@@ -24,6 +24,7 @@ from playground.session.language import wire
 from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.figures import DECLARED, LATENCY, RECOVERY
 from playground.session.language.names import no_such
+from playground.session.language.values import CONSUMERS
 from playground.session.plugin.catalogue import all_forms, cached_per_language, forms, package_of, plugins
 from playground.session.plugin.forms import NUMBER, TRUTH, Form, Forms, Gives, Question
 
@@ -433,7 +434,9 @@ def no_such_node(word: str, nodes: tuple[str, ...], listed: tuple[str, ...]) -> 
     if word in selectors:
         selector = selectors[word]
         return Problem(f'unknown node "{word}"; use {selector.form}', f', as in "{selector.example}"').message
-    return no_such("node", word, (*nodes, *selectors), listed)
+    # Whoever types "kill consumer" means one of them, and gets advice that names it.
+    similar = [verb for verb in selectors if verb != CONSUMERS]
+    return no_such("node", word, (*nodes, *similar), listed)
 
 
 def question_for(name: str, words: Sequence[str]) -> Question | None:
