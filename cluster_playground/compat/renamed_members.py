@@ -147,6 +147,17 @@ MEMBERS = {
     "tui.screens.comparison:Side": "glimpse=frame_at",
     "tui.screens.lesson_typing:CommandTyping": "patience=max_blocking_time",
     "tui.systems.ring.spread:Spread": "is_named=has_few_keys",
+    "tui.views.dashboard:DashboardView": (
+        "past=camera.past wanted=tile_choice.wanted action_choose_tiles=tile_choice.action_choose_tiles "
+        "widgets=arrangement.widgets zoom=navigation.zoom zoom_subject=navigation.zoom_subject "
+        "action_zoom=navigation.action_zoom action_out=navigation.action_out "
+        "action_overview=navigation.action_overview action_events=navigation.action_events "
+        "action_filter=navigation.action_filter on_filter_line_narrowed=navigation.on_filter_line_narrowed "
+        "action_next_pane=navigation.action_next_pane action_previous_pane=navigation.action_previous_pane "
+        "action_select_next=keys.action_select_next action_select_previous=keys.action_select_previous "
+        "action_back=keys.action_back action_forth=keys.action_forth action_next_item=keys.action_next_item "
+        "on_part_clicked=mouse.on_part_clicked on_part_scrolled=mouse.on_part_scrolled"
+    ),
     "tui.views.lesson:LessonView": "later=slides_left",
 }
 """By today's module and class: each `old=new`, or `old=part.new` for a member that has moved into a part."""

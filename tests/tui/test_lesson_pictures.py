@@ -65,7 +65,7 @@ async def test_the_planned_steps_of_a_request_are_left_out_while_a_bet_is_undeci
         await reader.pilot.press("t")
         reader.screen._refresh_layout()
         await reader.pilot.pause()
-        steps = reader.screen.view.parts["story"].plain
+        steps = reader.screen.view.parts["pane"].plain
         assert ("c1 sends" in steps, "planned" in steps) == (True, not is_asked)
 
 

@@ -239,7 +239,7 @@ async def test_keys_scroll_to_the_question_and_alternate_with_the_cluster() -> N
             await reader.press(key)
             assert ("Sentence 0" in reader.sees, "Kill n1" in reader.sees) == (is_top, key == "end")
         await reader.press("t")
-        assert all(reader.screen.query_one(pane).size.height for pane in ("#board-tile-0", "#board-story"))
+        assert all(reader.screen.query_one(pane).size.height for pane in ("#board-tile-0", "#board-pane"))
         await reader.press("t")
         assert ("Will n1 be up?" in reader.sees, reader.screen.run.now) == (True, 0)
 
@@ -370,17 +370,17 @@ async def test_the_story_tells_the_lessons_requests_from_the_readers() -> None:
         await reader.press("n", "n")
         await reader.type("put y 2")
         await reader.press("t")
-        story = " ".join(reader.screen.query_one("#board-story").plain.split())
+        story = " ".join(reader.screen.query_one("#board-pane").plain.split())
         assert ("step c1 writes x = 1" in story, "you c1 writes y = 2" in story) == (True, True)
 
 
 @pytest.mark.parametrize(
     ("pane", "tiles", "part", "size"),
     [
-        ("tile", 1, "story", SIZES[0]),
-        ("map", 1, "story", SIZES[1]),
-        ("service", 1, "story", SIZES[2]),
-        ("time", 1, "story", SIZES[1]),
+        ("tile", 1, "pane", SIZES[0]),
+        ("map", 1, "pane", SIZES[1]),
+        ("service", 1, "pane", SIZES[2]),
+        ("time", 1, "pane", SIZES[1]),
         *(("overview", 2, "machines", size) for size in SIZES[:2]),
         *(("events", 1, "events", size) for size in SIZES[:2]),
     ],

@@ -57,16 +57,15 @@ async def test_each_zoom_keeps_the_header_and_the_story_and_escape_returns(size)
         await press(pilot, "escape", "x")
         await let_pass(app, pilot, 300_000)
         view, before = app.main.view, shown(app)
-        around = view.parts[layout.STORY].plain
+        around = view.parts[layout.PANE].plain
         for key, words in (("enter", " Raft "), ("o", "the run so far"), ("E", "events in Raft")):
             await press(pilot, key)
             assert words in "".join(shown(app).splitlines()[2:])
-            assert "╭ nodes " not in shown(app)
-            story = view.parts[layout.STORY].plain
+            assert "\n nodes" not in shown(app)
+            story = view.parts[layout.PANE].plain
             assert "wins term 2" in story
-            if key != "enter":
-                # Below a table of costs, the story also has the rows that are kept for later actions.
-                assert story.splitlines()[-7:] == around.splitlines()[-7:]
+            if key != "enter":  # The pane gives up rows, and with them its oldest sentences.
+                assert set(story.splitlines()[1:]) <= set(around.splitlines())
             header = shown(app).splitlines()[0]
             assert (header[:21], header[-20:]) == (before[:21], before.splitlines()[0][-20:])
             assert "… broker" in view.parts[layout.TABS].plain, "They speak for the tiles that are out of sight."
@@ -82,9 +81,9 @@ async def test_the_enlarged_tile_follows_the_service_and_a_second_enter_gives_it
         tabs = app.main.view.parts[layout.TABS]
         await pilot.click(tabs, offset=place_of(tabs, "service", "paxos"))
         await press(pilot, "v", "enter")
-        assert (" Keeper " in shown(app).splitlines()[2], "what happened" in shown(app)) == (True, False)
+        assert (" Keeper " in shown(app).splitlines()[2], "What happened" in shown(app)) == (True, False)
         await press(pilot, "escape", "E", "E")
-        assert (" Keeper " in shown(app).splitlines()[2], "what happened" in shown(app)) == (True, True)
+        assert (" Keeper " in shown(app).splitlines()[2], "What happened" in shown(app)) == (True, True)
         await press(pilot, "escape")
         assert app.main.run.watched == ("ring", "raft", "keeper")
 

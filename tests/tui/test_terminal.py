@@ -94,7 +94,7 @@ def test_a_leader_is_killed_in_a_real_terminal_which_is_as_it_was_afterwards(ter
     left = terminal.wait(LEFT.search)
     assert "left with 0" in left
     assert left.rstrip().endswith("ready>")
-    assert "what happened" not in left
+    assert "What happened" not in left
     assert not terminal.alternate
 
 
@@ -229,7 +229,7 @@ def test_ctrl_z_goes_to_the_shell_and_fg_comes_back(terminal: Terminal) -> None:
         terminal.type("echo a shell", "Enter")
         terminal.wait(lambda screen: "\na shell" in screen)
         terminal.type("clear; fg", "Enter")
-        terminal.wait(lambda screen: leading(screen) and "what happened" in screen and "ready>" not in screen)
+        terminal.wait(lambda screen: leading(screen) and "What happened" in screen and "ready>" not in screen)
         assert terminal.alternate
     terminal.type("q")
     terminal.wait(lambda screen: screen.rstrip().endswith("ready>"))

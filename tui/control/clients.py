@@ -14,9 +14,9 @@ from tui.control.playback import Playback
 from tui.control.voice import Voice
 from tui.dashboard.client_requests import application_clients, readers, send, write_commands
 from tui.dashboard.client_rows import selected_response, visible_rows
-from tui.dashboard.layout import CLIENTS, STORY
+from tui.dashboard.layout import CLIENTS, COSTS, STORY
 from tui.dashboard.picture import Viewpoint
-from tui.dashboard.telling import has_room_for_panel
+from tui.dashboard.telling import has_room_for_panel, open_tab
 from tui.input.key_commands import CannotNow
 from tui.live.response_text import explanation
 from tui.live.responses import Response, Responses, Row
@@ -25,12 +25,17 @@ from tui.live.responses import Response, Responses, Row
 class ClientControl:
     """Sends the panel's requests, and moves its selection. Keys that belong to other parts are passed on."""
 
-    view: Viewpoint
-    """The dashboard's viewpoint, which has the panel's state. The view sets this."""
-    show_tiles: Callable[[], None]
-    """Leaves a zoom that has no room for the panel. The view sets this too."""
-
-    def __init__(self, playback: Playback, voice: Voice, following: FollowControl) -> None:
+    def __init__(
+        self,
+        playback: Playback,
+        voice: Voice,
+        following: FollowControl,
+        view: Viewpoint | None = None,
+        show_tiles: Callable[[], None] = lambda: None,
+    ) -> None:
+        """`view` has the panel's state, and `show_tiles` leaves a zoom that has no room for the panel."""
+        self.view = view if view is not None else Viewpoint(tiles=())
+        self.show_tiles = show_tiles
         self._playback = playback
         self._voice = voice
         self._following = following
@@ -118,9 +123,16 @@ class ClientControl:
         if not has_room_for_panel(self.view):
             self.show_tiles()
 
+        open_tab(self.view, CLIENTS)
+        if self.view.focus == COSTS:  # The impact table would stay in front of the panel.
+            self.view.focus = STORY
+        self.choose_client()
+
+    def choose_client(self) -> None:
+        """Give the panel a client of this cluster, unless it has one or there are none."""
+        clients = application_clients(self._playback.run.session)
         panel = self.view.client_panel
-        panel.is_open = True
-        if panel.client not in clients:
+        if clients and panel.client not in clients:
             panel.client = clients[0]
 
     # ------------------------------------------------------------ the selected response

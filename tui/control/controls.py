@@ -31,6 +31,7 @@ from tui.control.touring import Touring
 from tui.control.travel import Travel
 from tui.control.view import Mounts, View
 from tui.control.voice import StatusLine, Voice
+from tui.dashboard.picture import Cell, Viewpoint
 from tui.drawing.glyphs import SETS
 from tui.input.keys import rebound
 from tui.input.transcript import Transcript
@@ -51,6 +52,7 @@ class Controls:
         self.heading = heading
         self.keys = rebound(config.keys)
         self.key_names = {key.action: key.shown for key in self.keys}
+        self.viewpoint = Viewpoint(tiles=(), title=heading, keys=self.key_names)
         self.status = StatusLine(lambda: self.view.show_message())
         transcript = Transcript()
         self.mounts = Mounts(screen)
@@ -73,17 +75,20 @@ class Controls:
         console.readers += [self.travel.read, NoteControl(playback, self.key_names).read]
         self.playback.selected_service = lambda: self.selection.service
         breakpoints = BreakpointControl(playback, selection, voice, self.menus, console)
-        self.following = FollowControl(playback, selection, voice, self.travel, self.jobs, console)
+        self.following = FollowControl(playback, selection, voice, self.travel, self.jobs, console, self._marked_cell)
         self.travel.verbs["follow"] = self.following.follow
         self.concluding = Concluding(screen, playback, voice)
         self.presenting = Presenting(playback, self.travel, voice, self.key_names)
-        self.client = ClientControl(playback, voice, self.following)
+        self.client = ClientControl(playback, voice, self.following, self.viewpoint, lambda: self.view.show_tiles())
         console.readers.insert(0, self.client.read)
         self.parts: list[object] = [self.following, self.client, self.presenting]
         """Controllers that come before the view, such as a lesson's."""
         self.shared: list[object] = [self.touring, playback, selection, console, growth, self.faults, partitions]
         """Controllers that come after the view."""
         self.shared += [self.travel, breakpoints, node_menu]
+
+    def _marked_cell(self) -> Cell | None:
+        return self.view.still().selected_cell()
 
     @property
     def run(self) -> LiveRun:
@@ -92,7 +97,7 @@ class Controls:
     @property
     def chain(self) -> list[object]:
         """All that can take an action or a message, in the order in which they are asked."""
-        return [*self.parts, self.view, *self.shared]
+        return [*self.parts, *self.view.controllers, *self.shared]
 
     async def perform(self, action: str) -> bool:
         """Carry out an action of the table of keys. Returns False if the action has no meaning here."""

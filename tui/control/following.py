@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 
 from textual.actions import SkipAction
@@ -18,6 +18,7 @@ from tui.control.selection import Selection
 from tui.control.travel import Travel
 from tui.control.voice import Voice
 from tui.dashboard.narrative import given_at
+from tui.dashboard.picture import Cell
 from tui.input.key_commands import CannotNow
 from tui.live.following import FIRST_VALUE, Following, Present
 from tui.live.replaying import reacting
@@ -36,7 +37,10 @@ class FollowControl:
         travel: Travel,
         jobs: Jobs,
         console: ConsoleControl,
+        marked_cell: Callable[[], Cell | None] = lambda: None,
     ) -> None:
+        """`marked_cell` returns the cell that the impact table marks, whether or not the user has picked it."""
+        self._marked_cell = marked_cell
         self._playback = playback
         self._selection = selection
         self._voice = voice
@@ -218,7 +222,7 @@ class FollowControl:
         run = self._playback.run
         began = given_at(run, run.monitor.episode.acted_at)
         first = self._selection.service
-        if (cell := self._selection.marked_cell()) is not None:
+        if (cell := self._marked_cell()) is not None:
             first = cell.service
             if self._selection.cell is not None or began < cell.time.start:
                 began = cell.time.start

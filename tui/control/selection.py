@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 from tui.control.playback import Playback
 from tui.control.voice import Voice
-from tui.dashboard.picture import Cell, machines_of, topology_on_screen
+from tui.dashboard.picture import machines_of, topology_on_screen
 from tui.live.chosen_items import ChosenItems
 from tui.live.live import LiveRun
 
@@ -26,8 +24,6 @@ class Selection:
         """Whether the user has selected `service`, which is otherwise only the default."""
         self._cell: tuple[int, str] | None = None
         self._commands_before_cell = 0
-        self.marked_cell: Callable[[], Cell | None] = lambda: None
-        """Returns the cell that the impact table marks, whether or not the user has picked it. The view sets this."""
         self.link: tuple[str, str] | None = None
         self.filter = ""
         """The words that an event must have to be shown."""

@@ -19,7 +19,6 @@ from tui.dashboard.picture import Spotlight, Viewpoint
 from tui.dashboard.tour import ELECTING, TOUR_ACKS, Tour
 from tui.input.actions import consumers
 from tui.live.live import LiveRun
-from tui.widgets.keybar import CoachLine
 
 
 def _receipt() -> Path:
@@ -33,7 +32,7 @@ def is_newcomer() -> bool:
 
 
 class Touring:
-    """Its `line` is in sight while there is a `tour`."""
+    """Keeps the `tour` in step with the user, and puts its text into the dashboard's prompt."""
 
     def __init__(
         self, screen: DOMNode, playback: Playback, selection: Selection, voice: Voice, keys: Mapping[str, str]
@@ -43,7 +42,8 @@ class Touring:
         self._selection = selection
         self._voice = voice
         self._keys = keys
-        self.line = CoachLine(id="coach")
+        self.prompt: tuple[str, str] | None = None
+        """The text of the tour's step, and the keys that it suggests."""
         self.tour: Tour | None = None
         self._left: Tour | None = None
         """The tour that the user has left before its end."""
@@ -81,6 +81,7 @@ class Touring:
 
     def _end(self) -> None:
         self.tour = None
+        self.prompt = None
         self._let_time_run()
         self._screen.remove_class("coached")
         with suppress(OSError):  # On a read-only disk the tour merely comes back.
@@ -101,6 +102,8 @@ class Touring:
         """Show and select what the tour speaks of."""
         tour = self.tour
         run = self._playback.run
+        is_following = run.following is not None and run.following.shown
+        view.tour = None if is_following else self.prompt  # The keys then belong to the followed request.
         if tour is None:
             if self._is_aiming:
                 view.spotlight = Spotlight()
@@ -196,7 +199,7 @@ class Touring:
         if subject and subject != self._subject:
             self._selection.node = subject
         self._subject = subject
-        self.line.show(tour.text(run), self._ways(tour, run))
+        self.prompt = tour.text(run), self._ways(tour, run)
 
     def _catch_up(self, tour: Tour, run: LiveRun) -> None:
         self._holds_time &= run.paused

@@ -26,6 +26,8 @@ class View(Protocol):
     """`tui.views.dashboard.DashboardView`, as the layers below it see it."""
 
     viewpoint: Viewpoint
+    controllers: tuple[object, ...]
+    """The objects that take the view's keys and messages."""
 
     def about(self) -> About:
         """What help says first."""
@@ -41,6 +43,9 @@ class View(Protocol):
 
     def show_message(self) -> None:
         """Only the message has changed."""
+
+    def show_tiles(self) -> None:
+        """Leave the zoom, and show all tiles."""
 
     def take_focus(self) -> None:
         """Take the keyboard back from a line that was typed into."""

@@ -1,4 +1,4 @@
-"""Draws the two panes that accompany a scenario: its description, and the list of its steps.
+"""Lays out a scenario's description, and draws the list of its steps.
 
 A step either *acts*, for example by injecting a fault or sending a request, or only waits. The list numbers the acting
 steps from 1. Under each finished one, it shows the *outcomes* that followed: the lines of the narration that end a
@@ -32,10 +32,9 @@ from playground.session.session import Session
 from playground.status.values import Health, Line
 from playground.status.words import lasting, they
 from tui.dashboard.followed import SIGNS
-from tui.dashboard.picture import Picture, draw_box, draw_hint, tone_color
-from tui.dashboard.start_cue import waits_to_start
+from tui.dashboard.picture import Picture, tone_color
+from tui.dashboard.telling import waits_to_start
 from tui.drawing.canvas import Canvas
-from tui.drawing.names import color_names
 from tui.drawing.paper import clip
 from tui.drawing.wrapping import wrap
 
@@ -47,8 +46,8 @@ if TYPE_CHECKING:
 INDENT = 5
 """The columns before the text of a step, which hold its sign and its number."""
 
-BOXED = 5
-"""The fewest rows in which the list of steps has a border."""
+MIN_ROWS_FOR_NOTES = 3
+"""The fewest rows in which the list also has notes and outcomes."""
 
 MOST_OUTCOMES = 3
 """The most outcomes that are listed for one service under one step, if there is room."""
@@ -61,8 +60,6 @@ NO_ANSWER: tuple[str, Tone] = "", "plain"
 
 _NO_MORE_STEPS = "The scenario has no more steps. You have control."
 
-_SIDE_MARGIN = 2
-"""The columns at each side of a pane's text: one for the border, and one for padding."""
 _NUMBER_COLUMN = 2
 """The column of a step's number, which follows its sign."""
 
@@ -122,52 +119,25 @@ def paragraphs(description: str, width: int) -> list[str]:
     return rows[1:]  # No empty row precedes the first paragraph.
 
 
-def rows_of_description(description: str, width: int) -> int:
-    """Return the height of the box that a description needs at this width, including the border."""
-    return len(paragraphs(description, width - 2 * _SIDE_MARGIN)) + 2
-
-
-def draw_description(canvas: Canvas, picture: Picture) -> None:
-    """Draw the scenario's description in a box that fills the canvas."""
-    draw_box(canvas, "scenario", canvas.colors.gold)
-    inner = canvas.part(_SIDE_MARGIN, 1, canvas.width - 2 * _SIDE_MARGIN, canvas.height - 2)
-    rows = paragraphs(picture.view.description, inner.width)
-    for y, text in enumerate(rows):
-        inner.text(0, y, text, canvas.colors.bright)
-
-
-def draw_about(canvas: Canvas, picture: Picture) -> None:
-    """Draw the scenario's steps around the next one. On a canvas of a single row, draw only the next step."""
-    if canvas.height < 2:
-        row = canvas.part(1, 0, canvas.width - 2, 1)
-        row.fitted(0, 0, _format_next_step(picture), canvas.colors.gold, bold=True)
-        return
-
-    has_border = canvas.height >= BOXED
-    if has_border:
-        draw_box(canvas, "steps")
-    margin = 1 if has_border else 0
-    inner = canvas.part(_SIDE_MARGIN, margin, canvas.width - 2 * _SIDE_MARGIN, canvas.height - 2 * margin)
-
+def draw_about(canvas: Canvas, picture: Picture) -> list[str]:
+    """Draw the scenario's steps around the next one, and return phrases that count those which have no room."""
     # List fewer outcomes until everything fits.
     for most_outcomes in (MOST_OUTCOMES, 1, 0):
         entries = _entries(picture, most_outcomes)
-        if sum(len(_wrap_entry(entry, inner.width)) for entry in entries) <= inner.height:
+        if sum(len(_wrap_entry(entry, canvas.width)) for entry in entries) <= canvas.height:
             break
-    if not has_border:  # In so few rows, the notes would crowd out the steps.
+    if canvas.height < MIN_ROWS_FOR_NOTES:  # In so few rows, the notes would crowd out the steps.
         entries = [entry for entry in entries if entry.number or entry.is_next or entry is entries[-1]]
 
-    start, stop = _visible_range(entries, inner.width, inner.height)
-    _draw_entries(inner, entries[start:stop])
+    start, stop = _visible_range(entries, canvas.width, canvas.height)
+    _draw_entries(canvas, entries[start:stop])
 
-    if has_border:
-        hints = []
-        for noun, hidden_entries in (("earlier step", entries[:start]), ("more step", entries[stop:])):
-            hidden_steps = sum(1 for entry in hidden_entries if entry.number)
-            if hidden_steps:
-                hints.append(counted(hidden_steps, noun))
-        draw_hint(canvas, canvas.height - 1, *hints)
-    color_names(canvas.page, picture.servers, canvas.look)
+    hints = []
+    for noun, hidden_entries in (("earlier step", entries[:start]), ("more step", entries[stop:])):
+        hidden_steps = sum(1 for entry in hidden_entries if entry.number)
+        if hidden_steps:
+            hints.append(counted(hidden_steps, noun))
+    return hints
 
 
 def _draw_entries(canvas: Canvas, entries: list[_Entry]) -> None:
@@ -484,7 +454,7 @@ def _result_hint(picture: Picture) -> str:
     return f'The scenario has ended. In the console, "go {finale.at / 1e6:.6f}s" shows its result.'
 
 
-def _format_next_step(picture: Picture) -> str:
+def format_next_step(picture: Picture) -> str:
     """Describe the next step in one line, with the time until it runs if that is known."""
     result_hint = _result_hint(picture)
     if result_hint:

@@ -22,21 +22,24 @@ from playground.debug.travel.keyframes import progress_of
 from playground.runs.commands.topology import Topology
 from playground.session.plugin.followed import Followed
 from tui.dashboard import layout
-from tui.dashboard.about import draw_about
 from tui.dashboard.cell_report import draw_cell_report
 from tui.dashboard.charts import draw_charts
 from tui.dashboard.cost_rows import CostRows
 from tui.dashboard.cost_table import draw_costs
 from tui.dashboard.events import draw_events
 from tui.dashboard.header import draw_header, draw_progress
-from tui.dashboard.machines import draw_machines
+from tui.dashboard.last_action import draw_last_action
+from tui.dashboard.machines import BOXED_ROWS, draw_machines
 from tui.dashboard.node import draw_node
+from tui.dashboard.node_row import draw_node_row
+from tui.dashboard.pane import draw_pane
 from tui.dashboard.picture import Picture, Viewpoint, machines_of, topology_on_screen
+from tui.dashboard.prompt import draw_prompt
 from tui.dashboard.quotes import quoted
 from tui.dashboard.short_names import ShortNames
 from tui.dashboard.spotlight import draw_spotlight
+from tui.dashboard.story import draw_log
 from tui.dashboard.tabs import draw_tabs
-from tui.dashboard.telling import draw_telling
 from tui.dashboard.tile import draw_tile
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_values
@@ -74,18 +77,28 @@ def _draw_first_line(canvas: Canvas, picture: Picture) -> None:
         draw_progress(canvas, picture, picture.view.staging)
 
 
+def _draw_nodes(canvas: Canvas, picture: Picture) -> None:
+    """Draw the nodes in a box if the canvas has the rows for that."""
+    if canvas.height >= BOXED_ROWS:
+        draw_machines(canvas, picture)
+    else:
+        draw_node_row(canvas, picture)
+
+
 PAINTERS: dict[str, Callable[[Canvas, Picture], None]] = {
     layout.HEADER: _draw_first_line,
-    layout.ABOUT: draw_about,
-    layout.MACHINES: draw_machines,
+    layout.MACHINES: _draw_nodes,
     layout.COSTS: draw_costs,
-    layout.STORY: draw_telling,
+    layout.STORY: draw_log,
+    layout.PANE: draw_pane,
+    layout.LAST_ACTION: draw_last_action,
     layout.TABS: draw_tabs,
     layout.NODE: draw_node,
     layout.CHARTS: draw_charts,
     layout.EVENTS: draw_events,
     layout.DIAGRAM: _draw_diagram,
     layout.CELL_REPORT: draw_cell_report,
+    layout.PROMPT: draw_prompt,
 }
 """The function that draws each part other than a tile, by the part's name in the layout."""
 
@@ -281,7 +294,7 @@ def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -
     The canvas stays blank if the name is neither in `PAINTERS` nor that of a tile.
     """
     palette = look.palette
-    backgrounds = {layout.HEADER: palette.bar, layout.COSTS: palette.bar, layout.TABS: palette.ground}
+    backgrounds = {layout.HEADER: palette.bar, layout.LAST_ACTION: palette.bar, layout.TABS: palette.ground}
     canvas = Canvas.blank(*size, look, picture.machines, ground=backgrounds.get(name, ""))
     if name in PAINTERS:
         PAINTERS[name](canvas, picture)

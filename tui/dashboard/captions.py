@@ -2,11 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+from weakref import WeakKeyDictionary
+
 from nodes.node import KILLED, SHUT_DOWN
+from playground.debug.travel.keyframes import progress_of
 from playground.status.servers import degradation
 from playground.status.words import lasting, listed
 from tui.dashboard.picture import Picture
+from tui.live.live import LiveRun
 from tui.systems.registry import display_of
+
+MEMBERS_STAY = 250_000
+"""While time runs, a service's former members are looked up once in so much virtual time (us)."""
+
+_FORMER_MEMBERS: WeakKeyDictionary[LiveRun, dict[str, tuple[tuple[int, ...], Collection[str]]]] = WeakKeyDictionary()
 
 
 def fault_of(picture: Picture, name: str) -> tuple[str, ...]:
@@ -30,6 +40,26 @@ def degradation_of(picture: Picture, name: str) -> tuple[str, ...]:
         return f"{listed(stopped)} stopped", *(("partly stopped", "part off") if node.machines else ("stopped",))
     words = degradation(node) or ("disk lies" if node.disk.lying else "")
     return (words, words.replace("disk", "").strip()) if words else ()
+
+
+def departure_of(picture: Picture, name: str) -> tuple[str, ...]:
+    """The visible systems that a server has left, although it still runs."""
+    run = picture.run
+    left = [service for service in picture.view.tiles if name in _former_members(run, service)]
+    if not left:
+        return ()
+    titles = listed([run.monitor.title(service) for service in left])
+    names = ", ".join(map(picture.display_name, left))
+    return f"left {titles}", f"left {names}", "removed"
+
+
+def _former_members(run: LiveRun, service: str) -> Collection[str]:
+    """Return the servers that have been removed from a service. That takes too long to find out for every frame."""
+    moment = progress_of(run.session) if run.is_time_stopped else (run.now // MEMBERS_STAY,)
+    known = _FORMER_MEMBERS.setdefault(run, {})
+    if service not in known or known[service][0] != moment:
+        known[service] = moment, run.log.displays[service].former_members(run.session, service)
+    return known[service][1]
 
 
 def role_of(picture: Picture, name: str) -> tuple[str, ...]:

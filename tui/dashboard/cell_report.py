@@ -1,4 +1,4 @@
-"""The report's lines on one cell of the impact table, in a box above the table."""
+"""The box above the pane, with the report's lines on a cell of the impact table, or the explanations of a request."""
 
 from __future__ import annotations
 
@@ -36,16 +36,17 @@ def cell_lines(run: LiveRun, services: Sequence[str], row: CostRow, service: str
 
 
 def draw_cell_report(canvas: Canvas, picture: Picture) -> None:
-    """Draw `Viewpoint.cell_report`, under a title that names the selected cell."""
+    """Draw `Viewpoint.cell_report`, under a title that names what is selected."""
     view = picture.view
-    cell = picture.selected_cell()
-    if cell is None:
-        return
-    row = next(row for row in picture.costs() if row.time == cell.time)
-    system, _ = picture.heading(cell.service)
-    title_end = draw_box(canvas, f"{system}: {row.names[0]}", canvas.colors.sky, is_selected=True)
-    hints = [f"{view.keys['diagram']}: diagram", f"{view.keys['repeat']}: replay", "Esc: close", "arrows: select"]
-    draw_hint(canvas, 0, *hints, after=title_end)
+    title = "The selected request"
+    hints = ["enter: replay"]
+    if view.focus == COSTS and (cell := picture.selected_cell()) is not None:
+        row = next(row for row in picture.costs() if row.time == cell.time)
+        system, _ = picture.heading(cell.service)
+        title = f"{system}: {row.names[0]}"
+        hints = [f"{view.keys['diagram']}: diagram", f"{view.keys['repeat']}: replay"]
+    title_end = draw_box(canvas, title, canvas.colors.sky, is_selected=True)
+    draw_hint(canvas, 0, *hints, "Esc: close", "arrows: select", after=title_end)
 
     whole = Canvas.blank(canvas.width, len(view.cell_report), canvas.look, canvas.machines)
     draw_report_lines(whole, view.cell_report)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from playground.figures.measure.history import Quality
 from tui.dashboard.picture import Picture, draw_box, draw_scrolled
 from tui.dashboard.report_lines import draw_report_lines
-from tui.dashboard.request_strip import draw_legend, draw_strip
+from tui.dashboard.request_strip import draw_history, draw_legend
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
 
@@ -66,6 +66,6 @@ def _strips(canvas: Canvas, report: ReportSoFar) -> None:
     seen: set[Quality] = set()
     for y, (name, history) in enumerate(report.strips, len(report.faults)):
         canvas.part(0, y, report.margin - 1, 1).fitted(0, 0, name, canvas.colors.text)
-        seen |= draw_strip(canvas.part(report.margin, y, canvas.width, 1), history, 0, history.until + 1)
+        seen |= draw_history(canvas.part(report.margin, y, canvas.width, 1), history, 0, history.until + 1)
     legend_row = canvas.part(0, len(report.faults) + len(report.strips), canvas.width, 1)
     draw_legend(legend_row, report.margin, seen, [history for _, history in report.strips])

@@ -1,7 +1,6 @@
 """Draws the client panel: a row for each request, a column for each system, the replicas, and explanations.
 
-The panel takes the place of the impact table and the story. Its top border has the headings, and its bottom border
-the keys.
+Its first row has the headings, and its last row the keys if there is room for them.
 """
 
 from __future__ import annotations
@@ -11,6 +10,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from rich.cells import cell_len
+from rich.text import Text
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
@@ -18,12 +18,19 @@ from playground.session.plugin.client_panel import PanelColumn, Replica
 from playground.status.words import in_tenths
 from tui.capture.sent_requests import reach_of
 from tui.dashboard.about import wrapped
-from tui.dashboard.client_rows import explained_responses, is_unusual, next_value, selected_response, visible_rows
+from tui.dashboard.cell_report import BORDER_COLUMNS
+from tui.dashboard.client_rows import (
+    explained_responses,
+    failures_of_request,
+    next_value,
+    selected_response,
+    visible_rows,
+)
 from tui.dashboard.layout import STORY
-from tui.dashboard.picture import Picture, draw_box, draw_hint, tone_color
+from tui.dashboard.picture import Picture, Viewpoint, draw_hint, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
-from tui.drawing.wrapping import first_fit
+from tui.drawing.wrapping import first_fit, wrap
 from tui.live.response_text import TONES, cell_wordings, client_label, explanation
 from tui.live.responses import Response, Responses, Row
 
@@ -33,8 +40,10 @@ _GAP = 2
 """Columns before each cell. One of them is for the mark of the selected cell."""
 _USUAL_CELL = len("apple: n1 n2 n3")
 """Columns for a value with three replicas."""
-_WIDE = 100
-"""From this width on, the panel has a full border."""
+_WIDE = 98
+"""From this width on, the panel has margins and longer labels."""
+_MIN_HEIGHT_FOR_KEYS = 8
+"""A lower panel lists its keys only while it has few requests."""
 
 _MEANINGS = {
     "✓": "in the client panel: the write was acknowledged (acked), or the read succeeded",
@@ -53,8 +62,8 @@ class _Heights(NamedTuple):
 
 
 def section_heights(panel_height: int) -> _Heights:
-    """Divide the rows between the borders. The requests get theirs first, and then the explanations."""
-    room = max(0, panel_height - 2)
+    """Divide the rows between the headings and the keys. The requests get theirs first, and then the explanations."""
+    room = max(1, panel_height - 1 - (panel_height >= _MIN_HEIGHT_FOR_KEYS))
     requests = min(room, max(_FEWEST_REQUESTS, room // 2))
     replicas = min((room - requests) // 2, 3)
     return _Heights(requests, replicas, room - requests - replicas)
@@ -62,54 +71,80 @@ def section_heights(panel_height: int) -> _Heights:
 
 def draw_client_panel(canvas: Canvas, picture: Picture) -> None:
     """Draw the panel for the services whose tiles are visible."""
-    panel = picture.view.client_panel
+    view = picture.view
+    panel = view.client_panel
     responses = panel.responses(picture.run)
-    services = responses.with_columns(picture.view.cost_table_services)
+    services = responses.with_columns(view.cost_table_services)
+    inner = canvas.part(1, 0, canvas.width - 2, canvas.height) if canvas.width >= _WIDE else canvas
+    if not services:
+        inner.fitted(0, 0, "None of the visible systems stores values by key.", canvas.colors.text)
+        return
     heights = section_heights(canvas.height)
     all_rows = responses.rows(services)
     rows = visible_rows(all_rows, heights.requests, panel.selected)
     selected = selected_response(rows, panel.selected)
-
-    inner = _draw_frame(canvas, picture)
-    if not services:
-        inner.fitted(0, 1, "None of the visible systems stores values by key.", canvas.colors.text)
+    if canvas.height >= _MIN_HEIGHT_FOR_KEYS or len(rows) < heights.requests - 1:
+        _draw_keys(canvas, picture, responses, services)
+        inner = inner.part(0, 0, inner.width, inner.height - 1)
+    if selected is None:
+        _draw_introduction(inner, view)
         return
-    _draw_keys(canvas, picture, responses, services)
 
     labels, edges = _lay_out(inner.width, picture, responses, rows, services)
-    hidden = len(all_rows) - len(rows)
-    _draw_headings(inner, picture, services, edges, hidden)
+    _draw_headings(inner, picture, services, edges, hidden=len(all_rows) - len(rows))
     for y, (row, label) in enumerate(zip(rows, labels, strict=True), start=1):
         inner.fitted(0, y, label, canvas.colors.text)
         for service, cell in zip(services, _cells(inner, y, 1, edges), strict=True):
             if service in row.responses:
                 _draw_response(cell, row.responses[service], selected, picture.run.now)
 
-    y = 1 + heights.requests
-    if heights.replicas:
+    # The replicas give up rows until every system that failed the selected request can have its explanation.
+    y = 1 + len(rows)
+    required = [_sentence(picture, response) for response in failures_of_request(rows, selected)]
+    needed = sum(len(wrap(sentence, inner.width - 2)) for sentence in required)
+    replica_rows = min(max(heights.replicas, 1), inner.height - y - needed)
+    if replica_rows > 0:
         inner.text(0, y, first_fit((f"{responses.key} on the servers now", "on the servers"), edges[0]))
-        for service, cell in zip(services, _cells(inner, y, heights.replicas, edges), strict=True):
+        for service, cell in zip(services, _cells(inner, y, replica_rows, edges), strict=True):
             _draw_replicas(cell.part(_GAP, 0, cell.width, cell.height), responses.columns[service])
-    if selected is not None:
-        sentences = inner.part(0, y + heights.replicas, inner.width, heights.sentences)
-        _draw_explanations(sentences, picture, responses, explained_responses(rows, selected))
+        y += replica_rows
+    if not view.cell_report:  # That box has the explanations.
+        sentences = inner.part(0, y, inner.width, inner.height)
+        _draw_explanations(sentences, picture, explained_responses(rows, selected), len(required))
 
 
-def _draw_frame(canvas: Canvas, picture: Picture) -> Canvas:
-    """Draw the border, and return the canvas between its sides. A narrow panel needs those columns for its cells."""
-    if canvas.width >= _WIDE:
-        draw_box(canvas, "", is_selected=picture.view.focus == STORY)
-        return canvas.part(2, 0, canvas.width - 4, canvas.height)
-    for y in (0, canvas.height - 1):
-        canvas.text(0, y, "─" * canvas.width, canvas.colors.line)
-    return canvas
+def request_details(picture: Picture, width: int, panel_height: int) -> list[Text]:
+    """Explain the selected response, and each other system's failure of the same request, for a box of this width.
+
+    Return no lines if the panel has room for them itself.
+    """
+    panel = picture.view.client_panel
+    responses = panel.responses(picture.run)
+    all_rows = responses.rows(responses.with_columns(picture.view.cost_table_services))
+    rows = visible_rows(all_rows, section_heights(panel_height).requests, panel.selected)
+    selected = selected_response(rows, panel.selected)
+    lines = []
+    for response in failures_of_request(rows, selected) if selected is not None else ():
+        style = "bold" if response is selected else ""
+        lines += [Text(line, style) for line in wrap(_sentence(picture, response), width - BORDER_COLUMNS)]
+    heights = section_heights(panel_height)
+    return lines if len(rows) + len(lines) > sum(heights) else []
+
+
+def _draw_introduction(canvas: Canvas, view: Viewpoint) -> None:
+    text = "No requests yet."
+    if view.keys:
+        write, read = view.keys["client_write"], view.keys["client_read"]
+        text += f" {write} writes a value to all visible systems, and {read} reads it back."
+    for y, line in enumerate(wrap(text, canvas.width - 1)):
+        canvas.text(1, y, line)
 
 
 def _draw_keys(canvas: Canvas, picture: Picture, responses: Responses, services: Sequence[str]) -> None:
-    """Draw the keys into the bottom border, with what each would do now."""
+    """Draw the keys into the last row, with what each would do now."""
     view = picture.view
     keys = view.keys
-    if not keys:
+    if not (keys and view.client_panel.client):
         return
     panel = view.client_panel
     session = picture.run.session
@@ -127,8 +162,7 @@ def _draw_keys(canvas: Canvas, picture: Picture, responses: Responses, services:
         hints = ["arrows: select", "enter: replay", f"{keys['out']}: back", *hints]
     else:
         hints += [f"{keys['next_pane']}: select", f"{keys['out']}: close", "enter: replay"]
-    message_end = len(view.message) + 2 if view.message else 0
-    draw_hint(canvas, canvas.height - 1, *hints, after=message_end, color=canvas.colors.text)
+    draw_hint(canvas, canvas.height - 1, *hints, after=0)
 
 
 def _lay_out(
@@ -203,10 +237,10 @@ def _cells(inner: Canvas, y: int, height: int, edges: Sequence[int]) -> list[Can
 
 def _draw_headings(inner: Canvas, picture: Picture, services: Sequence[str], edges: list[int], hidden: int) -> None:
     colors = inner.colors
-    titles = ["your requests, oldest first", "your requests"]
+    titles = ["requests, oldest first", "requests"]
     if hidden:
-        titles = [f"your requests ({hidden} more not shown)", f"your requests ({hidden} more)", *titles[1:]]
-    inner.text(0, 0, f"{first_fit(titles, edges[0] - 1)} ", colors.bright, bold=True)
+        titles = [f"requests ({hidden} more not shown)", f"requests ({hidden} more)", *titles[1:]]
+    inner.text(0, 0, first_fit(titles, edges[0] - 1))
     for service, cell in zip(services, _cells(inner, 0, 1, edges), strict=True):
         title, _ = picture.heading(service)
         cell.fitted(_GAP - 1, 0, f" {title} ", colors.bright, bold=True)
@@ -255,20 +289,28 @@ def _replica_line(value: str, replicas: Sequence[Replica], width: int) -> str:
     return first_fit(wordings, width) or wordings[-1]
 
 
-def _draw_explanations(canvas: Canvas, picture: Picture, responses: Responses, explained: Sequence[Response]) -> None:
-    """Explain the first response, which is the selected one, and then the others. Only an unusual one is clipped."""
+def _sentence(picture: Picture, response: Response) -> str:
+    title, _ = picture.heading(response.service)
+    return f"{title}: {explanation(picture.view.client_panel.responses(picture.run), response)}"
+
+
+def _draw_explanations(canvas: Canvas, picture: Picture, explained: Sequence[Response], required: int) -> None:
+    """Explain the responses, of which the first is the selected one.
+
+    The first `required` ones are clipped so that each gets a row. The others are drawn only if they fit whole.
+    """
     y = 0
-    for response in explained:
-        is_selected = response is explained[0]
-        title, _ = picture.heading(response.service)
-        sentence = f"{title}: {explanation(responses, response)}"
+    for place, response in enumerate(explained):
         room = canvas.height - y
-        may_clip = is_selected or is_unusual(response)
-        lines = wrapped(sentence, canvas.width - 2, room if may_clip else room + 1)
+        sentence = _sentence(picture, response)
+        if place < required:
+            lines = wrapped(sentence, canvas.width - 2, max(1, room - (required - 1 - place)))
+        else:
+            lines = list(wrap(sentence, canvas.width - 2))
         if len(lines) > room:
             continue
-        if is_selected:
+        if not place:
             canvas.text(0, y, canvas.look.glyphs.pointer, canvas.colors.bright, bold=True)
         for line in lines:
-            canvas.text(2, y, line, canvas.colors.bright if is_selected else canvas.colors.text)
+            canvas.text(2, y, line, canvas.colors.text if place else canvas.colors.bright)
             y += 1

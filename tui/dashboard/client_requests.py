@@ -37,12 +37,6 @@ def write_commands(responses: Responses, services: Sequence[str], acks: Acks) ->
     return {service: command for service, command in commands.items() if command}
 
 
-def read_commands(responses: Responses, services: Sequence[str]) -> dict[str, str]:
-    """Return the command that reads the value, for each of the services that can store one now."""
-    commands = {service: responses.columns[service].read_command() for service in services}
-    return {service: command for service, command in commands.items() if command}
-
-
 def send(run: LiveRun, commands: Mapping[str, str], clients: Sequence[str]) -> None:
     """Send each service's command from each client, all at the same instant."""
     with run.one_action():

@@ -66,23 +66,26 @@ def selected_response(rows: Sequence[Row], selected: int | None) -> Response | N
     return next(iter(matching or responses), None)
 
 
-def explained_responses(rows: Sequence[Row], selected: Response) -> list[Response]:
-    """Return the selected response, the most urgent one of each other service, and then the other unusual ones."""
-    others = [response for response in by_urgency(rows) if response.number != selected.number]
-    first_by_service = {selected.service: selected}
-    for response in others:
-        first_by_service.setdefault(response.service, response)
+def failures_of_request(rows: Sequence[Row], selected: Response) -> list[Response]:
+    """Return the selected response, and then the other services' unusual responses to the same request."""
+    row = next(row for row in rows if selected in row.responses.values())
+    others = (response for response in by_urgency([row]) if response.number != selected.number)
+    return [selected, *filter(is_unusual, others)]
 
-    leading = list(first_by_service.values())
-    rest = []
-    explained = {_gist(response) for response in leading}
-    for response in others:
-        if is_unusual(response) and _gist(response) not in explained:
+
+def explained_responses(rows: Sequence[Row], selected: Response) -> list[Response]:
+    """Return the `failures_of_request`, the most urgent response of each other service, and the other unusual ones."""
+    first = failures_of_request(rows, selected)
+    services = {response.service for response in first}
+    explained = set(map(_gist, first))
+    following = []
+    for response in by_urgency(rows):
+        if response.service not in services or (is_unusual(response) and _gist(response) not in explained):
+            services.add(response.service)
             explained.add(_gist(response))
-            rest.append(response)
+            following.append(response)
     # A second unusual response matters more than another service's ordinary one.
-    following = sorted([*leading[1:], *rest], key=is_unusual, reverse=True)
-    return [selected, *following]
+    return first + sorted(following, key=is_unusual, reverse=True)
 
 
 def is_unusual(response: Response) -> bool:

@@ -18,8 +18,8 @@ class ClientPanel(Struct):
     acks: Acks = "all"
     selected: int | None = None
     """The number of the response that the user has selected; None to select the most notable one."""
-    key: str = KEY
     _responses: Responses | None = None
+    key: str = KEY
 
     def responses(self, run: LiveRun) -> Responses:
         """Return the reader of the run's requests. Going back in time replaces the run, and with it the reader."""

@@ -60,6 +60,8 @@ class CostRow(NamedTuple):
     """Whether it can no longer change."""
     severities: Mapping[str, tuple[int, ...]] = MappingProxyType({})
     """The `severity` of the impact on each service."""
+    commands: frozenset[int] = frozenset()
+    """The numbers of the action's commands among the session's interventions."""
 
     @property
     def is_open(self) -> bool:
@@ -203,6 +205,7 @@ def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) ->
             severity=step.impact.severity,
             nodes=nodes,
             reactions=reaction_times,
+            commands=frozenset(span.place for span in (*step.faults, *step.repairs)),
             severities={service: reaction.impact.severity for service, reaction in step.reactions.items()},
         )
         ends = [time.stop for time in row.reactions.values()]

@@ -1,24 +1,24 @@
 """The impact table: a row for each action, a column for each system, and the totals of the run.
 
-The columns depend on the size alone, so that nothing shifts when a fact arrives.
+The columns depend on the size alone, so that nothing shifts when a fact arrives. A cell wraps instead.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
-from itertools import product
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
+from playground.runs.incidents.ranking import Weight
 from playground.runs.narration.story.outcome import Totals
 from tui.dashboard.cost_rows import CostRow
-from tui.dashboard.cost_window import Window, collapsed_line, window_of, worst_row
 from tui.dashboard.layout import COSTS, COSTS_FRAME
-from tui.dashboard.picture import Picture, draw_hint
+from tui.dashboard.picture import Cell, Picture, Viewpoint
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
 from tui.drawing.paper import clip
-from tui.drawing.wrapping import first_fit
+from tui.drawing.theme import ink
+from tui.drawing.wrapping import first_fit, lengthened, packed
 
 if TYPE_CHECKING:
     from playground.runs.reports.cost_cells import Fact
@@ -27,18 +27,14 @@ ACTIONS = (17, 48)
 """The least and the most columns for the actions."""
 WITH_TIMES = 24
 """From so many columns on, an action has its time before it."""
-ROOMY_CELL = 32
-"""So many columns hold an action, or two facts."""
-WIDEST_CELL = 78
-"""A lone system leaves what it has beyond this to the actions."""
 BETWEEN_FACTS = "; "
-TRUNCATED = " …"
-"""Ends a cell that has no room for all its facts."""
-WORST = "*"
+TRUNCATED = "…"
+"""Ends a cell that has no room for all its serious facts."""
+WORST = " worst "
 """Marks the action with the highest impact."""
-WORST_MEANING = "in the table: the action with the highest impact"
-MOST_FACTS = 5
-"""No column is wide enough for more."""
+MOST_LINES = 3
+"""A cell takes more lines only if its worst fact needs them."""
+NO_ACTIONS = "No actions yet. Each kill, partition or new node gets a row here."
 NO_REQUESTS = "no requests"
 
 ImpactTone = Literal["none", "change", "degraded", "severe"]
@@ -61,113 +57,138 @@ class Column(NamedTuple):
 
 
 def draw_costs(canvas: Canvas, picture: Picture) -> None:
-    """Draw the headings, a line for each visible action, and the totals."""
-    columns = columns_of(canvas.width, picture.view.cost_table_services)
+    """Draw the headings, the actions that fit, and the totals in the last row."""
+    view = picture.view
+    columns = columns_of(canvas.width, view.cost_table_services)
     rows = picture.costs()
-    window = window_of(rows, canvas.height - COSTS_FRAME, picture.view.first_action)
     worst = marked_row(rows)
-    selected = picture.selected_cell() if picture.view.keys and len(rows) * len(columns) > 1 else None
+    selected = picture.selected_cell() if view.keys and len(rows) * len(columns) > 1 else None
+    body = canvas.part(0, 1, canvas.width, max(1, canvas.height - COSTS_FRAME))
 
-    titles = _titles(rows, window, has_mark=worst is not None)
-    _draw_headings(canvas.part(0, 0, canvas.width, 1), picture, columns, titles)
-    if window.collapsed:
-        _draw_collapsed(canvas.part(0, 1, canvas.width, 1), picture, window.collapsed, worst)
-    for y, row in enumerate(window.rows, 2 if window.collapsed else 1):
-        _draw_action(canvas.part(0, y, columns[0].x, 1), row, picture.run.now, is_worst=row is worst)
-        for service, x, width in columns:
-            cell = canvas.part(x, y, width, 1)
-            _draw_cell(cell, row.cells[service], is_selected=selected == (row.time, service))
-            cell.target(0, 0, width, "cell", f"{row.time.start} {service}")
-    _draw_totals(canvas.part(0, canvas.height - 1, canvas.width, 1), picture, columns)
+    heights = row_heights(rows, columns, body.height)
+    places = _visible_places(view, rows, heights, body.height, selected)
+    y = 0
+    for place in places:
+        band = body.part(0, y, body.width, heights[place])
+        _draw_row(band, picture, rows[place], columns, is_worst=rows[place] is worst, selected=selected)
+        y += band.height
+    if not rows:
+        body.fitted(1, 0, NO_ACTIONS)
+
+    _draw_headings(canvas, picture, columns, len(places), len(rows))
+    if canvas.height > COSTS_FRAME or not rows:
+        _draw_totals(canvas.part(0, canvas.height - 1, canvas.width, 1), picture, columns)
     color_names(canvas.page, picture.servers, canvas.look)
 
 
 def marked_row(rows: Sequence[CostRow]) -> CostRow | None:
-    """Return the action with the highest impact; None if there is only one action, or if none had any impact."""
+    """Return the earliest action with the highest impact; None if there is only one, or if none had any impact."""
     if len(rows) < 2:
         return None
-    from playground.runs.reports.cost_cells import Weight  # The first screen needs nothing of the reports.
-
-    worst = worst_row(rows)
+    worst = max(rows, key=lambda row: row.severity)
     weight = worst.severity[0]
     return worst if weight >= Weight.DELAY else None
 
 
 def columns_of(width: int, services: Sequence[str]) -> list[Column]:
-    """Divide a row. Where tiles stand side by side, each column begins under its own tile."""
+    """Divide a row equally among the services, after the columns of the actions."""
     least, most = ACTIONS
     count = len(services)
-    first = max(least, min(most, width * 13 // 60))
-    if count == 1:
-        first = max(first, min(most, width * 2 // 5), width - WIDEST_CELL)
+    first = max(least, min(most, width * 2 // 5 if count == 1 else width * 2 // 9))
     starts = [first + (width - first) * place // count for place in range(count)]
-
-    under_tiles = [-(-width * place // count) + 1 for place in range(count)]
-    if count > 1 and under_tiles[1] >= 2 * ROOMY_CELL:
-        starts = [under_tiles[1] // 2, *under_tiles[1:]]
-    elif count == 3 and first >= WITH_TIMES:  # The last system can keep to its tile. The other two share the rest.
-        starts = [first, (first + under_tiles[2] + 1) // 2, under_tiles[2]]
     ends = [*starts[1:], width]
     return [Column(service, x, end - x) for service, x, end in zip(services, starts, ends, strict=True)]
 
 
-def _draw_headings(row: Canvas, picture: Picture, columns: Sequence[Column], titles: Sequence[str]) -> None:
-    colors = row.colors
-    row.text(0, 0, "─" * row.width, colors.line)
-    row.text(0, 0, f" {first_fit(titles, columns[0].x - 2)} ", colors.bright, bold=True)
+def _visible_places(
+    view: Viewpoint, rows: Sequence[CostRow], heights: Sequence[int], room: int, selected: Cell | None
+) -> list[int]:
+    """Return the indexes of the rows to draw in `room` lines, and clamp the scroll position.
+
+    While the table has the focus, it scrolls to the selected cell. Until it is scrolled, it keeps the worst action.
+    """
+
+    def ending_at(last: int, lines: int) -> list[int]:
+        first = last + 1
+        while first > 0 and heights[first - 1] <= lines:
+            first -= 1
+            lines -= heights[first]
+        return list(range(first, last + 1))
+
+    last = len(rows) - 1 - max(0, view.actions_back)
+    while last < len(rows) - 1 and (last < 0 or sum(heights[: last + 2]) <= room):
+        last += 1
+    if view.focus == COSTS and selected is not None:
+        wanted = [row.time for row in rows].index(selected.time)
+        last = max(last, wanted)
+        while wanted not in ending_at(last, room):
+            last -= 1
+    view.actions_back = len(rows) - 1 - last
+
+    places = ending_at(last, room)
+    worst = marked_row(rows)
+    if worst is None or view.actions_back or view.focus == COSTS or rows.index(worst) in places:
+        return places
+    latest = ending_at(last, room - heights[rows.index(worst)])
+    return [rows.index(worst), *latest] if latest else places
+
+
+def _draw_headings(canvas: Canvas, picture: Picture, columns: Sequence[Column], shown: int, count: int) -> None:
+    titles = (f"{shown} of {count} actions", f"{shown} of {count}") if shown < count else ("action",)
+    canvas.text(1, 0, first_fit(titles, columns[0].x - 1))
     for service, x, width in columns:
         title, _ = picture.heading(service)
-        end = row.text(x, 0, f" {clip(title, width - 2)} ", colors.bright, bold=True)
-    view = picture.view
-    if picture.costs() and view.keys and not view.is_lesson and view.focus != COSTS:
-        details = "click: details" if view.is_page_up_taken else "PgUp: details"
-        draw_hint(row, 0, details, f"{view.keys['diagram']}: diagram", after=end - 2)
+        canvas.text(x + 1, 0, clip(title, width - 1), canvas.colors.bright, bold=True)
 
 
-def _titles(rows: Sequence[CostRow], window: Window, has_mark: bool) -> tuple[str, ...]:
-    """Return the heading of the first column, from long to short."""
-    shown = len(window.rows)
-    if not window.collapsed and 0 < shown < len(rows):
-        first = rows.index(window.rows[0]) + 1
-        numbers = f"{first}-{first + shown - 1}" if shown > 1 else str(first)
-        noun = "actions" if shown > 1 else "action"
-        part = f"{numbers} of {len(rows)}"
-        return f"impact of {noun} {part}", f"{noun} {part}", f"rows {part}", part
-    if has_mark:
-        return f"impact of each action ({WORST} = highest)", f"impact ({WORST} = highest)", f"{WORST} most impact"
-    return "impact of each action", "impact of actions", "impact"
+def row_heights(rows: Sequence[CostRow], columns: Sequence[Column], room: int) -> list[int]:
+    """Return the lines of each action in a table with `room` lines for them.
+
+    The worst action and the latest give up their lesser facts if that lets both be visible.
+    """
+    worst = marked_row(rows)
+    heights = [_height_of(row, columns, row is worst) for row in rows]
+    if worst is not None and worst is not rows[-1]:
+        first = rows.index(worst)
+        for place, other in ((first, -1), (-1, first)):
+            least = _height_of(rows[place], columns, place == first, most_facts=1)
+            heights[place] = max(least, min(heights[place], room - heights[other]))
+    return [min(room, height) for height in heights]
 
 
-def _draw_collapsed(line: Canvas, picture: Picture, rows: Sequence[CostRow], marked: CostRow | None) -> None:
-    """Name the older actions in one line, with the worst impact that any of them had."""
-    colors = line.colors
-    worst = worst_row(rows)
-    service = worst.worst(picture.view.service)
-    fact = worst.cells[service][0]
-    system, _ = picture.heading(service)
-    impacts = fact.wordings
-    if fact.weight:
-        wordings = (*fact.wordings, *fact.terse)
-        impacts = (*(f"{system}: {wording}" for wording in wordings), wordings[-1])
-    text = collapsed_line(tuple(row.names for row in rows), rows.index(worst), impacts, line.width - 2)
+def _height_of(row: CostRow, columns: Sequence[Column], is_worst: bool, most_facts: int | None = None) -> int:
+    """Return the lines that an action needs. The worst one has its mark below its name."""
+    needed = [_lines_needed(tuple(row.cells[service][:most_facts]), width - 2) for service, _, width in columns]
+    return max(2 if is_worst else 1, *needed)
 
-    x = line.text(1, 0, text.before, colors.text)
-    if worst is marked:
-        x = x if text.before else 0
-        line.sign(x, 0, WORST, colors.gold, WORST_MEANING)
-        x += len(WORST)
-    x = line.text(x, 0, text.worst, colors.bright, bold=worst is marked)
-    x = line.text(x, 0, text.impact, _color_of(line, tone_of(fact)))
-    line.text(x, 0, text.after, colors.text)
-    line.target(0, 0, line.width, "cell", f"{worst.time.start} {service}")
+
+def _draw_row(
+    band: Canvas, picture: Picture, row: CostRow, columns: Sequence[Column], is_worst: bool, selected: Cell | None
+) -> None:
+    colors = band.colors
+    if is_worst:
+        _tint(band, colors.vermilion, 0.14)
+    _draw_action(band.part(0, 0, columns[0].x, band.height), row, picture.run.now, is_worst)
+    for service, x, width in columns:
+        cell = band.part(x, 0, width, band.height)
+        if selected == (row.time, service):
+            if picture.view.focus == COSTS:
+                _tint(cell, colors.sky, 0.22)
+            cell.sign(0, 0, cell.look.glyphs.pointer, colors.bright, "in the table: the selected cell")
+        _draw_facts(cell.part(1, 0, width - 1, band.height), tuple(row.cells[service]))
+        for y in range(cell.height):
+            cell.target(0, y, width, "cell", f"{row.time.start} {service}")
+
+
+def _tint(canvas: Canvas, color: str, share: float) -> None:
+    canvas.ground = canvas.look.tint(canvas.ground, color, share)
+    for y in range(canvas.height):
+        canvas.text(0, y, " " * canvas.width)
 
 
 def _draw_action(cell: Canvas, row: CostRow, now: int, is_worst: bool) -> None:
     """Draw the name of a row, after its time if there is room for both."""
     colors = cell.colors
-    if is_worst:
-        cell.sign(0, 0, WORST, colors.gold, WORST_MEANING)
-
     names = row.names
     x = 1
     room = cell.width - x
@@ -176,33 +197,67 @@ def _draw_action(cell: Canvas, row: CostRow, now: int, is_worst: bool) -> None:
         x = cell.text(x, 0, time) + 1
     room = cell.width - x
     cell.text(x, 0, first_fit(names, room) or clip(min(names, key=len), room), colors.bright, bold=is_worst)
+    if is_worst:
+        cell.put(x, 1, WORST, ink(colors.ink, colors.vermilion, bold=True))
 
 
 def _instant(at: int) -> str:
     return f"{at / 1e6:.1f} s"
 
 
-def _draw_cell(cell: Canvas, facts: Sequence[Fact], is_selected: bool) -> None:
-    from playground.runs.reports.cost_cells import Weight  # The first screen needs nothing of the reports.
+def _draw_facts(cell: Canvas, facts: tuple[Fact, ...]) -> None:
+    """Draw the facts that fit. The cell's last column is kept for the mark of omitted ones."""
+    room = cell.width - 1
+    texts = fitted_facts(facts, room, cell.height)
+    x = y = 0
+    for y, line in enumerate(packed(texts, room, BETWEEN_FACTS)):
+        x = 0
+        for index, text in line:
+            fact = facts[index]
+            x = cell.text(x, y, BETWEEN_FACTS if x else "")
+            x = cell.text(x, y, text, fact_color(cell, fact), bold=tone_of(fact) == "severe")
+    if any(map(is_serious, facts[len(texts) :])):
+        cell.sign(x, y, TRUNCATED, cell.colors.text, "in the table: select the cell to see the rest")
 
-    colors = cell.colors
-    if is_selected:
-        cell.sign(0, 0, cell.look.glyphs.pointer, colors.bright, "in the table: the selected cell")
-    x = 1
-    texts = fitted_facts(facts, cell.width - x - 1)
-    for place, (fact, text) in enumerate(zip(facts, texts, strict=False)):
-        if place:
-            x = cell.text(x, 0, BETWEEN_FACTS)
-        x = cell.text(x, 0, text, _color_of(cell, tone_of(fact)), bold=fact.weight >= Weight.STILL_DOWN)
-    if _omits_impact(facts, len(texts)):
-        cell.text(x, 0, TRUNCATED, colors.text)
-        cell.explain(TRUNCATED.strip(), colors.text, "in the table: select the cell to see the rest")
+
+def is_serious(fact: Fact) -> bool:
+    """Return whether a fact is a loss, an outage, an overload, or requests that failed or were stale."""
+    return fact.weight >= Weight.ERRORS
+
+
+@lru_cache(maxsize=1_024)
+def _lines_needed(facts: tuple[Fact, ...], room: int) -> int:
+    """Return the lines for a cell's worst fact and its other serious ones. Lesser facts only fill what is left."""
+    worst, *others = facts
+    texts = [fact.wordings[-1] for fact in (worst, *filter(is_serious, others))]
+    for_worst = len(packed(texts[:1], room, BETWEEN_FACTS))
+    return max(for_worst, min(MOST_LINES, len(packed(texts, room, BETWEEN_FACTS))))
+
+
+def fitted_facts(facts: Sequence[Fact], room: int, lines: int = 1) -> Sequence[str]:
+    """Format as many of the first facts as fit into so many lines of `room` columns.
+
+    The first fact gives up its noun only if it has no room even alone.
+    """
+    return _fitted_facts(tuple(facts), room, lines)
+
+
+@lru_cache(maxsize=256)
+def _fitted_facts(facts: tuple[Fact, ...], room: int, lines: int) -> tuple[str, ...]:
+    def fits(texts: Sequence[str]) -> bool:
+        return len(packed(texts, room, BETWEEN_FACTS)) <= lines
+
+    for count in range(len(facts), 0, -1):
+        texts = lengthened([fact.wordings for fact in facts[:count]], fits)
+        if fits(texts):
+            return tuple(texts)
+    first = facts[0]
+    wordings = (*first.wordings, *first.terse)
+    return (next((wording for wording in wordings if fits([wording])), clip(wordings[-1], room)),)
 
 
 def tone_of(fact: Fact) -> ImpactTone:
     """Return how much a fact stands out."""
-    from playground.runs.reports.cost_cells import Weight  # The first screen needs nothing of the reports.
-
     if fact.weight >= Weight.OUTAGE:
         return "severe"
     if fact.weight >= Weight.DELAY:
@@ -210,44 +265,26 @@ def tone_of(fact: Fact) -> ImpactTone:
     return "change" if fact.weight is Weight.CHANGE else "none"
 
 
+def fact_color(canvas: Canvas, fact: Fact) -> str:
+    """Return the colour of a fact."""
+    return _color_of(canvas, tone_of(fact))
+
+
 def _color_of(canvas: Canvas, tone: ImpactTone) -> str:
     colors = canvas.colors
     return {"severe": colors.vermilion, "degraded": colors.gold, "change": colors.text, "none": colors.dim}[tone]
 
 
-def fitted_facts(facts: Sequence[Fact], room: int) -> tuple[str, ...]:
-    """Format as many of the first facts as fit, and leave room for `TRUNCATED` if that omits any impact.
-
-    The first fact gives up its noun only if it has no room even alone.
-    """
-    return _fitted(tuple(facts[: MOST_FACTS + 1]), room)
-
-
-@lru_cache(maxsize=256)
-def _fitted(facts: tuple[Fact, ...], room: int) -> tuple[str, ...]:
-    for count in range(min(len(facts), MOST_FACTS), 0, -1):
-        left = room - len(TRUNCATED) if _omits_impact(facts, count) else room
-        for texts in product(*(fact.wordings for fact in facts[:count])):
-            if len(BETWEEN_FACTS.join(texts)) <= left:
-                return texts
-    first = facts[0]
-    return (first_fit(first.terse, left) or clip((*first.wordings, *first.terse)[-1], left),)
-
-
-def _omits_impact(facts: Sequence[Fact], shown: int) -> bool:
-    """Return whether any fact after the `shown` first ones says more than that there was no impact."""
-    return any(fact.weight for fact in facts[shown:])
-
-
 def _draw_totals(row: Canvas, picture: Picture, columns: Sequence[Column]) -> None:
     """Failed, stale and lost tell availability from safety, so they stand here also when they are 0."""
     colors = row.colors
-    row.text(1, 0, first_fit(("in the whole run", "whole run"), columns[0].x - 3))
+    row.text(0, 0, f" {first_fit(('in the whole run', 'whole run'), columns[0].x - 3)} ")
     for service, x, width in columns:
         cell = row.part(x + 1, 0, width - 1, 1)
+        row.text(x, 0, " ")
         totals = picture.totals(service)
         if totals is None:
-            cell.text(0, 0, NO_REQUESTS)
+            cell.text(0, 0, f"{NO_REQUESTS} ")
             continue
         wordings = list(wordings_of(totals))
         parts = next(
@@ -258,6 +295,7 @@ def _draw_totals(row: Canvas, picture: Picture, columns: Sequence[Column]) -> No
             end = cell.text(end, 0, ", ") if end else 0
             color = _color_of(cell, TONE_OF_TOTAL[label])
             end = cell.fitted(end, 0, text, color, bold=label == "lost")
+        cell.text(end, 0, " ")
     for label, meaning in MEANINGS.items():
         row.explain(label, colors.dim, meaning)
 

@@ -1,24 +1,27 @@
-"""The steps of a followed request or action, in place of the story."""
+"""The steps of a followed request or action."""
 
 from __future__ import annotations
 
-from algorithms.machine import counted
 from playground.session.plugin.followed import Followed, Step
-from tui.dashboard.picture import Picture, draw_box, draw_hint, tone_color
+from tui.dashboard.picture import Picture, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.wrapping import wrap
 
 SIGNS = {"plain": "✓", "good": "✓", "waiting": "!", "bad": "✕"}
 
+MIN_ROWS_FOR_TITLE = 4
 
-def draw_followed(canvas: Canvas, picture: Picture, followed: Followed) -> None:
-    """The newest step is always whole. Earlier ones come before those that lie ahead."""
-    inner = canvas.part(1, 0, canvas.width - 2, canvas.height - bool(picture.view.message))
-    if canvas.height > 3:
-        end = draw_box(canvas, clip(followed.title, canvas.width // 2))
-        draw_hint(canvas, 0, *_hints(picture, followed), after=end)
-        inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 2)
+
+def draw_followed(canvas: Canvas, picture: Picture, followed: Followed) -> int:
+    """Draw the steps, and return how many earlier ones have no room.
+
+    The newest step is always whole. Earlier ones come before those that lie ahead.
+    """
+    inner = canvas
+    if canvas.height >= MIN_ROWS_FOR_TITLE:
+        canvas.fitted(0, 0, followed.title, canvas.colors.bright, bold=True)
+        inner = canvas.part(0, 1, canvas.width, canvas.height)
     indent = len(f"{followed.steps[-1].at / 1e6:.3f} s") + 4
     width = max(1, inner.width - indent)
     rows: list[tuple[Step, int, str]] = []
@@ -35,9 +38,7 @@ def draw_followed(canvas: Canvas, picture: Picture, followed: Followed) -> None:
     for y, text in enumerate(followed.ahead, len(rows) - first):
         inner.text(2, y, "planned", inner.colors.faint)  # A fault may yet prevent it.
         inner.text(indent, y, clip(text, width), inner.colors.faint)
-    if first and canvas.height > 3:
-        earlier = sum(not place for _, place, _ in rows[:first])
-        draw_hint(canvas, canvas.height - 1, counted(earlier, "earlier step"))
+    return sum(not place for _, place, _ in rows[:first])
 
 
 def _cost(picture: Picture, followed: Followed) -> str:
@@ -60,7 +61,8 @@ def _row(row: Canvas, step: Step, text: str, indent: int, is_first: bool, is_new
     row.text(indent, 0, text, color, bold=is_newest)
 
 
-def _hints(picture: Picture, followed: Followed) -> list[str]:
+def following_keys(picture: Picture, followed: Followed) -> list[str]:
+    """Return the keys that lead on, for the prompt."""
     keys = picture.view.keys
     run = picture.run
     if not keys or run.is_held:

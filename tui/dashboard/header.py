@@ -1,12 +1,9 @@
 """Draws the dashboard's top row.
 
-From left to right, `draw_header` shows the title of the run, the most important news, a hint at a key that would help,
-the virtual time, and the pace (how fast that time passes). The news is a failed check, a scenario's conclusion, or
-*harm*: lost writes, and stale reads that the settings do not allow. The health of each service is left to its own tile
-or tab.
-
-The hint is a *remedy*, a key that helps a stuck or overloaded service, or else an *offer*, a key that a service itself
-suggests. A *tile* is the pane that shows one service.
+From left to right, `draw_header` shows the title of the run, the most important news, the virtual time, and the pace
+(how fast that time passes). The news is a failed check, a scenario's conclusion, or *harm*: lost writes, and stale
+reads that the settings do not allow. The health of each service is left to its own tile or tab, and suggestions to the
+prompt.
 
 Lessons use `draw_progress` instead. Both draw the items at the right first, and fit the rest into what remains.
 `Canvas.text` and `fitted` return the column after their text, and `Canvas.right` the column at which its text starts.
@@ -18,7 +15,6 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from rich.cells import cell_len
 
-from playground.session.load import load_of
 from tui.dashboard.followed import SIGNS
 from tui.dashboard.layout import DETAILED_TILE_SIZE, MIN_SIDE_BY_SIDE_WIDTH, RESULT
 from tui.dashboard.picture import Picture, Staging, tone_color
@@ -26,7 +22,6 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.drawing.wrapping import first_fit
-from tui.input.remedies import Remedy, remedy_for
 from tui.live.what_if import WHAT_IF
 
 if TYPE_CHECKING:
@@ -41,10 +36,6 @@ _PROGRESS_WIDTH = len(" 10 of 20 ")
 _MIN_TITLE_WIDTH = 16
 """The fewest columns to which a title is clipped."""
 
-_REMEDY_PERCENT = 40
-"""The percentage of the row that a remedy may take."""
-_OFFER_PERCENT = 60
-"""The percentage of the row that an offer may take."""
 _PROGRESS_BAR_PERCENT = 20
 """The percentage of a lesson's header that its progress bar takes."""
 
@@ -68,8 +59,6 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     clock_start = _draw_clock(canvas, picture)
     row = canvas.part(0, 0, clock_start - _GAP, 1)
     x = row.text(1, 0, f"{canvas.look.glyphs.logo} ", colors.gold, bold=True)
-    hint_start = _draw_remedy(row, picture)
-    row = row.part(0, 0, hint_start, 1)
 
     conclusion = picture.conclusion
     if conclusion is not None and not (run.is_at_the_end or conclusion.harm):
@@ -169,67 +158,6 @@ def draw_progress(canvas: Canvas, picture: Picture, staging: Staging) -> None:
     row = canvas.part(0, 0, end - 1, 1)
     x = row.text(1, 0, f"{canvas.look.glyphs.logo} ", colors.gold, bold=True)
     row.fitted(x, 0, staging.title, colors.bright, bold=True)
-
-
-def _draw_remedy(row: Canvas, picture: Picture) -> int:
-    """Draw a hint at the key that would help a stuck or overloaded service, or else at a key that a service offers.
-
-    Returns the number of columns that remain to the left of the hint.
-    """
-    view = picture.view
-    if "status" in view.hidden or not view.keys:  # An exported page has no keys.
-        return row.width
-
-    world = picture.run.session.world
-    stuck_services = {service for service in view.watched if picture.outcome(service).cannot_recover}
-    # The keys of a node's `factories` are the services that it hosts.
-    stuck_nodes = [name for name in picture.machines if not stuck_services.isdisjoint(world.node(name).factories)]
-    remedy = remedy_for(world, stuck_nodes, view.node) if stuck_nodes else None
-    if remedy is None:
-        remedy = _remedy_for_load(picture)
-    if remedy is None or remedy.action not in view.keys:
-        return _draw_offer(row, picture)
-
-    key = view.keys[remedy.action]
-    hints: list[str] = []
-    for wording in remedy.wordings:
-        hints += (f"press {key}: {wording}", f"{key}: {wording}")
-    hint = first_fit(hints, row.width * _REMEDY_PERCENT // 100)
-    x = row.right(0, hint, row.colors.gold, bold=True)
-    row.target(x, 0, len(hint), kind="key", value=key)  # Clicking the hint presses the key.
-    return x - 1
-
-
-def _remedy_for_load(picture: Picture) -> Remedy | None:
-    """Suggest lowering the load if it is above normal and a server is saturated. Otherwise return None.
-
-    Less load helps any system. Whether more nodes would help is for the user to find out.
-    """
-    session = picture.run.session
-    loads = (picture.outcome(service).load for service in picture.view.watched)
-    is_saturated = any(load and load.full for load in loads)
-    if is_saturated and load_of(session.world, session.spec) > 1:  # The normal load factor is 1.
-        return Remedy("less_load", ("lower the load", "less load"))
-    return None
-
-
-def _draw_offer(row: Canvas, picture: Picture) -> int:
-    """Draw a hint at a key that a service offers, such as the one that makes a new node a voter.
-
-    Returns the number of columns that remain to the left of the hint.
-    """
-    view = picture.view
-    for service in view.tiles:
-        offer = picture.outcome(service).response.offer
-        if offer is None or not picture.offered(service, offer):
-            continue
-
-        key = view.keys[offer.action]
-        hints = (wording.replace("{key}", key) for wording in offer.shorter)
-        hint = first_fit(hints, row.width * _OFFER_PERCENT // 100)
-        if hint:
-            return row.right(0, hint, row.colors.gold, bold=True) - 1
-    return row.width
 
 
 def _hides_details(canvas: Canvas, picture: Picture) -> bool:

@@ -8,6 +8,9 @@ ABOUT = "about"
 COSTS = "costs"
 CELL_REPORT = "cell-report"
 STORY = "story"
+PANE = "pane"
+LAST_ACTION = "last-action"
+PROMPT = "prompt"
 TABS = "tabs"
 NODE = "node"
 CHARTS = "charts"
@@ -17,14 +20,17 @@ DIAGRAM = "diagram"
 TILE = "tile"
 """As `Viewpoint.zoom`: the tile of the selected service."""
 
-# The values of `Viewpoint.telling`.
+# The pane's tabs, besides `STORY`, `COSTS` and `ABOUT` (a scenario's steps).
 REQUEST = "request"
 OPENING = "opening"
 RESULT = "result"
 CLIENTS = "clients"
 
 BESIDE = 100
-"""From so many columns on, a scenario's steps stand beside its description and its result."""
+"""From so many columns on, the pane has a border, and a scenario's steps stand beside its description."""
+
+LOG_BESIDE = 180
+"""From so many columns on, "What happened" stands beside the pane, and is not one of its tabs."""
 
 NARROWEST = 26
 """Columns of a compact tile."""
@@ -42,7 +48,7 @@ TWO_ROWS = 50
 """A board of this many rows has room for tiles above each other."""
 
 LOW = 28
-"""A board with fewer rows has the story without its border."""
+"""A board with fewer rows has only one row of tiles."""
 
 COSTS_FRAME = 2
 """The rows of the table of costs that are no actions: its headings, and its totals."""
@@ -63,6 +69,6 @@ def most_tiles(width: int, height: int) -> int:
     return max(3, width // NARROWEST) * (2 if height >= LOW else 1)
 
 
-def telling_width(width: int, height: int) -> int:
-    """The columns of a scenario's description or result."""
-    return width * 11 // 20 if width >= BESIDE else width
+def has_log_beside_pane(width: int) -> bool:
+    """Return whether a board of this width shows "What happened" and the pane together."""
+    return width >= LOG_BESIDE

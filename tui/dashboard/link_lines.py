@@ -55,22 +55,29 @@ class _Line(NamedTuple):
 
 
 def draw_links(canvas: Canvas, links: Sequence[BrokenLink], columns: Mapping[str, range], room: Room) -> None:
-    """`columns` are those of each machine's name. All links get a line or none does, so that none looks healthy."""
-    lines = _plan(links, columns, room)
-    for line in lines:
-        _draw_line(canvas, line)
-    if links and not lines:
+    """Draw a line for each link, or else words in the lower border. `columns` are those of each machine's name."""
+    if links and not draw_lines(canvas, links, columns, room, rows=(BELOW, BORDER, ABOVE)):
         _draw_summary(canvas, links)
 
 
-def _plan(links: Sequence[BrokenLink], columns: Mapping[str, range], room: Room) -> list[_Line]:
+def draw_lines(
+    canvas: Canvas, links: Sequence[BrokenLink], columns: Mapping[str, range], room: Room, rows: Sequence[int]
+) -> bool:
+    """Draw a line for every link or for none, so that none looks healthy. Return whether they had room in `rows`."""
+    lines = _plan(links, columns, room, rows)
+    for line in lines:
+        _draw_line(canvas, line)
+    return bool(lines)
+
+
+def _plan(links: Sequence[BrokenLink], columns: Mapping[str, range], room: Room, rows: Sequence[int]) -> list[_Line]:
     """Short lines come first, and so lie inside the long ones. Empty unless all have room."""
     if not all(link.source in columns and link.target in columns for link in links):
         return []
     lines: list[_Line] = []
     taken: set[Cell] = set()
     for link in sorted(links, key=lambda link: abs(columns[link.source].start - columns[link.target].start)):
-        for y in (BELOW, BORDER, ABOVE):
+        for y in rows:
             line = _line_in(y, link, columns)
             if line.label and all(cell not in taken and room.is_free(*cell) for cell in line.cells):
                 lines.append(line)

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from playground.figures.measure.load import FULL, PresentLoad
 from tui.drawing.canvas import Canvas
+from tui.drawing.wrapping import first_fit
 
 GETTING_FULL = 75
 """The utilization from which a server has a gauge, in percent. About there, waits begin to grow quickly."""
 CELLS = 4
-LABEL = "busy "
+LABELS = ("of capacity ", "load ")
 MEANING = "server load over the last second, relative to capacity; above 100%, the queue grows"
 
 
@@ -38,6 +39,6 @@ def draw_gauges(row: Canvas, x: int, shares: dict[str, int]) -> int:
         x = row.text(x, 0, " ")
         x = row.sign(x, 0, bar, color, MEANING)
         x = row.text(x, 0, percent, color, bold=True)
-    if first < x <= row.width - len(LABEL):
-        x = row.text(x, 0, LABEL)
+    if x > first:
+        x = row.text(x, 0, first_fit(LABELS, row.width - x))
     return x

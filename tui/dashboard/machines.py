@@ -15,7 +15,7 @@ as several *wordings*, from the longest to the shortest, of which the first that
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from itertools import groupby
 from typing import NamedTuple
@@ -25,13 +25,16 @@ from algorithms.zoning import Zoning, zone_in
 from playground.runs.commands.topology import Side, SideLabel, Topology, side_label, voting
 from playground.session.load import load_of
 from playground.session.zones import zoning_of
-from tui.dashboard.captions import degradation_of, fault_of, role_of
+from tui.dashboard.captions import degradation_of, departure_of, fault_of, role_of
 from tui.dashboard.link_lines import ABOVE, BELOW, NAMES, Room, draw_links
 from tui.dashboard.picture import Picture, draw_box
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
 from tui.frame.link_words import broken_links
 from tui.tiles.member import WALL
+
+BOXED_ROWS = 4
+"""The rows of the strip, including its border."""
 
 WIDEST = 19
 """The most columns for one server."""
@@ -148,11 +151,11 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
     draw_links(canvas, links, columns, room)
     for group in sides:
         for name in group.ailing:
-            _draw_caption(canvas, columns[name], fault_of(picture, name), COMFORTABLE, colors.vermilion, room)
+            draw_caption(canvas, columns[name], fault_of(picture, name), COMFORTABLE, colors.vermilion, room)
 
     role_width = max(spacing.slot, COMFORTABLE) - 1
     for name, span in server_columns.items():
-        _draw_caption(canvas, span, role_of(picture, name), role_width, colors.dim, room, gap=GAP)
+        draw_caption(canvas, span, role_of(picture, name), role_width, colors.dim, room, gap=GAP)
     if not topology.is_split and room.has(1, len(TITLE), ABOVE):
         canvas.text(1, ABOVE, TITLE, colors.bright, bold=True)
 
@@ -163,14 +166,10 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
 def _group_machines(picture: Picture, width: int) -> list[Group]:
     """Divide the machines into groups, from left to right, for a strip of `width` columns. No client is named yet."""
     topology = picture.topology
-    view = picture.view
     session = picture.run.session
 
     if topology.is_split:
-        # The labels count the voters of one service: the selected one if it has voters, or else the first that has.
-        selected_service_first = sorted(view.tiles, key=lambda name: name != view.service)
-        state = voting(session, selected_service_first)
-        groups = [Group(side, side_label(state, side.servers)) for side in topology.sides]
+        groups = [Group(side, label) for side, label in zip(topology.sides, side_labels(picture), strict=True)]
     else:
         groups = [Group(side) for side in topology.sides]
         load_factor = load_of(session.world, session.spec)
@@ -180,11 +179,19 @@ def _group_machines(picture: Picture, width: int) -> list[Group]:
     if topology.shared:  # These clients reach several sides.
         note = "reach both sides" if width >= MIN_WIDTH_FOR_LONG_NOTE else "reach both"
         if len(topology.sides) > 2:
-            note = "span sides"
+            note = "reach several sides" if width >= MIN_WIDTH_FOR_LONG_NOTE else "reach several"
         groups.append(Group(Side(servers=(), clients=topology.shared), note=note))
     if topology.stranded:  # These clients reach no server.
         groups.append(Group(Side(servers=(), clients=topology.stranded), note="cut off", is_cut_off=True))
     return groups
+
+
+def side_labels(picture: Picture) -> list[SideLabel]:
+    """Label each side by the voters of one service: the selected one if it has voters, or else the first that has."""
+    view = picture.view
+    selected_service_first = sorted(view.tiles, key=lambda name: name != view.service)
+    state = voting(picture.run.session, selected_service_first)
+    return [side_label(state, side.servers) for side in picture.topology.sides]
 
 
 def _choose_named_clients(picture: Picture, groups: list[Group], width: int, link_ends: Collection[str]) -> list[Group]:
@@ -405,7 +412,7 @@ def _draw_faults(canvas: Canvas, picture: Picture, servers: Mapping[str, range],
     The caption of a stopped server may extend below its neighbours, because the sign on its chip shows whose it is.
     """
     faults = {name: fault_of(picture, name) for name in servers}
-    degradations = {name: degradation_of(picture, name) for name in servers if not faults[name]}
+    degradations = {name: degradation_of(picture, name) or departure_of(picture, name) for name in servers}
     captioned = [name for name in servers if faults[name] or degradations[name]]
     with_roles = [name for name in servers if role_of(picture, name) and name not in captioned]
 
@@ -417,19 +424,26 @@ def _draw_faults(canvas: Canvas, picture: Picture, servers: Mapping[str, range],
     for name in captioned:
         wordings = faults[name]
         if not wordings:
-            _draw_caption(canvas, servers[name], degradations[name], slot - 1, canvas.colors.gold, room)
+            draw_caption(canvas, servers[name], degradations[name], slot - 1, canvas.colors.gold, room)
             continue
 
         # Drop only the longest wording to make room for a neighbour's role, so that the fault's age can still be shown.
         if len(wordings[0]) > width_clear_of(with_roles, name):
             wordings = wordings[1:]
-        _draw_caption(canvas, servers[name], wordings, width_clear_of(captioned, name), canvas.colors.vermilion, room)
+        draw_caption(canvas, servers[name], wordings, width_clear_of(captioned, name), canvas.colors.vermilion, room)
 
 
-def _draw_caption(
-    canvas: Canvas, span: range, wordings: tuple[str, ...], max_width: int, color: str, room: Room, gap: int = 1
-) -> None:
-    """Draw the first of `wordings` that fits, centred below the columns `span`. Draw nothing if none fits.
+def draw_caption(
+    canvas: Canvas,
+    span: range,
+    wordings: Sequence[str],
+    max_width: int,
+    color: str,
+    room: Room,
+    gap: int = 1,
+    y: int = BELOW,
+) -> bool:
+    """Draw the first of `wordings` that fits, centred below the columns `span`. Return False if none fits.
 
     A wording fits if it has at most `max_width` characters, and `gap` free columns on each side.
     """
@@ -439,6 +453,7 @@ def _draw_caption(
         stop = start + len(text)
         left = max(1, start - gap)
         right = min(canvas.width - 1, stop + gap)
-        if len(text) <= max_width and stop < right and room.has(left, right - left, BELOW):
-            canvas.text(start, BELOW, text, color, bold=color == canvas.colors.vermilion)
-            return
+        if len(text) <= max_width and stop < right and room.has(left, right - left, y):
+            canvas.text(start, y, text, color, bold=color == canvas.colors.vermilion)
+            return True
+    return False

@@ -167,7 +167,7 @@ class Viewpoint(Struct):
     zoom: str = ""
     """What is enlarged in place of the tiles: `tile` for the selected service, the name of a part, or empty."""
     is_full: bool = False
-    """Whether the enlarged part also takes the space of the story."""
+    """Whether the enlarged part also takes the space of the pane."""
     is_upright: bool = False
     """Whether the screen is so narrow, as on a phone, that it shows one tile at a time."""
     is_lesson: bool = False
@@ -187,10 +187,20 @@ class Viewpoint(Struct):
     """The heading of the run, such as a scenario's title. If it is empty, the header shows the program's name."""
     description: str = ""
     """The scenario's description, with an empty line between paragraphs."""
+    tabs: tuple[str, ...] = ()
+    """The tabs of the pane below the tiles."""
     telling: str = ""
-    """What is shown in place of the story: `request`, `clients`, `opening` or `result`. Empty for the story."""
-    telling_rows: int = 0
-    """The rows for a followed request or for the client panel, including the border; 0 for any other `telling`."""
+    """The tab that is open."""
+    chosen_tab: str = ""
+    """The tab that the user has chosen. The focus, the client panel and the `occasion` outrank it."""
+    occasion: str = ""
+    """`request` while a request is followed, `opening` at a scenario's start, and `result` at its end."""
+    has_left_occasion: bool = False
+    """Whether the user has chosen another tab since the `occasion` started."""
+    tour: tuple[str, str] | None = None
+    """The text of the tour's step and the keys that it suggests; None without a tour."""
+    covered_rows: int = 0
+    """The rows that the console or the filter has taken from the bottom of the board."""
     message: str = ""
     """The response to the latest key press."""
     is_refusal: bool = False
@@ -214,12 +224,12 @@ class Viewpoint(Struct):
     """Rows by which a scenario's description or result is scrolled."""
     actions: int = 0
     """The number of actions for which the table of costs needs a row."""
-    first_action: int | None = None
-    """The index of the row to which the table of costs is scrolled; None while it collapses its older rows."""
+    actions_back: int = 0
+    """The scroll position of the table of costs, as the number of actions that are newer than the last visible one."""
     is_page_up_taken: bool = False
     """Whether the user has assigned Page Up to an action, as for a presenter's remote. It then selects no cell."""
     cell_report: Sequence[Text] = ()
-    """The report's lines on the selected cell, which are shown while the table of costs has the focus."""
+    """The details of the selected cell or request, which are shown above the pane while that has the focus."""
     clicked_cell: tuple[int, str] | None = None
     """The cell that the user has selected since their last command, as the instant of its action and its service."""
     is_tile_chosen: bool = False
@@ -237,6 +247,11 @@ class Viewpoint(Struct):
         if self.shows_several or not self.service:
             return self.tiles
         return (self.service,)
+
+    @property
+    def shows_impact(self) -> bool:
+        """Whether the impact of actions is shown. A lesson hides it while it would answer a question."""
+        return not self.hidden & {"status", "captions"}
 
     @property
     def shows_several(self) -> bool:
@@ -464,10 +479,16 @@ MEANINGS = {
 def outcome_badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:
     """Add a service's outcome to the legend, unless status is hidden, and return the sign and its colour."""
     outcome = picture.outcome(service)
+    if "status" in picture.view.hidden:
+        return outcome.sign.value, _outcome_color(canvas, outcome)
+    return badge_of(canvas, outcome)
+
+
+def badge_of(canvas: Canvas, outcome: Outcome) -> tuple[str, str]:
+    """Add an outcome to the legend, and return its sign and the sign's colour."""
     sign = outcome.sign.value
     color = _outcome_color(canvas, outcome)
-    if "status" not in picture.view.hidden:
-        canvas.explain(sign, color, MEANINGS[sign])
+    canvas.explain(sign, color, MEANINGS[sign])
     return sign, color
 
 

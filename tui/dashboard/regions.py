@@ -1,85 +1,66 @@
-"""Where the parts of the dashboard go on a screen of a given size."""
+"""Where the parts of the dashboard go on a screen of a given size.
+
+The tiles' regions depend only on that size and on which tiles are visible. Whatever else needs more rows, such as the
+tour or the console, takes them from the pane below the tiles.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import lru_cache
-from typing import NamedTuple
 
 from textual.geometry import Region, Size
 
 from tui.dashboard.board import paint_part
-from tui.dashboard.cost_rows import MOST_ROWS
 from tui.dashboard.layout import (
-    ABOUT,
+    BESIDE,
     CELL_REPORT,
-    CLIENTS,
-    COSTS,
-    COSTS_FRAME,
     EVENTS,
     HEADER,
-    LOW,
+    LAST_ACTION,
     MACHINES,
     NARROWEST,
     NODE,
-    REQUEST,
-    RESULT,
+    PANE,
+    PROMPT,
     STORY,
     TABS,
     TILE,
-    telling_width,
+    has_log_beside_pane,
     tile_id,
 )
 from tui.dashboard.picture import Picture, Viewpoint
+from tui.dashboard.prompt import prompt_rows
 from tui.dashboard.telling import choose_telling
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look
 
-SHORTEST_TILE = 6
-"""A tile that would get fewer rows gives them to what is told below it."""
+NODE_ROWS = ((44, 4), (30, 2), (0, 1))
+"""The rows of the nodes, each after the least height of a board that has them."""
 
-ABOVE_TILES = {HEADER: 1, MACHINES: 4}
-"""The rows of each part."""
+TALLEST_PANE = 14
+"""A higher pane would be mostly empty, so the tiles get the rest of a large screen."""
 
-FULL_TILE = 18
-"""The rows in which a narrow tile has its whole picture."""
+SHORTEST_PANE = 2
+"""A row for the tabs, and one for their content."""
 
-SHORTEST_TELLING = 6
-"""The rows in which a result shows its whole sentence, with the border."""
+ROWS_FOR_ZOOM = 2
+"""The rows that the pane gives to an enlarged part."""
 
-SHORTEST_STEPS = 2
-"""A row for the step that a scenario took last, and one for the next."""
+PANE_BELOW_INSPECTOR = 4
+"""The most rows of the pane while the inspector, whose tree is long, has the focus."""
 
-TALLEST_TELLING = 18
+ROWS_FOR_WRAPPED_ACTION = 6
+"""Two rows for the last action then leave the pane its tabs and three rows of text."""
 
-CRAMPED = 20
-"""In fewer rows, as above the console of a small terminal, the tiles need room more than a scenario's texts."""
+PANE_BESIDE_LOG = 124
+"""The columns of the pane when "What happened" stands beside it. They fit the impact of three systems."""
 
 ONE_ROW_OF_TABS = 64
 """With fewer columns, the services and the machines have a row each."""
 
 BESIDE_NODE = 106
 """From so many columns on, an enlarged part stands beside the inspector."""
-
-LOWEST_WITH_COSTS = 18
-"""A lower board has no table of costs."""
-
-ROOMY = 32
-"""From so many rows on, the story has enough rows to give the table of costs one for each of the latest actions."""
-
-TALL = 44
-"""From so many rows on, the table of costs and the story get more."""
-
-
-class CostRoom(NamedTuple):
-    """The rows that the table of costs has, and those that the tiles leave it. The story makes up the difference."""
-
-    rows: int
-    kept: int
-
-
-NO_COSTS = CostRoom(0, 0)
 
 
 def paint_board(picture: Picture, size: Size, look: Look) -> Paper:
@@ -93,162 +74,96 @@ def paint_board(picture: Picture, size: Size, look: Look) -> Paper:
 
 
 def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
-    """The region of each part that the user wants to see. No part moves between a scenario's start and its result."""
-    has_about = bool(view.description) and view.telling != CLIENTS
-    rows = view.telling_rows
-    if not rows and (has_about or view.telling == RESULT):  # A saved run has a result, and no steps.
-        rows = _rows_of_scenario(height, view)
-    costs = _cost_rows(height, view)
-    if view.zoom or view.is_upright:
-        part = tile_id(view.tiles.index(view.service)) if view.zoom in (TILE, "") else view.zoom
-        found = enlarge(width, height, part, has_about, view.focus == NODE, view.is_full, rows, costs)
+    """Return the region of each visible part."""
+    above = _above_pane(width, height + view.covered_rows, view)
+    top = max(region.bottom for region in above.values())
+    found = above | _below_tiles(Region(0, top, width, max(0, height - top)), view)
+    if view.cell_report and PANE in found:
+        found[CELL_REPORT] = _box_above(found[PANE], len(view.cell_report))
+
+    board = Region(0, 0, width, height)
+    clipped = {name: region.intersection(board) for name, region in found.items()}
+    return {name: region for name, region in clipped.items() if region.area}
+
+
+def _above_pane(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
+    """Return the regions of the header, the nodes, and the tiles or the enlarged part."""
+    is_enlarged = bool(view.zoom) or view.is_upright
+    if is_enlarged:  # The machines share a row with the names of the services.
+        nodes_part = TABS
+        node_rows = 1 if width >= ONE_ROW_OF_TABS else 2
     else:
-        found = arrange(width, height, len(view.tiles), has_about, rows, costs)
-    if view.focus == COSTS and COSTS in found:
-        return found | {CELL_REPORT: _above(found[COSTS], len(view.cell_report))}
-    return found
+        nodes_part = MACHINES
+        node_rows = next(rows for least_height, rows in NODE_ROWS if height >= least_height)
+    found = {HEADER: Region(0, 0, width, 1), nodes_part: Region(0, 1, width, node_rows)}
+
+    top = 1 + node_rows
+    room = Region(0, top, width, max(0, height - top - _rows_below_tiles(height, view)))
+    if is_enlarged:
+        return found | _enlarged(room, view)
+    return found | {tile_id(place): region for place, region in enumerate(grid(room, len(view.tiles)))}
 
 
-def _above(table: Region, lines: int) -> Region:
-    """Return the region of a box with so many lines. It covers the tiles, so that the table stays under the pointer."""
-    rows = min(lines + 2, table.y - ABOVE_TILES[HEADER])
-    return Region(0, table.y - rows, table.width, rows)
-
-
-def _cost_rows(height: int, view: Viewpoint) -> CostRoom:
-    """The rows of the table of costs, which stands wherever tiles do."""
-    is_out_of_place = view.zoom not in ("", TILE) or view.is_full or view.focus == NODE
-    is_replaced = view.telling in (REQUEST, CLIENTS)
-    if is_out_of_place or is_replaced or height < LOWEST_WITH_COSTS or view.hidden & {"status", "captions"}:
-        return NO_COSTS
-    if view.description or view.telling == RESULT:  # The steps tell of the earlier actions.
-        rows = COSTS_FRAME + _by_height(height, low=1, usual=2, tall=4)
-        return CostRoom(rows, rows)
-    usual = 3 if height < ROOMY else MOST_ROWS
-    most = 1 if height < 22 else _by_height(height, low=2, usual=usual, tall=MOST_ROWS)
-    # The story gives up rows for later actions, so that the tiles keep their size. With the focus, it gets them back.
-    kept = _by_height(height, low=most - 1, usual=1, tall=most - 1)
-    if view.focus == STORY and height < TALL:
-        most = kept
-    return CostRoom(COSTS_FRAME + min(most, view.actions), COSTS_FRAME + kept)
-
-
-def _by_height(height: int, *, low: int, usual: int, tall: int) -> int:
-    """The number of rows that suits a board of this height."""
-    if height < LOW:
-        return low
-    return usual if height < TALL else tall
-
-
-def _rows_of_scenario(height: int, view: Viewpoint) -> int:
-    """The rows below a scenario's tiles. They depend on no text: one that is too long for them is scrolled."""
-    if height < CRAMPED:
-        return SHORTEST_TELLING - 1
+def _rows_below_tiles(height: int, view: Viewpoint) -> int:
+    """Return the rows of the pane, the last action and the prompt together."""
+    if view.is_full:
+        return 1
+    pane_rows = min(TALLEST_PANE, (height - 2) // 3)
     if view.zoom:
-        return max(SHORTEST_TELLING, height // 6)
-    least = SHORTEST_STEPS + SHORTEST_TELLING
-    rows = max(least, min(TALLEST_TELLING, height // 3))
-    below_full_tiles = height - sum(ABOVE_TILES.values()) - FULL_TILE - _cost_rows(height, view).rows
-    if view.shows_several and below_full_tiles >= least:
-        return min(rows, below_full_tiles)
-    return rows
+        pane_rows -= ROWS_FOR_ZOOM
+    if view.focus == NODE:
+        pane_rows = min(pane_rows, PANE_BELOW_INSPECTOR)
+    return max(SHORTEST_PANE, pane_rows) + 2
 
 
-@lru_cache(maxsize=16)
-def enlarge(
-    width: int,
-    height: int,
-    part: str,
-    has_about: bool,
-    has_node: bool,
-    is_full: bool,
-    telling: int = 0,
-    costs: CostRoom = NO_COSTS,
-) -> dict[str, Region]:
-    """As `arrange`, with one part in place of the tiles. The machines share one row with the names of the services."""
-    rows = {
-        HEADER: 1,
-        TABS: 1 if width >= ONE_ROW_OF_TABS else 2,
-        part: 0,
-        COSTS: costs.rows,
-        ABOUT: 1 if has_about and not is_full else 0,
-    }
-    rows[STORY] = 1 if is_full else _story_rows(height, telling, sum(rows.values()), costs)
-    found = _stacked(width, height, rows, part)
-    room = found[part]
-    if has_node and width >= BESIDE_NODE:
-        found[part], found[NODE] = room.split_vertical(width - min(80, width * 9 // 20))
-    elif has_node and room.height >= 32:
-        found[part], found[NODE] = room.split_horizontal(room.height * 11 // 20)
-    elif has_node:
-        found[NODE] = found.pop(part)
-    return _visible(found, width, height)
+def _enlarged(room: Region, view: Viewpoint) -> dict[str, Region]:
+    """Return the regions of the enlarged part and, while it has the focus, of the inspector."""
+    part = tile_id(view.tiles.index(view.service)) if view.zoom in (TILE, "") else view.zoom
+    if view.focus != NODE:
+        return {part: room}
+    if room.width >= BESIDE_NODE:
+        first, second = room.split_vertical(room.width - min(80, room.width * 9 // 20))
+    elif room.height >= 32:
+        first, second = room.split_horizontal(room.height * 11 // 20)
+    else:
+        return {NODE: room}
+    return {part: first, NODE: second}
 
 
-@lru_cache(maxsize=16)
-def arrange(
-    width: int, height: int, tiles: int, has_about: bool = False, telling: int = 0, costs: CostRoom = NO_COSTS
-) -> dict[str, Region]:
-    """The region of each part. `telling` are the rows below the tiles, if other than the usual ones are wanted.
+def _below_tiles(room: Region, view: Viewpoint) -> dict[str, Region]:
+    """Return the regions of the prompt, the last action and the pane, which get their rows in that order."""
+    rows = prompt_rows(view, room.width)
+    found = {PROMPT: Region(0, room.bottom - rows, room.width, rows)}  # In full screen, the tour covers the part's end.
+    pane_rows = room.height - rows
+    if pane_rows > 0 and view.shows_impact:
+        action_rows = 2 if _wraps_last_action(room.width, pane_rows, view) else 1
+        pane_rows -= action_rows
+        found[LAST_ACTION] = Region(0, room.y + pane_rows, room.width, action_rows)
 
-    With `has_about`, a scenario's steps share those with the story. A low screen then has its machines in one row.
+    pane = Region(0, room.y, room.width, max(0, pane_rows))
+    if has_log_beside_pane(room.width):
+        found[STORY], pane = pane.split_vertical(room.width - PANE_BESIDE_LOG)
+    return found | {PANE: pane}
+
+
+def _wraps_last_action(width: int, rows: int, view: Viewpoint) -> bool:
+    """Return whether the last action gets a second of the `rows` that it shares with the pane.
+
+    One narrow row cannot name every system. The tables of the other tabs do that themselves, and need the row.
     """
-    above = {HEADER: 1, TABS: 1} if has_about and height < LOW else ABOVE_TILES
-    rows = above | {"tiles": 0, COSTS: costs.rows}
-    rows[STORY] = _story_rows(height, telling, sum(rows.values()), costs)
-    found = _stacked(width, height, rows, "tiles")
-    room = found.pop("tiles")
-    if has_about:
-        found[ABOUT], found[STORY] = _share(found[STORY], telling_width(width, height))
-    found |= {tile_id(place): region for place, region in enumerate(grid(room, tiles))}
-    return _visible(found, width, height)
+    return width < BESIDE and view.shows_several and view.telling == STORY and rows >= ROWS_FOR_WRAPPED_ACTION
 
 
-def _share(room: Region, columns: int) -> tuple[Region, Region]:
-    """The regions of the steps and of the story, which needs so many columns."""
-    if columns < room.width:
-        return room.split_vertical(room.width - columns)
-    return room.split_horizontal(room.height // 3)
+def _box_above(pane: Region, lines: int) -> Region:
+    """Return the region of a box with so many lines. It covers the tiles, so that the pane stays under the pointer."""
+    rows = min(lines + 2, pane.y - 1)
+    return Region(pane.x, pane.y - rows, pane.width, rows)
 
 
 def with_events(found: dict[str, Region]) -> dict[str, Region]:
-    """The event log in place of all but the last row of the story, with more rows if a tile above can spare them."""
-    if STORY not in found:
-        return found
-    story = found[STORY]
-    tiles_end = found.get(COSTS, story).y
-    above = {name: region for name, region in found.items() if region.bottom == tiles_end}
-    taken = max(0, min((region.height // 4 for region in above.values()), default=0))
-    events = Region(0, story.y - taken, story.width, story.height - 1 + taken)
-    if events.height < 3:
-        return found
-    shrunk = {name: region.shrink((0, 0, taken, 0)) for name, region in above.items()}
-    raised = {name: region.translate((0, -taken)) for name, region in found.items() if tiles_end <= region.y < story.y}
-    return found | shrunk | raised | {EVENTS: events, STORY: Region(0, story.bottom - 1, story.width, 1)}
-
-
-def _story_rows(height: int, telling: int, above: int, costs: CostRoom) -> int:
-    """`above` rows are taken already, without those of the tiles."""
-    room = max(0, height - above)
-    if telling:
-        return telling if room - telling >= SHORTEST_TILE else room
-    rows = _by_height(height, low=2, usual=4 if height < ROOMY else 6, tall=8)
-    return rows + costs.kept - costs.rows
-
-
-def _stacked(width: int, height: int, rows: dict[str, int], rest: str) -> dict[str, Region]:
-    """The parts from top to bottom. `rest` gets the rows that the others leave."""
-    found = {}
-    y = 0
-    for name, count in (rows | {rest: max(0, height - sum(rows.values()))}).items():
-        found[name] = Region(0, y, width, count)
-        y += count
-    return found
-
-
-def _visible(found: dict[str, Region], width: int, height: int) -> dict[str, Region]:
-    cut = {name: region.intersection(Region(0, 0, width, height)) for name, region in found.items()}
-    return {name: region for name, region in cut.items() if region.area}
+    """Put the event log in place of "What happened"."""
+    replaced = STORY if STORY in found else PANE
+    return {EVENTS if name == replaced else name: region for name, region in found.items()}
 
 
 def grid(room: Region, tiles: int) -> Iterator[Region]:

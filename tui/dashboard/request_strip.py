@@ -6,10 +6,10 @@ been seen of the branch.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable
 from itertools import groupby
-from typing import NamedTuple
 
+from algorithms.units import SECOND
 from playground.figures.measure.history import Quality, RequestHistory
 from playground.figures.words.labels import SIGNS, legend_of, legend_width
 from tui.dashboard.picture import Picture
@@ -17,8 +17,8 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix
 from tui.drawing.wrapping import first_fit
 
-SHORTEST = 4_000_000
-"""The time that a tile's strip spans at first (us). It grows by half whenever the run reaches its end."""
+SHORTEST = 4 * SECOND
+"""The time that a tile's strip spans at first. After that, it grows with the run by whole seconds."""
 
 CALM = 0.45
 """Requests that were served have this share of their colour, so that trouble stands out."""
@@ -32,66 +32,34 @@ DOWN_GROUND = 0.6
 """The sign of an outage is only a line, so its whole cell gets this share of its colour."""
 
 _REPORT_SIGNS = {quality: sign for quality, (sign, _) in SIGNS.items()}
-_BORDER_SIGNS = _REPORT_SIGNS | {Quality.SERVED: "■", Quality.SLOW: "□", Quality.PARTLY_DOWN: "◧", Quality.OUTAGE: "⊠"}
-"""The signs in a tile's border. A report's signs reach the bottom of their cells, and would touch the row below."""
 
-_KEYS = {
-    Quality.OUTAGE: "down",
-    Quality.PARTLY_DOWN: "partial",
-    Quality.FAILED: "failed",
-    Quality.UNREAD: "lag",
-    Quality.SLOW: "slow",
-    Quality.SERVED: "ok",
+_BARS = {
+    Quality.SERVED: ("▆", "requests were served"),
+    Quality.SLOW: ("▄", "requests were slow or stale, or consumers were lagging"),
+    Quality.OUTAGE: ("▂", "requests failed, or the system was partly or wholly unavailable"),
 }
-"""The meanings in a tile's legend, the most important first."""
+"""The three heights of a tile's strip, with their meanings. Trouble is a dip, so the strip needs no legend."""
+_BAR_OF = {Quality.UNREAD: Quality.SLOW, Quality.FAILED: Quality.OUTAGE, Quality.PARTLY_DOWN: Quality.OUTAGE}
 
-_LABEL_WIDTH = len(" 9 pending ")
-_LEGEND_WIDTH = len(" ◧ partial ")
-"""The columns that are kept for the legend."""
-_MIN_WIDTH_FOR_LEGEND = 36
-"""In a narrower border, the legend takes the place of the label."""
-
-
-class _Key(NamedTuple):
-    """An entry of a tile's legend."""
-
-    sign: str
-    color: str
-    meaning: str
-
-    @property
-    def width(self) -> int:
-        """The columns that it takes, with the space before it."""
-        return len(f" {self.sign} {self.meaning}")
+_NAME = " served "
+_FEWEST_BARS = 4
+_LABEL_WIDTHS = ((56, len(" whole run, 0–99 s: 999 failed ")), (34, len(" 0–99 s: 999 failed ")))
+"""The columns that are kept for the label, each after the least width of a border that can spare them."""
 
 
-def draw_strip(
-    row: Canvas,
-    history: RequestHistory,
-    since: int,
-    until: int,
-    now: int | None = None,
-    signs: Mapping[Quality, str] = _REPORT_SIGNS,
-) -> set[Quality]:
-    """Draw the time from `since` to `until` on the whole row, as far as the history goes. What follows `now` is dim.
+def draw_history(row: Canvas, history: RequestHistory, since: int, until: int) -> set[Quality]:
+    """Draw the time from `since` to `until` on the whole row, as far as the history goes.
 
     Returns the qualities that it shows.
     """
     if row.width < 2 or until <= since:
         return set()
     known = (history.until - since) * row.width // (until - since) + 1
-    past = known if now is None else (now - since) * row.width // (until - since) + 1
     slices = history.slices(row.width, since, until)[: max(0, known)]
     x = 0
-    for (quality, is_past), same in groupby(
-        (slice_quality, place < past) for place, slice_quality in enumerate(slices)
-    ):
-        sign = signs[quality]
-        _, meaning = SIGNS[quality]
+    for quality, same in groupby(slices):
+        sign, meaning = SIGNS[quality]
         color = color_of(row, quality)
-        if not is_past:
-            color = mix(row.ground, color, TO_COME)
-            meaning = f"{meaning}, after the moment shown"
         row.explain(sign, color, f"request timeline: {meaning}")
         x = _draw_signs(row, x, sign * len(list(same)), color)
     return set(slices)
@@ -126,88 +94,91 @@ def color_of(row: Canvas, quality: Quality) -> str:
 
 
 def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
-    """Draw the strip of the whole run into a tile's lower border, between its label and its legend."""
+    """Draw a chart of the whole run into a tile's lower border, followed by its time span and the failed requests."""
     run = picture.run
+    colors = row.colors
     has_focus = picture.view.focus == "time"
-    has_legend = row.width >= _MIN_WIDTH_FOR_LEGEND
-    strip_end = row.width - (_LEGEND_WIDTH if has_legend else 1)
-    strip = row.part(_LABEL_WIDTH, 0, strip_end - _LABEL_WIDTH, 1)
-    span = SHORTEST
-    while span < run.end * 1.02:
-        span = span * 3 // 2
-    seen = run.branches.current.seen
-    watched = run.monitor.services[service]
-    if seen.until > run.now:
-        history = seen.requests[service]
-        losses = seen.losses[service]
-    else:
-        history = run.readings.of(service).history
-        losses = watched.losses.marks
+    parting = run.branches.diverges_at
+    seconds = -(-max(SHORTEST, run.end + 1, parting or 0) // SECOND)
+    span = seconds * SECOND
 
-    signs = _BORDER_SIGNS if row.look.glyphs.braille else _REPORT_SIGNS  # Only the Unicode glyphs have Braille dots.
-    shown = draw_strip(strip, history, 0, span, run.now, signs)
-    legend = [_Key(signs[quality], color_of(row, quality), text) for quality, text in _KEYS.items() if quality in shown]
-    pending = watched.requests.count_overdue(run.now)
-    has_trouble = bool(shown - {Quality.SERVED, Quality.NOT_ASKED})
-    label = row.part(0, 0, _LABEL_WIDTH, 1)
-    if has_trouble and not (has_legend or pending or has_focus):
-        _draw_keys(label, [legend.pop(0)])
-    else:
-        _draw_label(label, pending, has_focus)
+    kept_for_label = next((kept for least_width, kept in _LABEL_WIDTHS if row.width >= least_width), 0)
+    left = row.text(0, 0, _NAME if kept_for_label else " ", colors.bright if has_focus else "", bold=has_focus)
+    wordings, color = _label(row, picture, service, f"0–{seconds} s")
+    label = first_fit(wordings, kept_for_label or row.width - left - _FEWEST_BARS) or wordings[-1]
+    strip = row.part(left, 0, row.width - left - max(kept_for_label, len(label)), 1)
+    row.text(left + strip.width, 0, label, color)
     if strip.width < 2:
         return
 
-    for at in run.monitor.episode.actions:
-        _mark_action(strip, at * strip.width // span)
+    _draw_bars(strip, _qualities(picture, service, strip.width, span), run.now * strip.width // span)
     if run.monitor.episode.actions:
-        legend.append(_Key(ACTION, row.colors.bright, "action"))
-    marks = [(at, "!", "data was lost or stale", row.colors.vermilion) for at in losses]
-    if (parting := run.branches.diverges_at) is not None:
-        marks.append((parting, "≠", "the run diverges from the saved run here", row.colors.gold))
-    if has_focus or seen.until > run.now:
-        marks.append((run.now, row.look.glyphs.head, "the moment shown", row.colors.bright))
-    for at, sign, meaning, color in marks:
-        strip.sign(at * strip.width // span, 0, sign, color, f"request timeline: {meaning}")
-
-    # The legend also uses the part of the strip that the run has not reached.
-    last_instant = max(run.end, parting or 0)
-    used_width = _LABEL_WIDTH + last_instant * strip.width // span + 1
-    _draw_keys(row.part(used_width, 0, row.width, 1), legend)
+        _mark_action(row, left + run.monitor.episode.actions[-1] * strip.width // span)
+    if parting is not None:
+        meaning = "request timeline: the run diverges from the saved run here"
+        strip.sign(parting * strip.width // span, 0, "≠", colors.gold, meaning)
+    if has_focus or run.branches.current.seen.until > run.now:
+        meaning = "request timeline: the moment shown"
+        strip.sign(run.now * strip.width // span, 0, row.look.glyphs.head, colors.bright, meaning)
     strip.target(0, 0, strip.width, "instant", str(span))
 
 
-def _draw_label(label: Canvas, pending: int, has_focus: bool) -> None:
-    """Draw the number of `pending` requests, which the table does not count as failed yet, or else the strip's name."""
-    colors = label.colors
+def _label(row: Canvas, picture: Picture, service: str, span: str) -> tuple[list[str], str]:
+    """Return the wordings and the colour of the text after the chart.
+
+    While clients are affected, it does not say that no request has failed: the pending ones may still do so.
+    """
+    colors = row.colors
+    run = picture.run
+    totals = picture.totals(service)
+    failed = totals.failed if totals is not None else 0
+    pending = run.monitor.services[service].requests.count_overdue(run.now)
+    total = f"{span}: {failed:,} failed"
     if pending:
-        count = f"{pending}" if pending < 100 else "99+"
-        label.text(
-            0,
-            0,
-            first_fit((f" {count} pending ", f"{count} pending ", f"{count} pending"), label.width),
-            colors.gold,
-            bold=True,
-        )
-        label.explain("pending", colors.gold, "requests in flight that are already slow, and may still fail")
+        row.explain("pending", colors.gold, "requests in flight that are already slow, and may still fail")
+        both = [f" {total}; {pending:,} pending "] if failed else []
+        return [*both, f" {span}; {pending:,} pending ", f" {span}; {pending:,} pending"], colors.gold
+    if failed:
+        return [f" whole run, {total} ", f" {total} "], colors.gold
+    if totals is None or picture.outcome(service).is_unwell or row.width < _LABEL_WIDTHS[-1][0]:
+        return [f" {span} "], colors.dim
+    return [f" whole run, {total} ", f" {total} "], colors.dim
+
+
+def _qualities(picture: Picture, service: str, count: int, span: int) -> list[Quality]:
+    """Return the quality of each of `count` slices of the `span`, as far as the run has been seen."""
+    run = picture.run
+    seen = run.branches.current.seen
+    if seen.until > run.now:
+        history = seen.requests[service]
+        harmed_at = list(seen.losses[service])
     else:
-        label.text(0, 0, " requests ".ljust(label.width), colors.bright if has_focus else "", bold=has_focus)
+        history = run.readings.of(service).history
+        harmed_at = list(run.monitor.services[service].losses.marks)
+    if picture.outcome(service).is_suffering:  # The history has a wait or a stall only once it is long.
+        harmed_at.append(run.now)
+
+    qualities = history.slices(count, 0, span)[: history.until * count // span + 1]
+    for place in (at * count // span for at in harmed_at):
+        if place < len(qualities):
+            qualities[place] = max(qualities[place], Quality.SLOW)
+    return [_BAR_OF.get(quality, quality) for quality in qualities]
 
 
-def _draw_keys(room: Canvas, keys: Sequence[_Key]) -> None:
-    """Draw as many of the legend's entries as fit, in order, at the right end of `room`."""
-    visible = list(keys)
-    while visible and sum(key.width for key in visible) >= room.width:
-        visible.pop()
-    x = room.width - sum(key.width for key in visible) - 1
-    for key in visible:
-        x = room.text(x, 0, f" {key.sign}", key.color)
-        room.text(x, 0, f" {key.meaning} ")
-        x += len(key.meaning) + 1
+def _draw_bars(strip: Canvas, qualities: Iterable[Quality], present: int) -> None:
+    """Draw a bar for each slice that had requests. Those after the column `present` are dim."""
+    for x, quality in enumerate(qualities):
+        if quality not in _BARS:
+            continue
+        bar, meaning = _BARS[quality]
+        color = color_of(strip, quality)
+        strip.explain(bar, color, f"request timeline: {meaning}")
+        strip.text(x, 0, bar, color if x <= present else mix(strip.ground, color, TO_COME))
 
 
-def _mark_action(strip: Canvas, x: int) -> None:
+def _mark_action(row: Canvas, x: int) -> None:
     """Put the mark into the cell before the action, so that it does not hide a short outage that follows."""
-    cell = strip.part(max(0, x - 1), 0, 1, 1)
+    cell = row.part(x - 1, 0, 1, 1)
     if not cell.width:
         return
     colors = cell.colors
@@ -215,4 +186,4 @@ def _mark_action(strip: Canvas, x: int) -> None:
     color = colors.bright
     if covered is not None and covered.name in (colors.gold, colors.vermilion):
         color = covered.name  # The trouble that the mark covers stays visible.
-    cell.sign(0, 0, ACTION, color, "request timeline: an action listed in the table")
+    cell.sign(0, 0, ACTION, color, "request timeline: the last action")

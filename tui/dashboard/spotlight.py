@@ -13,7 +13,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix
 from tui.tiles.member import mark_acting
 
-DIMMED = 0.3
+DIMMED = 0.65
 """The share of its colour that a dimmed cell keeps."""
 
 DOUBLE = str.maketrans("╭╮╯╰─│┏┓┛┗━┃", "╔╗╝╚═║" * 2)

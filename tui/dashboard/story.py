@@ -9,39 +9,51 @@ from tui.dashboard.about import wrapped
 from tui.dashboard.narrative import actor_of, is_action, lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint, health_color
 from tui.drawing.canvas import Canvas
+from tui.drawing.names import color_names
 
 NEW = 1.5
 """Seconds for which a new sentence is bright."""
 
-MOST_ROWS = 2
+MOST_ROWS = 3
 """For one sentence."""
 
 
+def draw_log(canvas: Canvas, picture: Picture) -> None:
+    """Draw the story in a box of its own. In a lesson, draw only the response to the latest key."""
+    view = picture.view
+    if view.staging is not None:
+        draw_message(canvas, view)
+        return
+    if "story" in view.hidden:
+        return
+    end = draw_box(canvas, "What happened", is_selected=view.line is not None)
+    draw_hint(canvas, 0, *story_hints(view), after=end)
+    draw_story(canvas.part(2, 1, canvas.width - 4, canvas.height - 2), picture)
+    color_names(canvas.page, picture.servers, canvas.look)
+
+
+def story_hints(view: Viewpoint) -> list[str]:
+    """Return the hints for the story's border."""
+    return ["Enter: go there", "Esc: leave"] if view.keys and view.line is not None else []
+
+
 def draw_story(canvas: Canvas, picture: Picture) -> None:
-    """The last rows are left to the answer to the latest key, if there is one."""
+    """Fill the canvas with the latest sentences, or with those around the selected one."""
     view = picture.view
     if "story" in view.hidden:
         return
-    is_boxed = canvas.height > 3
-    taken = len(_message(canvas, view))
-    inner = canvas.part(1, 0, canvas.width - 2, canvas.height - taken)
-    if is_boxed:
-        draw_box(canvas, "what happened", is_selected=view.focus == "story")
-        if view.keys and view.line is not None:
-            draw_hint(canvas, 0, "Enter: go there", "Esc: leave", after=17)
-        inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 1 - max(1, taken))
     told = lines_of(picture.run, view.watched)
-    latest = list(islice(told, inner.height if view.line is None else None))
-    lines = _window(view, latest, inner.height)
+    latest = list(islice(told, canvas.height if view.line is None else None))
+    lines = _window(view, latest, canvas.height)
     who = max(3, *map(len, (*map(picture.display_name, view.tiles), *(_subject(picture, line) for line in lines))))
     when = len(f"{picture.run.now / 1e6:.2f} s")
-    room = inner.width - when - who - 2
-    while len(lines) > 1 and sum(len(wrapped(_text(picture, line), room, MOST_ROWS)) for line in lines) > inner.height:
+    room = canvas.width - when - who - 2
+    while len(lines) > 1 and sum(len(wrapped(_text(picture, line), room, MOST_ROWS)) for line in lines) > canvas.height:
         lines = _window(view, latest, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
     y = 0
     for line in lines:
-        texts = wrapped(_text(picture, line), room, min(MOST_ROWS, inner.height - y))
-        _line(inner.part(0, y, inner.width, len(texts)), picture, line, texts, when, who)
+        texts = wrapped(_text(picture, line), room, min(MOST_ROWS, canvas.height - y))
+        _line(canvas.part(0, y, canvas.width, len(texts)), picture, line, texts, when, who)
         y += len(texts)
 
 
@@ -86,6 +98,11 @@ def _line(row: Canvas, picture: Picture, line: Line, texts: list[str], when: int
     color = health_color(row, line.health) if line.service else colors.bright
     x = row.text(x + 1, 0, _subject(picture, line).ljust(who), color, True) + 1
     is_new = picture.age(line.at) < NEW
+    actions = picture.costs()
+    if actions and line.at < actions[-1].time.start and not is_selected:  # What preceded the last action recedes.
+        text_color = colors.text if is_fault else colors.dim
+    else:
+        text_color = colors.bright if is_new or is_fault else colors.text
     for y, text in enumerate(texts):
-        row.text(x, y, text, colors.bright if is_new or is_fault else colors.text, bold=is_fault)
+        row.text(x, y, text, text_color, bold=is_fault)
         row.target(0, y, row.width, "line", f"{line.at} {line.text}")

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from algorithms.machine import counted
 from tui.dashboard.layout import DETAILED_TILE_SIZE
 from tui.dashboard.load_gauges import draw_gauges, getting_full
 from tui.dashboard.modulo import draw_modulo
@@ -22,6 +23,8 @@ from tui.dashboard.request_strip import draw_tile_strip
 from tui.dashboard.tile_line import draw_line, rows_of_line
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
+from tui.drawing.theme import ink
+from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 from tui.tiles.case_table import draw_case
 
@@ -143,6 +146,9 @@ def _draw_frame(canvas: Canvas, picture: Picture, service: str) -> None:
 
     title, model = picture.heading(service)
     x = draw_box(canvas, title, color, is_selected=service == view.service and view.shows_several)
+    top_border = canvas.part(0, 0, canvas.width, 1)
+    if shows_status and view.staging is None:
+        top_border = top_border.part(0, 0, _draw_harm(top_border, x, picture, service) + 1, 1)
 
     # While a request is being followed, the same key ends that instead of zooming out.
     hints = []
@@ -154,16 +160,37 @@ def _draw_frame(canvas: Canvas, picture: Picture, service: str) -> None:
     # `hints_width` includes the spaces around each hint, and the border after it.
     if utilization:
         hints_width = sum(len(hint) + 4 for hint in hints)
-        x = draw_gauges(canvas.part(0, 0, canvas.width - 1 - hints_width, 1), x, utilization)
+        x = draw_gauges(top_border.part(0, 0, top_border.width - 1 - hints_width, 1), x, utilization)
     elif model:
         hints_width = sum(len(hint) + 3 for hint in hints)
-        if x + len(model) + hints_width + 2 < canvas.width:
+        if x + len(model) + hints_width + 2 < top_border.width:
             x = canvas.text(x, 0, f"{model} ")
-    draw_hint(canvas, 0, *hints, after=x)
+    draw_hint(top_border, 0, *hints, after=x)
 
     if shows_status:
         bottom_border = canvas.part(1, canvas.height - 1, canvas.width - 2, 1)
         draw_tile_strip(bottom_border, picture, service)
+
+
+def _draw_harm(row: Canvas, left: int, picture: Picture, service: str) -> int:
+    """Draw the run's lost writes and stale reads at the right end of the top border. Return their first column."""
+    colors = row.colors
+    totals = picture.totals(service)
+    x = row.width - 1
+    if totals is None:
+        return x
+    if totals.lost:
+        lost = (f"{counted(totals.lost, noun)} lost" for noun in ("acknowledged write", "acked write"))
+        wordings = [padded for text in lost for padded in (f" {text} ", text)]
+        badge = first_fit((*wordings, "acked write lost", f"{totals.lost:,} lost"), x - left)
+        x -= len(badge)
+        row.put(x, 0, badge, ink(colors.ink, colors.vermilion, bold=True))
+    if totals.stale:
+        stale = counted(totals.stale, "stale read")
+        text = first_fit((f" {stale} so far ", f" {stale} ", f" {totals.stale:,} stale "), x - left)
+        x -= len(text)
+        row.text(x, 0, text, colors.gold)
+    return x
 
 
 def _hides_details(canvas: Canvas, picture: Picture) -> bool:

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
+from playground.runs.narration.story.outcome import Sign
 from tui.dashboard.about import wrapped
-from tui.dashboard.picture import Picture, outcome_badge
+from tui.dashboard.picture import Picture, badge_of
 from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import wrap
 
@@ -33,6 +36,12 @@ def draw_line(tile: Canvas, picture: Picture, service: str) -> int:
     return rows
 
 
+def has_loss_badge(picture: Picture, service: str) -> bool:
+    """Return whether the tile's border reports lost writes, so that the line is free for the present state."""
+    totals = picture.totals(service)
+    return picture.view.staging is None and totals is not None and bool(totals.lost)
+
+
 def _wordings_and_color(canvas: Canvas, picture: Picture, service: str) -> tuple[Sequence[str], str]:
     colors = canvas.colors
     followed = picture.followed
@@ -42,11 +51,18 @@ def _wordings_and_color(canvas: Canvas, picture: Picture, service: str) -> tuple
 
     outcome = picture.outcome(service)
     # A lesson teaches the terms and the timers that the status speaks of.
-    sentences = (picture.status(service).sentence,) if picture.view.is_lesson else ()
+    sentences: tuple[str, ...] = (picture.status(service).sentence,) if picture.view.is_lesson else ()
     if "status" in picture.view.hidden:
         return (*sentences, *outcome.response.wordings), colors.bright
-    sign, color = outcome_badge(canvas, picture, service)
+    if has_loss_badge(picture, service):
+        outcome = replace(outcome, harm="")
+        if outcome.sign is Sign.WELL:  # It works again, but a green check mark would deny the loss.
+            sign = Sign.TROUBLE.value
+            canvas.explain(sign, colors.gold, "the system is serving clients, but has lost data in this run")
+            after_loss = [f"{wording}, after data loss" for wording in outcome.wordings]
+            return [f"{sign} {wording}" for wording in (*sentences, *after_loss, *outcome.wordings)], colors.gold
+    sign, color = badge_of(canvas, outcome)
     offer = outcome.response.offer
-    if offer is not None and not offer.shorter and (offered := picture.offered(service, offer)):
-        sentences = (offered,)  # The header has no room for it.
+    if picture.view.is_lesson and offer is not None and not offer.shorter:  # A lesson's picture has no prompt.
+        sentences = (picture.offered(service, offer) or picture.status(service).sentence,)
     return [f"{sign} {wording}" for wording in (*map(outcome.after_harm, sentences), *outcome.wordings)], color

@@ -14,7 +14,7 @@ from playground.session.timelines import title_of
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
 from tui.dashboard.picture import draw_box, draw_hint
-from tui.dashboard.request_strip import draw_legend, draw_strip
+from tui.dashboard.request_strip import draw_history, draw_legend
 from tui.drawing.canvas import Canvas
 from tui.live.answering import Answer
 from tui.live.contrast import LEAST_UNREAD
@@ -131,7 +131,7 @@ def _draw_strips(canvas: Canvas, answer: Answer) -> int:
         color = _draw_run_name(canvas, y, place, values[place])
         history = _with_unread(effect) if answer.is_about_reading else effect.history
         span = (effect.since - before, effect.since + after)
-        seen |= draw_strip(canvas.part(left, y, width, 1), history, *span)
+        seen |= draw_history(canvas.part(left, y, width, 1), history, *span)
         canvas.text(left + width + 2, y, amounts[place], color, bold=True)
     _draw_axis(canvas.part(left, 0, width, 1), answer.fault, before, after)
     draw_legend(canvas.part(0, 5, canvas.width, 1), left, seen, [effect.history for effect in answer.effects])

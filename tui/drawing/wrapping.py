@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Sequence
 from functools import lru_cache
 
 from rich.cells import cell_len, chop_cells
@@ -28,3 +28,27 @@ def wrap(text: str, width: int) -> tuple[str, ...]:
 def first_fit(wordings: Iterable[str], width: int) -> str:
     """The first of the wordings that fits into one row; empty if none does."""
     return next((words for words in wordings if len(words) <= width), "")
+
+
+def packed(texts: Sequence[str], width: int, separator: str) -> list[list[tuple[int, str]]]:
+    """Distribute texts over rows, each piece with the index of its text. Only a text that fills a row is broken."""
+    rows: list[list[tuple[int, str]]] = []
+    used = width
+    for index, text in enumerate(texts):
+        used += len(separator) + cell_len(text)
+        if used <= width:
+            rows[-1].append((index, text))
+            continue
+        for piece in wrap(text, width):
+            rows.append([(index, piece)])
+            used = cell_len(piece)
+    return rows
+
+
+def lengthened(choices: Sequence[Sequence[str]], fits: Callable[[Sequence[str]], bool]) -> list[str]:
+    """Choose a wording from each of the choices: the shortest, and then in turn the first with which all still fit."""
+    texts = [min(wordings, key=len) for wordings in choices]
+    for place, wordings in enumerate(choices):
+        candidates = ([*texts[:place], wording, *texts[place + 1 :]] for wording in wordings)
+        texts = next(filter(fits, candidates), texts)
+    return texts

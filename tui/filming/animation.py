@@ -17,16 +17,14 @@ from playground.io.svg import Svg, element, picture
 from playground.runs.narration.following.follower import sample
 from playground.session.default_cluster import showcase
 from tui.dashboard.board import Board
-from tui.dashboard.client_requests import read_commands, readers, send, write_commands
+from tui.dashboard.client_requests import readers, send, write_commands
 from tui.dashboard.layout import TILE
-from tui.dashboard.picture import Viewpoint
+from tui.dashboard.picture import Picture, Viewpoint
 from tui.dashboard.regions import paint_board
 from tui.dashboard.sides import partition_command
 from tui.dashboard.tour import ON_LOAD, TOUR_ACKS, Phase, Tour
 from tui.drawing.paper import Paper, Row
 from tui.drawing.style import Look
-from tui.drawing.theme import ink, mix
-from tui.drawing.wrapping import wrap
 from tui.filming.replay import Replay
 from tui.filming.shapes import HEIGHT, LEVEL, WIDTH, outline
 from tui.input.actions import change_load
@@ -35,8 +33,7 @@ from tui.live.following import FIRST_VALUE, Following
 
 COLUMNS = 120
 ROWS = 36
-BOARD = Size(COLUMNS, ROWS - 2)
-"""Below it are two rows of words."""
+BOARD = Size(COLUMNS, ROWS)
 SLICE = 40
 """Columns that change together: the width of a tile."""
 
@@ -89,11 +86,11 @@ def pictures() -> Iterator[Paper]:
         view.client_panel.is_open &= tour.is_in_partition_steps
         taken = board.take(run, view, FRAME)
         if tour.is_at_result:
-            yield from [_page(paint_board(taken, BOARD, LOOK), _caption(run, tour, view.node))] * READING
+            yield from [_tour_page(taken, run, tour)] * READING
             _go_on(run, tour, service, view)
             continue
         if frames % KEPT == 0:
-            yield _page(paint_board(taken, BOARD, LOOK), _caption(run, tour, view.node))
+            yield _tour_page(taken, run, tour)
         frames = frames + 1
         waited = waited + 1 if tour.phase is Phase.ASKING else 0
         if waited > READING * KEPT:
@@ -102,18 +99,15 @@ def pictures() -> Iterator[Paper]:
         tour.advance_on_result(run)
 
 
-def _caption(run: Replay, tour: Tour, node: str) -> str:
-    if tour.phase is Phase.WATCHING:
-        return tour.text(run)
-    return f"{tour.text(run)} {tour.next_key_prompt(run, node)}"
+def _tour_page(picture: Picture, run: Replay, tour: Tour) -> Paper:
+    view = picture.view
+    keys = "" if tour.phase is Phase.WATCHING else tour.next_key_prompt(run, view.node)
+    return _page(picture, tour.text(run), keys)
 
 
-def _page(painted: Paper, words: str) -> Paper:
-    page = Paper(COLUMNS, ROWS, ink(LOOK.palette.text, mix(LOOK.palette.ground, LOOK.palette.gold, 0.18)))
-    page.paste(painted, 0, 0)
-    for y, row in enumerate(wrap(words, COLUMNS - 2), BOARD.height):
-        page.text(1, y, row, page.styles[-1][0])
-    return page
+def _page(picture: Picture, text: str, keys: str = "") -> Paper:
+    picture.view.tour = text, keys
+    return paint_board(picture, BOARD, LOOK)
 
 
 def _followed_write(run: Replay, board: Board, view: Viewpoint) -> Iterator[Paper]:
@@ -127,7 +121,7 @@ def _followed_write(run: Replay, board: Board, view: Viewpoint) -> Iterator[Pape
         if following.has_unseen:
             following.show_next()
             view.pace = run.pace_words()
-            yield from [_page(paint_board(board.take(run, view, FRAME), BOARD, LOOK), words)] * HELD
+            yield from [_page(board.take(run, view, FRAME), words)] * HELD
         else:
             run.session.run_until(run.now + GLANCE)
     run.stop_following()
@@ -168,7 +162,8 @@ def _use_panel(run: Replay, tour: Tour, view: Viewpoint) -> None:
         panel.client = tour.writer(run)
         send(run, write_commands(responses, run.watched, panel.acks), [panel.client])
     else:
-        send(run, read_commands(responses, run.watched), readers(run.session, panel.client))
+        for client in readers(run.session, panel.client):
+            send(run, responses.read_commands(run.watched, client), [client])
     tour.acted(run.session.interventions[-1].text, run, run.now)
 
 

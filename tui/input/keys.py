@@ -159,6 +159,7 @@ KEYS: tuple[Key, ...] = (
     *(_digit_key(number) for number in range(1, 10)),
     Key("next_item", "K", "K", "Next key", "Select the next key, partition or znode in a tile."),
     Key("next_pane", "right_square_bracket", "]", "Next pane", "Focus the next pane: tiles, events, timeline or node."),
+    Key("next_tab", "0", "0", "Next tab", "Show the next tab below the tiles: What happened, Impact or Your requests."),
     Key("previous_pane", "left_square_bracket", "[", "Previous pane", "Focus the previous pane."),
     Key("out", "escape", "esc", "Out", "Exit the current menu, zoomed view, mode or tour.", is_listed=False),
     # Lessons and the tour

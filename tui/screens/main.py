@@ -1,4 +1,4 @@
-"""The main screen: the view of the cluster, the line of the guided tour, and a footer of keys.
+"""The main screen: the view of the cluster, and a footer of keys.
 
 The screen keeps no cluster state and implements no actions. Every key of `tui.input.keys` is bound to
 `action_perform`, which passes the action to the view or to the controller (in `tui.control`) that implements it.
@@ -33,7 +33,7 @@ from tui.config import Config
 from tui.control.controls import Controls, deliver
 from tui.control.touring import is_newcomer
 from tui.dashboard.layout import CLIENTS, NODE, TILE
-from tui.dashboard.start_cue import waits_to_start
+from tui.dashboard.telling import waits_to_start
 from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers
 from tui.input.keys import BY_ACTION, FOOTER, KEYS, LONGEST_LABELS, OPTIONAL, SHORT_LABELS
@@ -146,7 +146,7 @@ class MainScreen(SteadyScreen[None]):
         if tuple(other.run.log.services) != tuple(self.run.log.services):
             return  # The other screen has switched to a different run while this one was starting.
         self.selection.select_service(other.selection.service)
-        self.view.wanted = other.view.wanted
+        self.view.tile_choice.wanted = other.view.tile_choice.wanted
         if other.view.viewpoint.zoom == TILE and other.run.following is None:
             self.view.viewpoint.zoom = TILE
 
@@ -157,12 +157,11 @@ class MainScreen(SteadyScreen[None]):
     # ------------------------------------------------------------ widgets and lifecycle
 
     def compose(self) -> ComposeResult:
-        """Yield the banners, the view, the tour's line and the footer, from top to bottom."""
+        """Yield the banners, the view and the footer, from top to bottom."""
         # Set the class before the first layout, so that no second layout is needed.
         self.set_class(_is_narrow(self.app.size), "narrow", update=False)
         yield from self.banners()
         yield self.view.widget
-        yield self.controls.touring.line
         self._footer.show(self._buttons())
         yield self._footer
 
@@ -220,7 +219,7 @@ class MainScreen(SteadyScreen[None]):
         self.inquiry.report_violation()
 
     def show(self, everything: bool) -> None:
-        """Update the view. In a full frame (`everything`), also update the tour's line and the footer."""
+        """Update the view. In a full frame (`everything`), also update the tour and the footer."""
         if everything:
             self.controls.touring.follow()
         self.view.show(everything)

@@ -6,7 +6,7 @@ Health, leaders and the story are not here: the screen takes them from the servi
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterable, Mapping
+from collections.abc import Callable, Collection, Container, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cache
 from typing import Any
@@ -19,6 +19,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.session.plugin.registry import load_system
 from playground.session.plugin.speech import Speech, holds, is_named_response
+from playground.session.session import Session
 from playground.status.details import Detail
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
@@ -142,6 +143,8 @@ class Display:
     """From the service's state: what its picture calls things, by their other names. The event log's come first."""
     result: Callable[[Record, Record], str] = _no_result
     """Words an outcome whose meaning depends on its request, such as a number that is a token; empty for others."""
+    former_members: Callable[[Session, str], Collection[str]] = lambda session, service: ()
+    """The servers that have been removed from the named service, or are being removed, whether or not they run."""
 
     @property
     def speech(self) -> Speech:
@@ -178,3 +181,9 @@ class Display:
         if label is None or label.quiet is None:
             return self.speech.is_routine(message)
         return holds(label.quiet, message)
+
+
+def initial_members(session: Session, service: str) -> tuple[str, ...]:
+    """Return the servers with which a service started."""
+    spec = next(candidate for candidate in session.spec.services if candidate.name == service)
+    return spec.members or session.spec.nodes

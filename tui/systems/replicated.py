@@ -11,11 +11,12 @@ from algorithms.replicated.messages import (
     TransferLeadership,
 )
 from nodes.world import World
+from playground.session.session import Session
 from playground.status.timeline import Timeline
 from playground.systems.replicated.lookup import in_role
 from tui.drawing.glyphs import Kind
 from tui.input.key_commands import CannotNow
-from tui.systems.display import Label
+from tui.systems.display import Label, initial_members
 
 MESSAGES: dict[type[Record], Label] = {
     ClientRequest: Label(Kind.CLIENT, lambda asked: f"request {asked.request.sequence}"),
@@ -51,3 +52,9 @@ def change_voters(world: World, service: str, node: str, clients: tuple[str, ...
         raise CannotNow(f"{node} is the last voter and cannot be removed")
     wanted = [voter for voter in voters if voter != node] if node in voters else [*voters, node]
     return f"{service}: members {' '.join(wanted)}"
+
+
+def former_voters(session: Session, service: str) -> list[str]:
+    """Return the initial voters that no longer have a vote."""
+    voters = session.state(service).voters
+    return [name for name in initial_members(session, service) if name not in voters] if voters else []

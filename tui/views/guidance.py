@@ -16,8 +16,8 @@ ABOUTS = {
             TILES,
             "dashboard",
             "Each tile is one system, and all of them run on the nodes shown at the top. A thick border marks the "
-            "selected tile. The table shows the impact of each action on each system. Click a cell, or press Page Up, "
-            "to see its details. Right-click a node to list its actions. Drag from one node to another to cut or "
+            "selected tile. The Impact tab shows the effect of each action on each system. Press Page Up to select a "
+            "cell and see its details. Right-click a node to list its actions. Drag from one node to another to cut or "
             "slow down their link, and click the link to heal it.",
         ),
         About(
@@ -29,8 +29,9 @@ ABOUTS = {
         About(
             TIME,
             "timeline",
-            "Each tile's timeline shows its requests over the whole run, with a marker before each action in the "
-            "table. Press Left or Right for the previous or next event, or click to jump to a point in time.",
+            "Each tile's timeline shows its requests over the whole run, with an arrow at the last action. Lower "
+            "bars mean slow or failed requests. "
+            "Press Left or Right for the previous or next event, or click to jump to a point in time.",
         ),
         About(
             layout.NODE,

@@ -1,4 +1,4 @@
-"""The impact table's scroll position and selected cell, and the keys and clicks that change them."""
+"""The impact table's selected cell, and its report."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ REPORT_STAYS = 1.0
 
 
 class ImpactBrowser:
-    """The controller of the impact table. `room` is the number of lines that the table has for actions."""
+    """The controller of the impact table."""
 
     def __init__(self, selection: Selection, view: Viewpoint) -> None:
         self._selection = selection
@@ -22,8 +22,8 @@ class ImpactBrowser:
         self._reported: Hashable = None
         """What `Viewpoint.cell_report` was made for."""
 
-    def select(self, picture: Picture, room: int, down: int = 0, right: int = 0) -> bool:
-        """Select the cell at this distance from the marked one, and scroll to it. Return False if there is none."""
+    def move_selection(self, picture: Picture, down: int = 0, right: int = 0) -> bool:
+        """Select the cell at this distance from the marked one. Return False if there is none."""
         cell = picture.selected_cell()
         if cell is None:
             return False
@@ -35,21 +35,7 @@ class ImpactBrowser:
         self._selection.pick_cell(rows[place].time.start, services[column])
         self._view.clicked_cell = self._selection.cell
         self._view.scrolled = 0
-
-        first = self._view.first_action
-        if first is None and place > len(rows) - room:
-            return True  # The row is visible below the collapsed ones.
-        first = len(rows) - room if first is None else first
-        self._view.first_action = max(0, place - room + 1, min(first, place))
         return True
-
-    def scroll(self, rows: int, room: int) -> None:
-        """Scroll down by so many rows, or up if that is negative. Below the last row, the older rows collapse."""
-        view = self._view
-        last_start = view.actions - room
-        first = last_start + 1 if view.first_action is None else view.first_action
-        first = max(0, first + rows)
-        view.first_action = first if first <= last_start and last_start > 0 else None
 
     def update_report(self, picture: Picture, width: int, clock: float) -> bool:
         """Bring the selected cell's report up to date at the real time `clock`. Return False if the cell is gone."""
@@ -62,7 +48,7 @@ class ImpactBrowser:
 
         moment = progress_of(run.session) if run.is_time_stopped else clock // REPORT_STAYS
         wanted = (run, moment, at, service, width)
-        if wanted != self._reported:
+        if wanted != self._reported or not view.cell_report:
             view.cell_report = cell_lines(run, view.cost_table_services, row, service, width)
             self._reported = wanted
         return True

@@ -16,6 +16,7 @@ from time import perf_counter
 
 from textual.actions import SkipAction
 from textual.geometry import Region, Size
+from textual.widget import Widget
 
 from playground.session.language import Ask, parse
 from playground.teaching.lessons import LessonPlayer, Stage
@@ -60,7 +61,7 @@ class LessonView:
 
     1. `_sync_with_player` notices a new page or stage, resets `index`, and points the dashboard at the page's focus.
     2. `_prepare_slide`, or `_prepare_step` during a walk, sets `_shown_slide` and `_staging`.
-    3. The dashboard is painted. It calls `_place`, whose layout depends on both.
+    3. The dashboard is painted. It calls `place`, whose layout depends on both.
     4. `_show_caption` passes `_shown_slide` to the tutor.
 
     Properties such as `slides_left` therefore describe the last frame, and may lag behind the player until the next.
@@ -112,10 +113,9 @@ class LessonView:
         self._pane = LowerPane()
         self._pane_board = Board()
 
-        board.parts[LOWER_PANE] = Part(LOWER_PANE, self._paint_pane, SETS[controls.config.glyphs])
-        board.widgets[LOWER_PANE] = board.parts[LOWER_PANE]
-        board.widgets[TUTOR] = self.tutor
-        board.place = self._place
+        lower_pane = Part(LOWER_PANE, self._paint_pane, SETS[controls.config.glyphs])
+        self.widgets: dict[str, Widget] = {LOWER_PANE: lower_pane, TUTOR: self.tutor}
+        board.arrangement.admit(self)
         board.viewpoint.zoom = layout.TILE
         board.viewpoint.is_lesson = True
         controls.playback.before_new_run.append(self._forget_commands)
@@ -227,7 +227,7 @@ class LessonView:
             self._on_turned()
 
         if not run.is_time_stopped:  # While time runs, the present matters more than views of the past.
-            self._board.past = None
+            self._board.camera.past = None
             if view.zoom == layout.DIAGRAM:
                 view.zoom = layout.TILE
         return has_turned
@@ -333,7 +333,7 @@ class LessonView:
         step = walk.step if walk is not None and walk.back else 0  # `back` counts the steps gone back.
         if step != self._earlier_step:
             self._earlier_step = step
-            self._board.past = self.run.as_of_step(walk) if walk is not None and step else None
+            self._board.camera.past = self.run.as_of_step(walk) if walk is not None and step else None
 
     def _follow_commands(self) -> None:
         """Return to the present after a new command, and select the service of the latest new request.
@@ -344,7 +344,7 @@ class LessonView:
         new_commands = commands[self._seen_command_count :]
         self._seen_command_count = len(commands)
         if new_commands:
-            self._board.past = None
+            self._board.camera.past = None
 
         is_service_fixed = self.player.page.focus.service and self.player.is_running
         for intervention in reversed(new_commands):
@@ -365,23 +365,23 @@ class LessonView:
         selection.filter = focus.events
         selection.is_on_node = False
         choose_pane(view, self.player)
-        board.wanted = (focus.tiles or tuple(self.run.log.services)) if focus.pane == "overview" else ()
+        board.tile_choice.wanted = (focus.tiles or tuple(self.run.log.services)) if focus.pane == "overview" else ()
         if focus.node is not None:
             selection.node = self.player.scene.node(focus.node) or selection.node
 
         if focus.moment is None or self.player.is_explaining:
-            board.past = None
+            board.camera.past = None
         else:
-            board.past = self.run.as_of(moment_of(self.player))
+            board.camera.past = self.run.as_of(moment_of(self.player))
 
         if focus.key:
-            selection.choose(focus.key, board.past or self.run)
+            selection.choose(focus.key, board.camera.past or self.run)
         view.spotlight = spotlight_of(focus, selection.service, selection.node)
 
     def _forget_commands(self, _: LiveRun) -> None:
         """Reset the state that refers to the current run, which is about to be replaced."""
         self._seen_command_count = 0
-        self._board.past = None
+        self._board.camera.past = None
 
     # ------------------------------------------------------------ the layout
 
@@ -413,7 +413,7 @@ class LessonView:
         self.is_reading = True
         self._board.viewpoint.is_full = False
 
-    def _place(self, width: int, height: int, view: Viewpoint) -> dict[str, Region]:
+    def place(self, width: int, height: int, view: Viewpoint) -> dict[str, Region]:
         """Return the region of each widget. The header spans the screen, and the cluster gets what the text leaves."""
         band_rows = self._band_rows(width, self._screen.app.size.height - 1)
         if not self.is_open:
@@ -424,7 +424,9 @@ class LessonView:
         else:
             previous_slide = self._slides[self.index - 1] if self.index else None
             slide = self._shown_slide
-            rows = pane_rows(self._pane, self._board.past or self.run, view, room_for_pane(width, height, view, slide))
+            rows = pane_rows(
+                self._pane, self._board.camera.past or self.run, view, room_for_pane(width, height, view, slide)
+            )
             regions = lesson_layout.with_pane(width, height, view, band_rows, slide, previous_slide, rows)
 
         has_events = self._staging is not None and self._staging.has_events
@@ -433,7 +435,7 @@ class LessonView:
         return regions | {layout.HEADER: Region(0, 0, width, 1)}
 
     def _paint_pane(self, _: str, size: Size, look: Look) -> Canvas:
-        run = self._board.past or self.run
+        run = self._board.camera.past or self.run
         picture = self._pane_board.take_live_picture(run, self._board.viewpoint, perf_counter())
         return paint_pane(self._pane, picture, size, look)
 

@@ -1,4 +1,4 @@
-"""The lines at the bottom: the tour's step, and the keys, which are buttons too."""
+"""The footer: the keys, which are buttons too."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from rich.segment import Segment
 from rich.style import Style
 from textual import events
 from textual.color import Color
-from textual.content import Content
 from textual.geometry import Size
 from textual.strip import Strip
 from textual.widget import Widget
@@ -63,26 +62,6 @@ async def press(screen: Widget, event: events.Click) -> None:
     """Carry out the action of the button under the mouse, if there is one."""
     if action := event.style.meta.get("action"):
         await screen.run_action(f"screen.perform({action!r})")
-
-
-class CoachLine(Widget):
-    """The tour's present step."""
-
-    ALLOW_SELECT = False
-    plain = ""
-    _content = Content()
-
-    def show(self, text: str, keys: str) -> None:
-        """Each of the two begins a row. The screen is laid out again only for another length."""
-        content = Content("\n").join((Content(text), Content.styled(keys, "bold $text-accent")))
-        if content.plain != self.plain:
-            old = self.plain
-            self.plain = content.plain
-            self._content = content
-            self.refresh(layout=len(old) != len(self.plain))
-
-    def render(self) -> Content:
-        return self._content
 
 
 class KeyBar(Widget):

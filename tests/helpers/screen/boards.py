@@ -12,9 +12,10 @@ from helpers.screen.started import at_work, only_forwards
 from playground.session.default_cluster import showcase
 from playground.session.spec import Spec
 from tui.dashboard.board import Board, paint_part
-from tui.dashboard.layout import tile_id
+from tui.dashboard.layout import PANE, tile_id
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.regions import paint_board
+from tui.dashboard.telling import choose_telling, open_tab
 from tui.drawing.canvas import Canvas
 from tui.drawing.style import Look
 from tui.live.live import LiveRun
@@ -57,6 +58,14 @@ class Watched:
     def frame(self, size: tuple[int, int], seconds: float = 0.03) -> str:
         """As `whole`, in a running picture: tiles may then use what they took a moment ago."""
         return paint_board(self._board.take(self.run, self.view, seconds), Size(*size), LOOK).plain()
+
+    def tab(self, tab: str, size: tuple[int, int]) -> str:
+        """The pane below the tiles, with this tab open."""
+        choose_telling(self.view, self.run, *size)
+        open_tab(self.view, tab)
+        choose_telling(self.view, self.run, *size)
+        assert self.view.telling == tab
+        return self.text(PANE, size)
 
     def close(self) -> None:
         self.run.close()

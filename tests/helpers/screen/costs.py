@@ -6,7 +6,7 @@ from typing import NamedTuple
 from playground.runs.incidents.ranking import Weight
 from playground.runs.reports.cost_cells import Quantity
 from tui.dashboard.cost_rows import count_rows
-from tui.dashboard.cost_table import columns_of
+from tui.dashboard.cost_table import MOST_LINES, columns_of
 from tui.dashboard.layout import COSTS, COSTS_FRAME
 
 ALL_WORDS = 900
@@ -21,19 +21,32 @@ class Table(NamedTuple):
 
 
 def table_of(board, width=ALL_WORDS):
-    """Return the table with a line for every action."""
-    height = COSTS_FRAME + count_rows(board.run)
-    return read_table(board.text(COSTS, (width, height)), width, board.view.costed)
+    """Return the table with a row for every action."""
+    height = COSTS_FRAME + MOST_LINES * max(1, count_rows(board.run))
+    return read_table(board.canvas(COSTS, (width, height)), board.view.cost_table_services)
 
 
-def read_table(text, width, services):
-    columns = columns_of(width, services)
-    _, *lines, last = (line.ljust(width) for line in text.splitlines())
-    rows = []
-    for line in filter(str.strip, lines):
-        cells = {service: line[x + 1 : x + room].strip() for service, x, room in columns}
-        rows.append(cells | {"action": line[1 : columns[0].x].strip()})
-    return Table(rows, {service: _counts(last[x : x + room]) for service, x, room in columns})
+def cells_in(lines, targets):
+    """Return the text of each cell that a part shows, by the instant of its action and its service."""
+    cells = {}
+    for x, y, width, kind, value in targets:
+        if kind == "cell":
+            at, service = value.split()
+            cells[int(at), service] = f"{cells.get((int(at), service), '')} {lines[y][x + 1 : x + width]}".strip()
+    return cells
+
+
+def read_table(canvas, services):
+    """Read a canvas that has only the table. The lines of a cell are joined."""
+    columns = columns_of(canvas.width, services)
+    lines = ["".join(row) for row in canvas.page.chars]
+    rows = {}
+    for target in canvas.marks.targets:
+        if target.kind == "cell":
+            rows.setdefault(int(target.value.split()[0]), {"action": lines[target.y][1 : columns[0].x].strip()})
+    for (at, service), text in cells_in(lines, canvas.marks.targets).items():
+        rows[at][service] = text
+    return Table(list(rows.values()), {service: _counts(lines[-1][x : x + room]) for service, x, room in columns})
 
 
 def _counts(cell):

@@ -102,6 +102,11 @@ def shown(app: PlaygroundApp) -> str:
     return "\n".join(row.text for row in app.screen._compositor.render_strips())
 
 
+def tour_text(app: PlaygroundApp) -> str:
+    """The tour's step and its keys; empty without a tour."""
+    return "\n".join(app.main.controls.touring.prompt or ())
+
+
 def texts(app: PlaygroundApp) -> list[str]:
     """The commands that were carried out."""
     return [each.text for each in app.main.run.session.interventions]

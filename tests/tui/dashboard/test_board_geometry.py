@@ -8,7 +8,8 @@ import pytest
 from playground.runs.commands.topology import Cut, Side
 from playground.runs.commands.topology import arrange as topology
 from tui.dashboard.layout import most_tiles, usual_tiles
-from tui.dashboard.regions import arrange
+from tui.dashboard.picture import Viewpoint
+from tui.dashboard.regions import regions
 from tui.frame.screen_time import Glide, ScreenTime
 
 SERVERS = ("n1", "n2", "n3", "n4")
@@ -19,13 +20,13 @@ def both_ways(ones, others):
 
 
 @pytest.mark.parametrize("size", [(80, 22), (99, 28), (120, 34), (200, 58), (300, 40)])
-@pytest.mark.parametrize("about", [0, 400])
-def test_the_parts_cover_the_screen_without_overlap(size, about):
+@pytest.mark.parametrize("tour", [None, ("word " * 40, "x: kill n1.")])
+def test_the_parts_cover_the_screen_without_overlap(size, tour):
     for tiles in range(1, min(8, most_tiles(*size)) + 1):
-        regions = arrange(*size, tiles, about)
-        assert sum(each.area for each in regions.values()) == size[0] * size[1]
-        assert not any(one.intersection(other).area for one, other in combinations(regions.values(), 2))
-        assert sum(name.startswith("tile") for name in regions) == tiles
+        placed = regions(*size, Viewpoint(tuple(map(str, range(tiles))), tour=tour))
+        assert sum(each.area for each in placed.values()) == size[0] * size[1]
+        assert not any(one.intersection(other).area for one, other in combinations(placed.values(), 2))
+        assert sum(name.startswith("tile") for name in placed) == tiles
 
 
 def test_three_tiles_fit_the_smallest_screen_and_five_a_large_one():

@@ -26,6 +26,7 @@ from playground.status.cause_words import in_words
 from playground.systems.broker import lookup
 from tui.dashboard.client_requests import send, write_commands
 from tui.dashboard.client_rows import next_value, visible_rows
+from tui.dashboard.layout import CLIENTS, PANE
 from tui.live.pacer import FASTEST
 from tui.live.response_text import cell_wordings, explanation
 from tui.live.responses import Response, Row, Verdict, _with_outcome, _with_verdicts
@@ -313,10 +314,10 @@ async def test_the_keys_send_commands_that_are_explained_replayed_and_rewound():
     app = without_frames(newcomer())
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape")
-        assert "your requests" not in shown(app)
+        assert app.main.view.viewpoint.telling != CLIENTS
         await let_pass(app, pilot, 100 * MS)
         await press(pilot, "E", "at", "number_sign", "i")
-        assert "your requests" in shown(app), "The panel replaces a view that would hide it."
+        assert "put fruit=apple" in shown(app), "The panel replaces a view that would hide it."
         assert [text.split(":")[0] for text in texts(app)] == ["ring", "raft", "broker"]
         assert all(text.endswith("on app2") for text in texts(app))
         await let_pass(app, pilot, 200 * MS)
@@ -325,14 +326,14 @@ async def test_the_keys_send_commands_that_are_explained_replayed_and_rewound():
 
         await press(pilot, "g")
         await let_pass(app, pilot, 200 * MS)
-        assert shown(app).count("✓ apple") == 6
+        assert app.main.view.parts[PANE].plain.count("✓ apple") == 6
         await click_on(pilot, "acked (acks=1)")
         assert "▸ Broker: app2's write" in shown(app)
         await press(pilot, "left")
         assert "▸ Raft: app2's write" in shown(app)
 
         await press(pilot, "escape", "escape")
-        assert "your requests" not in shown(app)
+        assert app.main.view.viewpoint.telling != CLIENTS
         answer(app, "go -300ms")
         await press(pilot, "at")
         assert "put fruit=apple" in shown(app)
@@ -346,7 +347,7 @@ async def test_the_panel_changes_the_run_only_by_its_requests_and_a_saved_script
         await press(pilot, "escape", "at", "number_sign")
         await let_pass(app, pilot, 100 * MS)
         session = app.main.run.session
-        assert "your requests" in shown(app)
+        assert "No requests yet" in shown(app)
         untouched = Session(showcase(), 1)
         untouched.run_until(session.world.now)
         assert (session.world.turns, texts(app)) == (untouched.world.turns, [])

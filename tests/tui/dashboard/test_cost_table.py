@@ -9,7 +9,7 @@ import pytest
 from helpers.measured import scenario_of
 from helpers.play import random_play
 from helpers.screen.boards import LOOK, Watched, alone
-from helpers.screen.costs import count_in, false_cells, latest_cell, read_table, table_of
+from helpers.screen.costs import count_in, false_cells, latest_cell, table_of
 from helpers.screen.hunting import MS, spec_of
 from helpers.screen.pictures import microseconds
 from helpers.tiers import cases
@@ -25,7 +25,7 @@ from playground.session.spec import Spec
 from tui.dashboard import cost_rows
 from tui.dashboard.board import Board
 from tui.dashboard.cost_table import columns_of
-from tui.dashboard.layout import COSTS, tile_id
+from tui.dashboard.layout import COSTS, PANE, tile_id
 from tui.dashboard.regions import regions
 from tui.live.pace import AUTOMATIC, UNLIMITED, Pace
 from tui.live.runs import new_cluster_run, scenario_run_for_viewer
@@ -130,9 +130,7 @@ def test_failed_stale_and_lost_stand_there_before_any_action_and_at_every_size()
     with closing(Watched()) as board:
         board.do(then=500 * MS)
         for size in BOARDS:
-            rows = board.whole(size).splitlines()
-            region = regions(*size, board.view)[COSTS]
-            table = read_table("\n".join(rows[region.y : region.bottom]), size[0], SYSTEMS)
+            table = table_of(board, regions(*size, board.view)[PANE].width - 2)
             assert table.rows == []
             assert table.totals["ring"] == table.totals["raft"] == {"failed": 0, "stale": 0, "lost": 0}
             assert table.totals["broker"] == {"failed": 0, "lost": 0}

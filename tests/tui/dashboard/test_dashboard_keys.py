@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
+from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, tour_text, without_frames
 from helpers.tiers import cases
 
 from tui.live.pace import CALM
@@ -26,7 +26,7 @@ async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, t
     async with app.run_test(size=size) as pilot:
         await press(pilot, "x")
         screen = shown(app)
-        assert len(re.findall("[╰┗] requests ", screen)) == tiles
+        assert len(re.findall(r"0–\d s", screen)) == tiles
         consumers = "consumer" if size[0] > 80 else "reader"
         assert all(words in screen for words in (" Hash ring ", " Raft ", " Broker ", "leader", consumers))
         footer = screen.splitlines()[-1]
@@ -50,7 +50,7 @@ async def test_the_tour_stops_time_at_each_outcome_and_always_names_the_way_on_a
     app = without_frames(newcomer())
     async with app.run_test(size=(80, 24)) as pilot:
         await press(pilot, "space")
-        line, run = app.main.controls.touring.line, app.main.run
+        run = app.main.run
         steps = (
             ("x", "x: kill"), ("space", "Space: continue"), ("space", "Space: continue"), ("x", "x: restart"),
             ("l", "l: cut"), ("5", "Choose the"),
@@ -62,15 +62,15 @@ async def test_the_tour_stops_time_at_each_outcome_and_always_names_the_way_on_a
         )  # fmt: skip
         stops = ("Space: continue", "x: restart", "H: heal", "i: write", "g: read", "Space: close", "U: lower")
         for key, asked in steps:
-            while "Keep watching." in line.plain:
+            while "Keep watching." in tour_text(app):
                 assert (run.paused, "t: leave the tour" in shown(app)) == (False, True)
                 await let_pass(app, pilot, SECOND // 2)
-            assert (asked in line.plain, "t: leave the tour" in line.plain) == (True, True), line.plain
-            assert run.paused == (asked in stops or "(saturated)" in line.plain)
+            assert (asked in tour_text(app), "t: leave the tour" in tour_text(app)) == (True, True), tour_text(app)
+            assert run.paused == (asked in stops or "(saturated)" in tour_text(app))
             if key in ("l", "i"):
                 assert f" {key} " in shown(app).splitlines()[-1], "The footer shows the key that the tour suggests."
             await press(pilot, key)
-        assert "your requests" not in shown(app)
+        assert not app.main.view.viewpoint.client_panel.is_open
         verbs = [command.text.split()[0] for command in run.session.interventions if not command.is_request]
         assert verbs == ["kill", "restart", "cut", "heal", "partition", "heal", "load", "load"]
         assert app.main.controls.touring.tour is None
@@ -139,7 +139,7 @@ async def test_the_user_chooses_tiles_a_consumer_to_kill_the_load_and_a_key():
         assert f"◉ {app.main.selection.chosen['ring']} " in shown(app)
         await press(pilot, "O", "1", "O", "5")
         assert view.viewpoint.tiles == ("raft", "broker", "keeper")
-        assert " Keeper " in shown(app).splitlines()[5]
+        assert " Keeper " in shown(app).splitlines()[3]
 
 
 @pytest.mark.slow

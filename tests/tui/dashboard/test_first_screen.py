@@ -116,12 +116,12 @@ async def test_the_arrows_follow_the_strip_and_the_pointer_is_always_in_it():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape", "p", "s", "n")
-        strip = shown(app).splitlines()[2]
+        strip = shown(app).splitlines()[1]
         names, pointed = re.findall(r"(?:n|c|app)\d", strip), []
         assert names[names.index("n3") :][:3] == ["n3", "n5", "n6"]
         for _ in names:
             await press(pilot, "right")
-            pointed += re.findall(r"▸ ?(\w+) ?◂", shown(app).splitlines()[2])
+            pointed += re.findall(r"▸ ?(\w+) ?◂", shown(app).splitlines()[1])
         start = names.index("n3") + 1
         assert pointed == names[start:] + names[:start]
 

@@ -147,7 +147,7 @@ async def test_a_typed_walk_gets_the_keys_and_ends_on_the_words_of_the_tile_with
         cell = "; ".join(fact.wordings[0] for fact in app.main.view.still().costs()[-1].cells["raft"])
         assert cell.startswith("was down ")
         assert f"Impact: {cell}." in " ".join(shown(app).replace("│", " ").split())
-        assert "next" not in shown(app).lower()
+        assert "next" not in shown(app).lower().replace("0: next tab", "")
         assert "is still down" in " ".join(shown(app).replace("│", " ").split())
 
 

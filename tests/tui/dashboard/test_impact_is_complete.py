@@ -13,10 +13,11 @@ from playground.runs.reports.cost_cells import Fact, Weight
 from tui.config import Config
 from tui.dashboard import cell_report
 from tui.dashboard.cost_rows import rows_so_far
-from tui.dashboard.cost_table import TRUNCATED, WORST, fitted_facts
-from tui.dashboard.cost_window import collapsed_line
-from tui.dashboard.layout import CELL_REPORT, COSTS, STORY
+from tui.dashboard.cost_table import BETWEEN_FACTS, WORST, fitted_facts
+from tui.dashboard.layout import CELL_REPORT, COSTS, PANE, STORY
 from tui.dashboard.regions import regions
+from tui.dashboard.telling import open_tab
+from tui.drawing.wrapping import packed
 from tui.views import impact
 from tui.widgets.part import PartScrolled
 
@@ -25,29 +26,29 @@ BOARDS = ((80, 23), (120, 35), (200, 59))
 
 def table_lines(board, size):
     """Return the lines for actions, as a board of this size shows them."""
+    open_tab(board.view, COSTS)
     lines = board.whole(size).splitlines()
-    region = regions(*size, board.view)[COSTS]
-    return lines[region.y + 1 : region.bottom - 1]
+    region = regions(*size, board.view)[PANE]
+    return [line[region.x :] for line in lines[region.y + 2 : region.bottom - 1]]
+
+
+def marked_action(lines):
+    """Return the text of the row that is marked as the worst. Its name stands above the mark."""
+    (place,) = (place for place, line in enumerate(lines) if WORST in line)
+    return " ".join(lines[place - 1 : place + 1])
 
 
 # ---------------------------------------------------------------- fitting
 
 
+@pytest.mark.parametrize("lines", [1, 2])
 @pytest.mark.parametrize("room", range(12, 60, 3))
-def test_a_cell_that_omits_a_fact_has_room_for_its_mark(room):
-    facts = [Fact(Weight.OUTAGE, ("was down for 260 ms",)), Fact(Weight.ERRORS, ("7 requests failed", "7 failed"))]
-    texts = fitted_facts(facts, room)
-    mark = TRUNCATED if len(texts) < len(facts) else ""
-    assert len("; ".join(texts) + mark) <= room
-
-
-@pytest.mark.parametrize("room", range(30, 130, 7))
-def test_the_collapsed_line_keeps_the_worst_impact_and_names_or_counts_every_action(room):
-    names = tuple((f"paused node n{number}", f"paused n{number}") for number in range(1, 8))
-    line = "".join(collapsed_line(names, 1, ("was down for 1 s", "down 1 s"), room))
-    assert len(line) <= room
-    assert "n2 (" in line
-    assert line.count("paused") + count_in(line, "more") == len(names)
+def test_a_cell_keeps_to_its_room_and_starts_with_its_worst_fact(room, lines):
+    facts = (Fact(Weight.OUTAGE, ("was down for 260 ms",)), Fact(Weight.ERRORS, ("7 requests failed", "7 failed")))
+    texts = fitted_facts(facts, room, lines)
+    assert len(packed(texts, room, BETWEEN_FACTS)) <= lines
+    assert texts[0].startswith("was down")
+    assert len(texts) == len(facts) or room * lines < len("was down for 260 ms; 7 failed") + room // 2
 
 
 # ---------------------------------------------------------------- the rows
@@ -62,12 +63,13 @@ def test_five_actions_are_named_and_the_worst_is_marked_at_every_size():
         rows = rows_so_far(board.run, board.view.tiles)
         assert len(rows) == 5
         for size in BOARDS:
-            text = "\n".join(table_lines(board, size))
-            assert all(any(name in text for name in row.names) for row in rows), text
-            assert text.count(WORST) == 1
-            marked = text.partition(WORST)[2].splitlines()[0]
+            marked = marked_action(table_lines(board, size))
             assert "paused n2" in marked[:20]
             assert "down" in marked
+            text = ""
+            for board.view.actions_back in reversed(range(len(rows))):
+                text += "\n".join(table_lines(board, size))
+            assert all(any(name in text for name in row.names) for row in rows), text
 
 
 def test_the_first_action_keeps_its_impact_however_many_follow():
@@ -78,9 +80,9 @@ def test_the_first_action_keeps_its_impact_however_many_follow():
             for command in ("cut n1 -- n2", "heal"):
                 board.do(command, then=150 * MS)
                 board.frame((120, 35))
-        first_line = table_lines(board, (120, 35))[0]
-        assert f"{WORST}killed n1" in first_line
-        assert "was down" in first_line
+        marked = marked_action(table_lines(board, (120, 35)))
+        assert "killed n1" in marked
+        assert "was down" in marked
 
 
 @pytest.mark.slow
@@ -186,19 +188,20 @@ async def test_each_key_has_one_row_that_names_its_action_and_its_node():
 
 
 @pytest.mark.slow
-async def test_the_arrows_reach_every_row_and_escape_collapses_them_again():
+async def test_the_arrows_reach_every_row_and_escape_returns_to_the_latest():
     app = without_frames(newcomer())
     async with app.run_test(size=(80, 24)) as pilot:
         await act(app, pilot, ("escape 2 z", 1_200), ("z", 300), ("u", 300), ("U", 300))
-        table = app.main.view.parts[COSTS]
-        collapsed = table.plain
+        await press(pilot, "0")
+        table = app.main.view.parts[PANE]
+        before = table.plain
         await press(pilot, "pageup")
         for row in reversed(rows_of(app)):
             assert app.main.selection.cell[0] == row.time.start
             assert any(line[1:].startswith(row.names) and "▸" in line for line in table.plain.splitlines())
             await press(pilot, "up")
         await press(pilot, "escape", "escape")
-        assert table.plain.splitlines()[1] == collapsed.splitlines()[1]
+        assert table.plain.replace("▸", " ") == before.replace("▸", " ")
 
 
 @pytest.mark.slow
@@ -216,13 +219,14 @@ async def test_page_up_keeps_an_action_that_the_user_has_assigned_to_it():
 async def test_the_wheel_scrolls_the_table_and_the_log():
     app = without_frames(newcomer())
     async with app.run_test(size=(80, 24)) as pilot:
-        await act(app, pilot, ("escape 2 z", 1_200), ("z", 300), ("u", 300), ("U", 300))
+        await act(app, pilot, ("escape 2 z", 1_200), ("z", 300), ("u", 300), ("U", 300), ("u", 300), ("U", 300))
         view = app.main.view
-        for part in (COSTS, STORY):
+        for tab in (COSTS, STORY):
+            view.navigation.show_tab(tab)
             seen = set()
             for _ in range(4):
-                seen.add(view.parts[part].plain)
-                view.on_part_scrolled(PartScrolled(part, -1))
+                seen.add(view.parts[PANE].plain)
+                view.mouse.on_part_scrolled(PartScrolled(PANE, -1))
                 await press(pilot, "f2")
             assert len(seen) > 2
 
@@ -234,7 +238,7 @@ async def test_a_selected_cell_opens_its_report_once_and_a_replay_starts_from_it
     app = without_frames(newcomer())
     async with app.run_test(size=(120, 36)) as pilot:
         killed_at = app.main.run.now
-        await act(app, pilot, ("escape 3 x", 1_500), ("m", 600))
+        await act(app, pilot, ("escape 3 x", 1_500), ("m 0", 600))
         await click_on(pilot, "partitions were down")
         await press(pilot, "f2", "f2")
         report = app.main.view.parts[CELL_REPORT].plain

@@ -6,7 +6,7 @@ import pytest
 from helpers.screen.piloting import answer, click_on, let_pass, newcomer, press, shown, without_frames
 
 from algorithms.units import SECOND
-from tui.dashboard.layout import COSTS
+from tui.dashboard.layout import PANE
 
 pytestmark = pytest.mark.slow
 
@@ -35,8 +35,9 @@ async def test_the_diagram_opens_on_the_worst_cell_unless_a_cell_or_a_tile_is_ch
         restarted_at = run.now
         answer(app, f"restart {follower}")
         await let_pass(app, pilot, SECOND)
+        await press(pilot, "0")
         await click_on(pilot, "partitions were down")
-        assert "▸" in next(line for line in app.main.view.parts[COSTS].plain.splitlines() if "were down" in line)
+        assert "▸" in next(line for line in app.main.view.parts[PANE].plain.splitlines() if "were down" in line)
         assert await drawn_by_d(pilot) == ("broker", killed_at)
 
         await press(pilot, "shift+left")

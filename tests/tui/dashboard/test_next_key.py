@@ -25,10 +25,10 @@ async def test_the_menu_of_a_node_lists_what_is_possible_now_and_takes_those_key
         await press(pilot, "escape", "*")
         assert ("x  Kill n3" in shown(app), "Elect" in shown(app)) == (True, False)
         await press(pilot, "escape")
-        await pilot.click(offset=(shown(app).splitlines()[2].index("n1"), 2), button=3)
+        await pilot.click(offset=(shown(app).splitlines()[1].index("n1"), 1), button=3)
         await press(pilot, "f2")
         assert "e  Elect n1 as the leader of Raft" in shown(app)
-        assert app.screen.query_one("Part").region.offset == (shown(app).splitlines()[2].index("n1"), 3)
+        assert app.screen.query_one("Part").region.offset == (shown(app).splitlines()[1].index("n1"), 2)
         await press(pilot, "J", "*", "enter", "*")
         assert [text.partition(" on ")[0] for text in texts(app)] == ["raft: members n2 n3 n4 n5", "kill n1"]
         assert ("x  Restart n1" in shown(app), "Pause node" in shown(app)) == (True, False)
@@ -66,9 +66,9 @@ def test_a_node_without_a_vote_is_offered_the_key_and_without_keys_the_command()
         board.do(*add_machine(board.run.session).commands, then=1_000_000)
         assert "n6 has no vote" in board.text("raft", (120, 20))
         assert 'until the command "raft: members' in board.text("story", (160, 40))
-        assert "give it a vote" not in board.text("header", (120, 1))
+        assert "vote" not in board.text("prompt", (120, 1))
         board.view.keys = {"voter": "J"}
-        assert "select n6, J: give it a vote" in board.text("header", (120, 1))
+        assert "To let n6 vote, select it and press J" in board.text("prompt", (120, 1))
         assert "n6 has no vote. To give it one, select it and press J." in board.text("story", (120, 40))
 
 
@@ -79,7 +79,7 @@ def test_a_node_that_replaces_a_dead_leader_is_offered_the_key_at_any_size():
         board.do("kill leader(raft)")
         board.do(*add_machine(board.run.session).commands, then=1_000_000)
         for width in (80, 120, 200):
-            assert re.search(r"\bJ\b", board.text("header", (width, 1))), width
+            assert re.search(r"\bJ\b", board.text("prompt", (width, 1))), width
 
 
 async def test_the_selected_tile_follows_the_tour():

@@ -26,10 +26,10 @@ LOOKS = 24
 
 
 def shown(board, service):
-    """A tile's sign, its line, and the header, which has the advice."""
+    """A tile's sign, its line, and the prompt, which has the advice."""
     board.view.keys = {key.action: key.shown for key in KEYS}
     text = board.text(service, SIZE)
-    return health_of(text), board.run.monitor.services[service].outcome().response, board.text("header", (120, 1))
+    return health_of(text), board.run.monitor.services[service].outcome().response, board.text("prompt", (120, 1))
 
 
 def watched(service, seed, with_idle_fault):

@@ -17,7 +17,7 @@ from tui.live.pace import UNLIMITED, Pace
 from tui.live.runs import scenario_run_for_viewer
 from tui.screens.main import MainScreen
 
-STORY = f"First words. {'It goes on. ' * 35}Last words."
+STORY = f"First words. {'It goes on. ' * 50}Finally."
 STEPS = "wait 500ms\nput x 1\nwait 100ms\nkill leader(raft)\nwait 400ms"
 END = 1_000_000
 SCENARIO = read_scenario(f'title = "t"\nstory = "{STORY}"\nsteps = """{STEPS}"""', "t", "t.toml")
@@ -34,11 +34,12 @@ def test_no_part_moves_and_the_tile_keeps_its_width_and_its_figures(size, zoom):
         placed = {view.telling: regions(*size, view)}
         for at in (END - 1, END):
             board.run.run_to(at)
-            assert re.search(r"0 failed, (0 stale, )?0 lost", board.whole(size))
+            assert re.search(r"0–\d s", board.whole(size))
             placed[view.telling] = regions(*size, view)
-    assert placed[layout.OPENING] == placed[""] == placed[layout.RESULT]
-    tile = placed[""][layout.tile_id(0)]
-    assert (tile.width, tile.bottom) == (size[0], placed[""][layout.COSTS].y)
+        assert re.search(r"0 failed, (0 stale, )?0 lost", board.tab(layout.COSTS, (size[0], 7)))
+    assert placed[layout.OPENING] == placed[layout.ABOUT] == placed[layout.RESULT]
+    tile = placed[layout.ABOUT][layout.tile_id(0)]
+    assert (tile.width, tile.bottom) == (size[0], placed[layout.ABOUT][layout.PANE].y)
 
 
 def on_screen():
@@ -50,9 +51,9 @@ async def test_a_long_description_scrolls_and_the_result_begins_at_its_top():
     app = on_screen()
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.pause()
-        assert ("First words." in shown(app), "Last words." in shown(app)) == (True, False)
-        await press(pilot, "pagedown")
-        assert ("First words." in shown(app), "Last words." in shown(app)) == (False, True)
+        assert ("First words." in shown(app), "Finally." in shown(app)) == (True, False)
+        await press(pilot, "end")
+        assert ("First words." in shown(app), "Finally." in shown(app)) == (False, True)
         answer(app, "go 1s")
         await press(pilot, "1")
         assert app.main.view.viewpoint.rows_read == 0
@@ -66,7 +67,7 @@ async def test_a_jump_past_the_end_stops_on_the_result_and_the_next_one_goes_on(
         for place, at in (("2s", END), ("700ms", 700_000), ("+2s", END), ("2s", 2_000_000)):
             answer(app, f"go {place}")
             await press(pilot, "1")
-            assert (app.main.run.now, "╭ result " in shown(app)) == (at, at == END)
+            assert (app.main.run.now, " Result " in shown(app)) == (at, at == END)
 
 
 def test_a_jump_that_takes_several_frames_stops_on_the_result_too():

@@ -35,8 +35,8 @@ def said(board, service="raft", size=WIDE):
     return outcome_of(board.text(service, size))
 
 
-def header(board, width=120):
-    return board.text("header", (width, 1))
+def prompt(board, width=120):
+    return board.text("prompt", (width, 1))
 
 
 def test_a_healthy_tile_has_no_colour_of_trouble(board):
@@ -50,8 +50,8 @@ def test_the_line_forgets_an_outage_that_is_over(board):
     board.do("calm", then=SECOND)
     assert re.fullmatch(rf"✓ {board.run.session.leader('raft')} leads term \d", said(board))
     strip = board.text("raft", WIDE).splitlines()[-1].split()[2]
-    assert "⊠" in strip
-    assert strip.count(ACTION) == 2
+    assert strip.index("▂") < strip.index(ACTION), "The outage precedes the last action."
+    assert strip.count(ACTION) == 1
 
 
 def test_the_released_names_for_the_latest_action_still_answer(board):
@@ -93,17 +93,17 @@ def test_a_system_that_suffers_names_the_key_that_mends_it_at_any_size(board, fa
         assert re.match(r"✕ no (leader|majority)", said(board, size=size))
     for size in ((80, 23), (120, 35), (200, 59)):
         assert board.whole(size).count(f" {key}: ") == 1
-        assert ("key", key) in [target[3:] for target in board.canvas("header", (size[0], 1)).marks.targets]
+        assert ("key", key) in [target[3:] for target in board.canvas("prompt", (size[0], 1)).marks.targets]
     board.do(repair, then=900 * MS)
     assert said(board).startswith("✓")
-    assert ":" not in header(board)
+    assert ":" not in prompt(board)
 
 
-@pytest.mark.parametrize(("fault", "words"), [("kill", "press x: restart n1"), ("pause", "press z: resume n1")])
+@pytest.mark.parametrize(("fault", "words"), [("kill", "x: restart n1"), ("pause", "z: resume n1")])
 def test_one_key_mends_the_selected_node(board, fault, words):
     board.do("members n1 n3", then=800 * MS)
     board.do(f"{fault} n1", then=500 * MS)
-    assert words in header(board)
+    assert words in prompt(board)
 
 
 SYSTEMS = ("ring", "raft", "broker")
@@ -128,7 +128,7 @@ def test_no_key_is_advised_while_a_system_recovers_by_itself(service, fault):
 @pytest.mark.parametrize("width", [60, 80, 120])
 def test_a_title_that_does_not_fit_is_clipped_and_not_replaced(board, width):
     board.view.title = "Which balancing policy copes with a slow worker? " * 3
-    assert board.view.title[:15] in header(board, width)
+    assert board.view.title[:15] in prompt(board, width)
 
 
 @pytest.mark.parametrize("service", SYSTEMS)
@@ -143,13 +143,13 @@ def test_a_service_is_degraded_while_a_server_is_missing(service):
 def test_a_page_without_keys_names_none(board):
     board.view.keys = {}
     board.do("kill n1 n2 n3", then=200 * MS)
-    assert ":" not in header(board)
+    assert ":" not in prompt(board)
 
 
 def test_a_client_that_is_cut_off_is_named_and_gets_help(board):
     board.do("isolate app1", then=3_500 * MS)
     assert re.search(r"! n\d leads term 1, but app1 is not being served", said(board))
-    assert "H: heal" in header(board)
+    assert "H: heal" in prompt(board)
 
 
 @pytest.mark.slow
@@ -190,11 +190,14 @@ def test_spans_stay_few_and_cover_all_that_was_added():
     assert (spans.all[0][0], spans.all[-1][1]) == (0, 29_991)
 
 
-def test_a_cross_stands_before_the_loss_and_not_before_what_went_well():
+def test_a_loss_is_a_badge_and_leaves_the_line_to_the_present_state():
     with alone("ring") as board:
         board.do(then=500 * MS)
         board.do("kill n1 n2 n3 n4 n5", "disk n1 n2 n3 n4 n5 wipe", "restart n1 n2 n3 n4 n5", then=2 * SECOND)
-        assert re.search(r"✕ \d+ (acknowledged writes lost|stale reads)", board.text("ring", WIDE))
+        tile = board.text("ring", WIDE)
+        assert re.search(r"\d+ acknowledged writes lost", tile.splitlines()[0])
+        assert "✓" not in tile
+        assert "lost" not in said(board, "ring"), "The line is about the present."
 
 
 def test_consumers_that_are_behind_are_told_once():

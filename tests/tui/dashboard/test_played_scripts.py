@@ -12,6 +12,7 @@ from playground.runs.reports.on_screen.conclusion import conclude
 from playground.runs.scenarios.scenario import script_scenario
 from playground.session.default_cluster import showcase
 from tui.dashboard.about import description_of
+from tui.dashboard.layout import ABOUT, OPENING
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.telling import choose_telling
 from tui.live.pace import UNLIMITED, Pace
@@ -28,7 +29,7 @@ def test_a_script_opens_on_its_cluster():
     view = Viewpoint(("ring",), description=description_of(scenario))
     with closing(scenario_run_for_viewer(scenario, 1, Pace(UNLIMITED))) as run:
         choose_telling(view, run, 120, 35)
-    assert not view.telling
+    assert (view.telling, OPENING in view.tabs) == (ABOUT, False)
 
 
 @pytest.mark.parametrize(

@@ -94,15 +94,17 @@ async def test_time_stands_while_a_dialog_is_open_and_then_is_as_before():
 async def test_going_back_leaves_the_future_in_the_strip():
     app = without_frames(newcomer())
     async with app.run_test(size=(120, 36)) as pilot:
-        await let_pass(app, pilot, 300_000)
+        await let_pass(app, pilot, 900_000)
         await press(pilot, "x")
         await let_pass(app, pilot, 400_000)
         tile = app.main.view.parts["tile-1"]
         before = tile.plain.splitlines()[-1]
-        answer(app, "go -600ms")
+        answer(app, "go -1200ms")
         after = tile.plain.splitlines()[-1]
-        assert "⊠" in after
+        assert "▂" in after
         assert (before.count(UNICODE.head), after.count(UNICODE.head)) == (0, 1), "It marks the moment shown."
-        assert all(old in (new, ACTION) or new == UNICODE.head for old, new in zip(before, after, strict=True))
+        bars = slice(len("┗ served "), before.index("0–"))
+        pairs = zip(before[bars], after[bars], strict=True)
+        assert all(old in (new, ACTION) or new == UNICODE.head for old, new in pairs), (before, after)
         await press(pilot, "z")
-        assert "⊠" not in tile.plain.splitlines()[-1], "Another branch has another future."
+        assert "▂" not in tile.plain.splitlines()[-1], "Another branch has another future."

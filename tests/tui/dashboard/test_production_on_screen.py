@@ -19,4 +19,5 @@ def test_every_frame_of_a_kill_and_a_restart_is_drawn():
                 board.do(then=pause * MS)
                 frames = [board.whole(size) for size in ((120, 36), (200, 60))]
             assert all("n3" in frame for frame in frames)
-        assert frames[0].count("lost") == frames[0].count(" 0 lost") == 3
+        assert "lost" not in frames[0]
+        assert frames[1].count("lost") == frames[1].count(" 0 lost") == 3

@@ -1,4 +1,4 @@
-"""A tile's lower border explains its strip, and counts the requests that are overdue."""
+"""A tile's lower border charts the whole run, and counts the requests that are overdue."""
 
 import re
 from contextlib import closing
@@ -8,6 +8,7 @@ from helpers.screen.boards import Watched, alone
 from helpers.screen.hunting import MS
 
 from playground.runs.scenarios.scenario import load
+from tui.dashboard.request_strip import ACTION
 
 WIDTHS = (26, 33, 40, 67)
 
@@ -27,18 +28,31 @@ def test_requests_that_wait_are_counted_before_any_has_failed():
         assert all(f"{overdue} pending" in border(board, width) for width in WIDTHS)
 
 
-def test_the_worst_sign_is_explained_once_wherever_the_strip_ends():
+def test_an_outage_stays_visible_as_a_dip_with_the_time_span_and_the_last_action_at_any_width():
     with alone("raft") as board:
         board.do("kill leader", then=1_000 * MS)
         for _ in range(12):
             board.do(then=300 * MS)
-            assert [border(board, width).count("⊠ down") for width in WIDTHS] == [1] * len(WIDTHS)
+            seconds = max(4, board.run.now // (1_000 * MS) + 1)
+            for text in (border(board, width) for width in WIDTHS):
+                assert "▂" in text
+                assert text.count(ACTION) == 1
+                assert f"0–{seconds} s" in text
 
 
-def test_no_sign_reaches_the_row_below():
+def test_no_failures_are_not_claimed_during_an_outage():
     with alone("raft") as board:
-        board.do("kill leader", then=1_000 * MS)
-        assert not re.search("[▁-█░_]", border(board, 67))
+        assert ": 0 failed" in border(board, 67)
+        board.do("kill n1 n2 n3")
+        for _ in range(10):
+            board.do(then=100 * MS)
+            assert not any(" 0 failed" in border(board, width) for width in WIDTHS)
+
+
+def test_the_strip_dips_while_consumers_are_stalled():
+    with alone("broker") as board:
+        board.do("pause c1 c2", then=1_500 * MS)
+        assert re.findall("[▂▄▆]", board.text("broker", (67, 20)).splitlines()[-1])[-1] != "▆"
 
 
 @pytest.mark.slow

@@ -1,5 +1,6 @@
 """A scenario opens paused on its description, and stops on its result, with nothing clipped at 120x36."""
 
+import re
 from contextlib import closing
 from itertools import cycle
 
@@ -8,7 +9,8 @@ from helpers.screen.boards import LOOK, Watched
 from helpers.screen.pictures import SIZES, drawn, health_of
 from helpers.screen.piloting import answer, press, shown
 from helpers.tiers import cases
-from rich.cells import cell_len
+from msgspec.structs import replace
+from rich.cells import cell_len, set_cell_size
 from textual.geometry import Size
 
 from playground.debug.travel.sharing import recorded
@@ -23,6 +25,7 @@ from tui.dashboard.about import _background, _entries, description_of
 from tui.dashboard.board import Board, paint_part, service_in
 from tui.dashboard.regions import regions
 from tui.dashboard.telling import choose_telling
+from tui.dashboard.tile_line import has_loss_badge
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
 from tui.input.keys import KEYS
@@ -58,11 +61,22 @@ def parts(board):
     placed = regions(*SIZE, board.view)
     board.view.rows_read = 0
     texts = {name: paint_part(name, picture, region.size, LOOK).page.plain() for name, region in placed.items()}
-    rows = texts[layout.STORY].splitlines()
-    while "PgDn" in rows[-1]:
+    pane = placed[layout.PANE]
+    rows = texts[layout.PANE].splitlines()
+    border = rows[0]
+    while "PgDn" in border:
         board.view.rows_read += 1
-        rows[-1:] = board.text(layout.STORY, placed[layout.STORY].size).splitlines()[-2:]
+        border, *_, last, bottom = board.text(layout.PANE, pane.size).splitlines()
+        rows[-1:] = last, bottom
+    if board.view.telling == layout.OPENING:  # The steps stand in the pane's right half.
+        rows = [set_cell_size(row, pane.width // 2 + 1) for row in rows]
     return texts | {layout.STORY: "\n".join(rows)}
+
+
+def steps_tab(board, size):
+    """The tab with the scenario's steps, on a screen that is too narrow for anything beside them."""
+    board.view.description = "A scenario."
+    return board.tab(layout.ABOUT, size)
 
 
 def words(part):
@@ -108,14 +122,18 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
         assert conclusion.sentence.tone == "bad" or not scenario.expect.fails
         assert conclusion.sentence.tone != "good" or not conclusion.harm
         assert [each.text for each in conclusion.notes if not has_whole(seen[layout.STORY], each.text)] == []
-        assert "…" not in seen[layout.ABOUT] + seen[layout.STORY]
+        assert "…" not in seen[layout.STORY]
         tiles = {service_in(part, view): text for part, text in seen.items() if service_in(part, view)}
         assert tuple(tiles) == view.tiles
         for service, text in tiles.items():
             harm = conclusion.harm.get(service)
             picture = Board().take(run, view)
             response = picture.outcome(service).response
-            wordings = (picture.offered(service, response.offer), *picture.outcome(service).wordings)
+            outcome = picture.outcome(service)
+            if has_loss_badge(picture, service):
+                assert " lost" in text.splitlines()[0]
+                outcome = replace(outcome, harm="")
+            wordings = (picture.offered(service, response.offer), *outcome.wordings)
             assert any(has_whole(text, each) for each in wordings if each)
             totals = picture.totals(service)
             figures = conclusion.result.figures.get(service)
@@ -167,7 +185,8 @@ def test_lost_or_stale_data_is_never_green_also_without_a_result(name, service, 
         assert bool(told) == bool(harm)
         if harm:
             assert "✓" not in board.text(layout.HEADER, (120, 1)) + health_of(board.text(service, (60, 20)))
-            assert "!" in board.text(service, (120, 20)).splitlines()[-1]
+            assert re.search("[▂▄]", board.text(service, (120, 20)).splitlines()[-1])
+            assert harm in board.text(service, (120, 20))
 
 
 def steps_of(name, *commands):
@@ -201,30 +220,30 @@ def test_a_line_that_repeats_itself_does_not_scroll_the_others_away():
         assert [row.strip(" │").split()[-1] for row in rows] == ["27.", "28.", "29.", "Again."]
 
 
-def test_a_description_in_wide_characters_is_whole_and_a_narrow_screen_has_the_next_step_too():
+def test_a_description_in_wide_characters_is_whole_and_a_narrow_screen_has_the_first_step_too():
     story = "领导者崩溃之后，其余的服务器选出新的领导者。" * 6
     scenario = read_scenario(f'title = "t"\nstory = "{story}"\nsteps = "kill n1"', "t", "t.toml")
     with closing(Watched(run=scenario_run_for_viewer(scenario, 1, Pace(1.0)))) as board:
         board.view.description = description_of(scenario)
         seen = board.whole((80, 23))
         assert story in "".join(each for each in seen if each in story)
-        assert "Kill n1." in seen
+        assert "killed n1" in seen
 
 
 def test_a_description_of_one_line_is_shown_on_a_narrow_screen():
     scenario = read_scenario('title = "My outage"\nsteps = "kill n1"', "t", "t.toml")
     with closing(Watched(run=scenario_run_for_viewer(scenario, 1, Pace(1.0)))) as board:
         board.view.description = description_of(scenario)
-        assert "│ My outage " in board.whole((80, 23))
+        assert "\n My outage\n" in re.sub(" +\n", "\n", board.whole((80, 23)))
 
 
 def test_a_story_of_two_rows_wraps_a_long_sentence_or_answer():
     long = "This sentence is too long for one row of a narrow terminal, so it needs a second one."
     with closing(Watched(Spec())) as board:
         board.run.monitor.tell(Line(board.run.now, "raft", long))
-        assert board.text(layout.STORY, (80, 2)).split()[-17:] == long.split()[-17:]
+        assert board.tab(layout.STORY, (80, 3)).split()[-17:] == long.split()[-17:]
         board.view.message = long.upper()
-        assert board.text(layout.STORY, (80, 2)).split() == long.upper().split()
+        assert board.text(layout.PROMPT, (80, 2)).split() == long.upper().split()
 
 
 def test_a_step_shows_the_answer_to_its_request_and_no_tick_if_there_was_none():
@@ -233,7 +252,7 @@ def test_a_step_shows_the_answer_to_its_request_and_no_tick_if_there_was_none():
         Watched(run=scenario_run(read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t"), 1, Pace(1.0)))
     ) as board:
         board.do(then=8_000_000)
-        rows = [" ".join(each.strip(" │").split()) for each in board.text(layout.ABOUT, (80, 12)).splitlines()]
+        rows = [" ".join(each.strip(" │").split()) for each in steps_tab(board, (80, 12)).splitlines()]
         assert {"✓ 1 A client writes x = 7: ok.", "✓ 2 A client reads x: 7."} <= set(rows)
         assert any(each.startswith("! 4 A client writes x = 8: ") for each in rows)
 
@@ -241,7 +260,7 @@ def test_a_step_shows_the_answer_to_its_request_and_no_tick_if_there_was_none():
 def test_what_a_step_has_waited_for_stands_above_the_next_step():
     with closing(Watched(run=scenario_run_for_viewer(load("primary-backup-lost-write"), 1, Pace(UNLIMITED)))) as board:
         play(board.run)
-        text = board.text(layout.ABOUT, (120, 20))
+        text = steps_tab(board, (99, 20))
         assert text.index("Kill n1") < text.index("takes over") < text.index("reads x")
 
 
@@ -249,7 +268,7 @@ def test_a_long_list_of_steps_opens_at_its_first_and_counts_the_hidden_ones():
     steps = "wait 1s\nkill n1\nwait 1s\nrestart n1\n" * 5
     scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
     with closing(Watched(run=scenario_run_for_viewer(scenario, 1, Pace(1.0), from_zero=True))) as board:
-        text = board.text(layout.ABOUT, (60, 6))
+        text = steps_tab(board, (80, 5))
         assert "1  Kill n1." in text
         assert "6 more steps" in text
 
@@ -278,8 +297,8 @@ def test_a_shared_run_opens_on_its_result_although_a_client_still_waits():
         texts = parts(board)
         assert "✓" in texts[layout.HEADER]
         assert "degraded" not in texts[layout.HEADER]
-        assert " result " in texts[layout.STORY]
-        assert layout.ABOUT not in texts
+        assert " Result " in texts[layout.STORY]
+        assert layout.ABOUT not in board.view.tabs
 
 
 @pytest.mark.slow
@@ -298,7 +317,9 @@ def test_past_its_end_a_scenario_says_where_its_result_is():
         play(board.run)
         end = board.run.now
         board.do(then=1_000)
-        assert f'"go {end / 1e6:.6f}s" shows its result' in board.text(layout.ABOUT, (120, 1))
+        board.view.description = "A scenario."
+        board.view.keys = {key.action: key.shown for key in KEYS}
+        assert f'"go {end / 1e6:.6f}s" shows its result' in board.text(layout.PROMPT, (120, 1))
 
 
 def test_the_steps_say_when_the_load_ends_and_give_no_rate_for_a_closed_loop():
@@ -334,7 +355,7 @@ def test_no_step_gets_the_outcome_of_a_fault_that_it_undoes_in_the_same_instant(
     with closing(Watched(run=scenario_run(scenario, 1, Pace(1.0)))) as board:
         board.do(then=1_100_000)
         assert any("a majority again" in each.text and each.is_outcome for each in board.run.monitor.story)
-        assert "again" not in board.text(layout.ABOUT, (120, 20))
+        assert "again" not in steps_tab(board, (99, 20))
 
 
 def test_no_step_gets_the_outcome_of_a_fault_of_the_users():
@@ -343,7 +364,7 @@ def test_no_step_gets_the_outcome_of_a_fault_of_the_users():
         board.do(then=1_100_000)
         board.do("kill leader(raft)", then=1_000_000)
         assert any("wins term 2" in each.text for each in board.run.monitor.story)
-        assert "wins term 2" not in board.text(layout.ABOUT, (120, 20))
+        assert "wins term 2" not in steps_tab(board, (99, 20))
 
 
 def test_a_paused_client_is_answered_after_the_step_that_resumes_it():
@@ -359,7 +380,7 @@ def test_a_wait_shows_its_limit_and_a_tick_claims_only_that_a_loop_or_a_trigger_
     scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
     with closing(Watched(run=scenario_run(scenario, 1, Pace(1.0)))) as board:
         board.do(then=1_000)
-        text = board.text(layout.ABOUT, (120, 20))
+        text = steps_tab(board, (99, 20))
         for each in ("✓ 1  Start a loop: every 1 s", "✓ 2  Set a trigger: as soon as", "n1 is down, for at most 3 s."):
             assert each in text
 

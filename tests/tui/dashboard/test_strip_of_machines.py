@@ -123,7 +123,7 @@ def test_clients_are_counted_until_it_matters_which_is_which(board):
 
 @pytest.mark.slow
 async def test_a_drag_draws_its_line_and_a_click_on_a_broken_link_heals_it():
-    async with opened() as (app, pilot):
+    async with opened(size=(120, 50)) as (app, pilot):
         await press(pilot, "escape")
         part = app.main.view.parts[layout.MACHINES]
         places = {each.value: (each.x + 1, each.y) for each in part.marks.targets}

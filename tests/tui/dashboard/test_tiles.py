@@ -363,7 +363,7 @@ def test_another_fault_does_not_hide_that_a_service_has_lost_data(board):
     board.run.monitor.services["raft"].harm.lost = 1
     board.do("kill follower(raft)")
     text = board.text("raft", (120, 30))
-    assert (health_of(text), "1 acknowledged write lost" in text) == ("✕", True)
+    assert (health_of(text), "1 acknowledged write lost" in text.splitlines()[0]) == ("!", True)
     assert re.search(r"leads term 1, without n\d", text)
 
 

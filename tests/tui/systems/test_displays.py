@@ -148,7 +148,7 @@ async def test_the_widget_of_an_earlier_release_is_drawn_inside_the_tile(size, t
     monkeypatch.syspath_prepend(tmp_path)
     async with opened(size) as (app, pilot):
         tile = app.main.view.parts["tile-0"]
-        assert all(words in tile.plain for words in ("all terms", "5 up", "n4 is at T1", " requests "))
+        assert all(words in tile.plain for words in ("all terms", "5 up", "n4 is at T1", "0–4 s"))
         assert health_of(tile.plain) == "✓"
         assert tile.plain.count("╭") == 1, "It has one border."
         y, row = next((y, row) for y, row in enumerate(tile.plain.splitlines()) if "n4 is at" in row)

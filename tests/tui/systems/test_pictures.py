@@ -264,7 +264,7 @@ def test_a_topic_is_still_shown_while_the_brokers_restart(board):
     assert text_of(board, "broker", TILE).count("no leader") == 6
     assert all(word not in text_of(board, "broker") for word in ("♛", "leads p"))
     assert re.search("… (all 6|6 of 6) ", board.text("broker"))
-    assert " served" not in board.text("broker")
+    assert " served" not in board.text("broker").rpartition("\n")[0]
 
 
 @pytest.mark.slow

@@ -46,7 +46,7 @@ def test_a_picture_of_any_size_has_the_remarks_and_the_messages_of_a_walk(kind):
 HIDDEN = {
     "raft": {
         "terms": r"\bterm\b", "timers": "━", "logs": "index", "commit": "commit|┃", "match": "match|next",
-        "notes": "store", "captions": " leads", "status": "clients|healthy|✓ Raft", "story": "what happened",
+        "notes": "store", "captions": " leads", "status": "clients|healthy|✓ Raft", "story": "What happened",
     },
     "paxos": {"terms": "ballot|promised", "logs": "slot", "commit": "chosen"},
     "keeper": {

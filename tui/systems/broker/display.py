@@ -5,6 +5,9 @@ from __future__ import annotations
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.view import BrokerView
 from algorithms.machine import Ok, Record
+from playground.runs.commands.add_and_remove_nodes import removed_nodes
+from playground.session.session import Session
+from playground.systems.broker.language.welcome import farewell
 from playground.systems.broker.state.service import BrokerState
 from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.what_if import questions
@@ -44,6 +47,13 @@ def short_names(state: BrokerState) -> dict[str, str]:
     return {name: state.names([key]) for key in keys for name in (str(key), place(key))}
 
 
+def former_members(session: Session, service: str) -> list[str]:
+    """Return the removed nodes whose replicas have all been reassigned to other brokers."""
+    removed = removed_nodes(session)
+    plans = {node: farewell(session.world, service, node, removed) for node in removed}
+    return [node for node, plan in plans.items() if plan is not None and not (plan.commands or plan.remains)]
+
+
 DISPLAY = Display(
     name="broker",
     help="Producers write to a topic, which is split into logs called partitions. Each row shows a partition's "
@@ -53,6 +63,7 @@ DISPLAY = Display(
     picture=draw_tile,
     messages=MESSAGES,
     outcome=outcome,
+    former_members=former_members,
     questions=questions,
     caption=caption,
     inspect=inspect,

@@ -7,7 +7,7 @@ from nodes.world import World
 from tui.systems.display import Display
 from tui.systems.paxos.messages import MESSAGES
 from tui.systems.paxos.tile import draw_tile
-from tui.systems.replicated import change_voters, heir
+from tui.systems.replicated import change_voters, former_voters, heir
 
 
 def transfer(world: World, service: str, node: str, clients: tuple[str, ...]) -> str:
@@ -24,6 +24,7 @@ DISPLAY = Display(
     picture=draw_tile,
     messages=MESSAGES,
     actions={"elect": transfer, "voter": change_voters},
+    former_members=former_voters,
     details={rules.PRE_PREPARE.id: "pre-votes", rules.ANSWER_PRE_PREPARE.id: "pre-votes"},
     main_fields=("role", "leader", "promised", "ballot", "last_slot", "commit_index", "store"),
 )

@@ -10,7 +10,7 @@ from tui.systems.display import Display
 from tui.systems.raft.messages import MESSAGES
 from tui.systems.raft.tile import draw_tile
 from tui.systems.raft.what_if import questions
-from tui.systems.replicated import change_voters, heir
+from tui.systems.replicated import change_voters, former_voters, heir
 
 
 def transfer(world: World, service: str, node: str, clients: tuple[str, ...]) -> str:
@@ -33,6 +33,7 @@ DISPLAY = Display(
     messages=MESSAGES,
     alias=alias,
     actions={"elect": transfer, "voter": change_voters},
+    former_members=former_voters,
     details={rules.PRE_VOTE.id: "pre-votes", rules.ANSWER_PRE_VOTE.id: "pre-votes"},
     questions=questions,
     main_fields=("role", "current_term", "leader", "voted_for", "last_index", "commit_index", "peers", "store"),

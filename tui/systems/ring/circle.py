@@ -24,7 +24,7 @@ from tui.systems.ring.bars import color_of
 from tui.systems.ring.key_walk import draw_walk
 from tui.systems.ring.move import LANDING, Move, cut_off_in
 from tui.systems.ring.spread import Spread, circle_of
-from tui.systems.ring.token_names import Token, are_crowded, draw_ticks, draw_tokens
+from tui.systems.ring.token_names import Token, are_crowded, draw_tokens
 from tui.systems.ring.values import KeyFace, marks_for
 from tui.tiles.band import FAINT, HATCHED, SOLID, Arc, Oval, cells_of, draw_band, draw_clockwise, striped
 from tui.tiles.labels import LONGEST, Labels
@@ -141,23 +141,24 @@ class RingPicture:
 
         if self._key is not None and oval.down >= SMALL:
             draw_walk(labels, oval, self._key, shape.keys is not Keys.NAMES, self._is_plain)
-        if shape.is_bare and not canvas.look.monochrome:
-            if oval.down >= SMALL and not is_crowded:
-                draw_ticks(labels, oval, tokens)
-        elif not (spread.is_striped or marks):
+        has_names = canvas.look.monochrome or not shape.is_bare
+        if has_names and not (spread.is_striped or marks):
             keys_need_the_outside = shape.keys is Keys.NAMES and oval.down < 10
             draw_tokens(labels, oval, tokens, self._scene.moment.servers, shape.is_bare or keys_need_the_outside)
         if shape.keys is Keys.NAMES:
             self._name_keys(labels)
         elif shape.keys is Keys.DOTS:
             self._dot_keys(labels)
-        draw_clockwise(labels, oval, self._arrow())
+        if arrow := self._arrow():
+            draw_clockwise(labels, oval, arrow)
         return labels
 
     def _arrow(self) -> str:
         if self._spread.has_few_keys and self._is_plain:  # The lesson's boxes give the hashes as numbers.
             return "0 →"
-        return "clockwise →" if self._oval.across >= 15 and not self._shape.is_bare else "→"
+        if self._oval.across >= 15 and not self._shape.is_bare:
+            return "clockwise →"
+        return "→" if self._scene.moment.aim.is_staged else ""  # Only a lesson explains an arrow without its word.
 
     # ------------------------------------------------------------ arcs and tokens
 

@@ -6,10 +6,12 @@ from algorithms.machine import Record, counted
 from algorithms.ring.commands import FileFound
 from algorithms.ring.view import RingView
 from nodes.world import World
+from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.session.language.names import next_name
+from playground.session.session import Session
 from playground.systems.ring.lookup import table
 from tui.input.key_commands import CannotNow
-from tui.systems.display import NOTHING, Display, Inspection
+from tui.systems.display import NOTHING, Display, Inspection, initial_members
 from tui.systems.ring.messages import MESSAGES
 from tui.systems.ring.tile import draw_tile
 from tui.systems.ring.what_if import questions
@@ -32,6 +34,15 @@ def remove_node(world: World, service: str, node: str, clients: tuple[str, ...])
     if not world.node(node).up:
         raise CannotNow(f"{node} is down and not in the ring; press x to restart it first")
     return f"add node {node}"
+
+
+def former_members(session: Session, service: str) -> list[str]:
+    """Return the initial members and the removed nodes that are not in the ring once its current move is over."""
+    ring = table(session.world, service)
+    if ring is None or not ring.goal:
+        return []
+    members = {member.name for member in ring.goal}
+    return [name for name in (*initial_members(session, service), *removed_nodes(session)) if name not in members]
 
 
 def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
@@ -60,6 +71,7 @@ DISPLAY = Display(
     inspect=inspect,
     outcome=outcome,
     actions={"grow": add_node, "shrink": remove_node},
+    former_members=former_members,
     questions=questions,
     main_fields=("neighbours", "hints", "moving", "reads", "writes", "ring"),
 )

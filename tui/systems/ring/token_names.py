@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import islice, product
+from itertools import product
 from math import remainder
 from typing import NamedTuple
 
@@ -57,16 +57,6 @@ def draw_tokens(labels: Labels, oval: Oval, tokens: Sequence[Token], servers: Se
             point = _on_the_band(labels, oval, token, drawn)
         if point is not None:
             drawn[token.place] = point
-
-
-def draw_ticks(labels: Labels, oval: Oval, tokens: Sequence[Token]) -> None:
-    """Draw the ticks alone, for a ring that has no room for names."""
-    canvas = labels.canvas
-    for token in tokens:
-        color = canvas.colors.vermilion if token.trouble else canvas.color_of(token.node)
-        for x, y, _ in islice(_ticks(labels, oval, token.place), 1):
-            canvas.text(x, y, _tick_at(token.place), color)
-            canvas.explain("│", color, MEANINGS[""])
 
 
 def _tick_at(place: float) -> str:

@@ -334,11 +334,11 @@ def test_a_change_that_got_a_new_goal_on_its_way_ends_without_a_count():
     with watched(transfer_rate=80) as board:
         board.do("remove node n1", then=50 * MS)
         board.do("remove node n2", then=12_000 * MS)
-        assert "The store now has 3 nodes." in board.whole((200, 50))
+        assert "The store now has 3 nodes." in board.text("story", (300, 20))
         said = [text_of(board, "ring"), *(line.text for line in board.run.monitor.story)]
         assert not re.search("moved|made|copied", " ".join(said))
         board.do("add node n6", then=12_000 * MS)
-        assert "copies were made" in board.whole((200, 50))
+        assert "copies were made" in board.text("story", (300, 20))
 
 
 @pytest.mark.slow
@@ -368,7 +368,7 @@ def test_an_overwrite_counts_as_a_loss_only_if_it_updates_an_older_value():
             board.do(line, then=100 * MS)
         assert table_of(board).totals["ring"]["lost"] == 0
         board.do(f"put x 3 on {one}", then=300 * MS)
-        assert "whose writer had not seen the other" in board.whole((200, 50))
+        assert "whose writer had not seen the other" in board.text("story", (300, 20))
 
 
 @pytest.mark.slow

@@ -224,7 +224,8 @@ def test_a_calm_ring_has_its_nodes_its_counts_and_a_write_that_moves():
             assert set(re.findall(r"[a-z]\w*", text)) <= {*keys_of(board), "keys", "copies", "each", "write"}
             places.add(text.find("•"))
         assert len(places) > 5
-        assert all(words in text for words in ("240 keys", "3 copies each", "→")), text
+        assert all(words in text for words in ("240 keys", "3 copies each")), text
+        assert "→" not in text, "An arrow without a word would need a legend."
         board.view.chosen = {"ring": "k7"}
         assert all(words in film.text(USUAL) for words in ("1st", "k7 walks"))
 
