@@ -126,3 +126,15 @@ async def test_a_partition_without_a_leader_is_unavailable_and_not_empty(hidden)
         assert (reader.picture.count("empty"), "unavailable" in reader.picture) == (1, False)
         await reader.type("kill n1")
         assert ("empty" in reader.picture, "unavailable" in reader.picture) == (False, True)
+
+
+@pytest.mark.slow
+async def test_a_short_client_panel_has_no_explanation_that_is_cut_off():
+    writes = "".join(f"put seat {number}\nwait 100ms\n" for number in range(4))
+    setup = f"wait 1s\n{writes}kill n1 n2 n3\nput seat 9 refused\nwait 5s"
+    async with reading(
+        written(f"```setup\n{setup}\n```\n```show\nbelow clients seat\n```\nLook.\n"), SIZES[0]
+    ) as reader:
+        rows = [strip.text.rstrip() for strip in reader.screen._compositor.render_strips()]
+        assert any("seat=9" in row for row in rows)
+        assert [row for row in rows if row.endswith("…")] == []

@@ -23,6 +23,8 @@ from tui.live.live import LiveRun
 
 MOST_ACTIONS = 4
 """The most rows for actions in the impact table. It collapses older ones."""
+MOST_REQUESTS = 4
+"""The most rows for requests in a short client panel. It would fill one more row with half an explanation."""
 PANEL_BORDERS = 2
 FULL_PANEL = 10
 """The rows of a client panel that also has the replicas and explanations."""
@@ -44,7 +46,7 @@ def pane_rows(pane: LowerPane, run: LiveRun, view: Viewpoint, room: int) -> int:
     if pane.name == "impact" and (actions := count_rows(run)):
         wanted = layout.COSTS_FRAME + min(actions, MOST_ACTIONS)
     elif pane.name == "clients" and (requests := view.client_panel.responses(run).rows(view.cost_table_services)):
-        wanted = FULL_PANEL if room >= FULL_PANEL else PANEL_BORDERS + len(requests)
+        wanted = FULL_PANEL if room >= FULL_PANEL else PANEL_BORDERS + min(len(requests), MOST_REQUESTS)
     return min(wanted, room) if room >= SMALLEST_PANE else 0
 
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
+from itertools import chain
 
 from msgspec import Struct, field
 from msgspec.structs import replace
@@ -358,8 +359,9 @@ def _instead_of_otherwise(before: Value, after: Value) -> str:
 
 def _values_in(conditions: list[Condition], scene: Scene) -> str:
     """Return a clause with the current value of each function that the conditions call; empty if none has one."""
+    calls = chain.from_iterable(map(calls_in, conditions))
     values = []
-    for call in dict.fromkeys(call for condition in conditions for call in calls_in(condition)):
+    for call in dict.fromkeys(calls):
         with suppress(BadInput):  # `_is_answerable` reports that.
             values.append(explain(call, scene.session, named(scene.names)))
     return f"; here {', '.join(values)}" if values else ""

@@ -200,7 +200,8 @@ class Experiment:
                 yield self._say("got-value", key, self._listed(servers), value)
                 continue
             # A restarted server has no value until it has replayed its log, but it has lost nothing.
-            if stayed_up := [name for name in servers if self._before.nodes.get(name) != "down"]:
+            stayed_up = [name for name in servers if self._before.nodes.get(name) != "down"]
+            if stayed_up:
                 yield self._say("lost-value", key, self._listed(stayed_up))
 
     def _moves(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
