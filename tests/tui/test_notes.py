@@ -9,6 +9,7 @@ from helpers.tiers import cases
 
 from playground.debug.travel.as_script import as_script
 from playground.debug.travel.branches import Caption
+from playground.debug.travel.links import script_in
 from playground.runs.playing.run import Run, played
 from playground.runs.scenarios.scenario import read_file
 from playground.runs.scenarios.script_comments import commentary_of
@@ -17,6 +18,7 @@ from playground.session.session import Session
 from playground.session.spec import Spec, service_of
 from playground.session.variation import varied
 from playground.teaching.walkthroughs import walkthrough_of
+from playground.teaching.walkthroughs.linked import linked_walkthrough
 from playground.teaching.walkthroughs.stops import stops_at
 
 TEXTS = ("The leader is down.", "kill n1", "exit: 0", "TODO", "> quoted", "...", "# a", "tiles: ring", '"a" or "b"')
@@ -132,3 +134,13 @@ def test_the_walkthrough_has_the_tiles_that_were_visible(seen):
     session.run_until(700_000)
     walkthrough = walkthrough_of(as_script(session.recording(), seen))
     assert {page.focus.tiles for page in walkthrough.lesson.pages} == {seen}
+
+
+@pytest.mark.slow
+async def test_share_copies_a_link_to_the_walkthrough_of_a_run_with_notes():
+    async with opened(spec=small_cluster()) as (app, _):
+        answer(app, "note Only this.")
+        answer(app, "share")
+        link = app.clipboard.removeprefix("playground learn ").strip('"')
+    pages = linked_walkthrough(script_in(link)).lesson.pages
+    assert pages[1].captions[0][0].text == "Only this."

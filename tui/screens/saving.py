@@ -102,8 +102,7 @@ class Saving:
             file = as_argument(script.path)
             words = f"saved: playground run {file}"
             if script.captions:
-                words = f"saved: playground learn {file} plays it as a walkthrough"
-                words += f" with {counted(len(script.captions), 'note')}"
+                words = f"saved with {counted(len(script.captions), 'note')}; to play it: playground learn {file}"
             elif script.is_walkthrough:
                 words += ', or "learn" for a walkthrough'
             if omitted := notes.difference(script.captions):
@@ -111,7 +110,10 @@ class Saving:
                 words += f"; omitted {counted(len(omitted), 'note')} ({reason})"
             if recording:
                 words += f" (its recording: {recording})"
-            return saved(script.path, words)
+            words = saved(script.path, words)
+            if IN_BROWSER and script.captions:
+                words += " The button Share copies a link to its walkthrough."
+            return words
 
         self._scripts.append(Job(work))
         return self._controls.jobs.meanwhile("saving ...", self._scripts[-1], tell)

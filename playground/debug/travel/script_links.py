@@ -180,4 +180,4 @@ def _reject_outside_world(scenario: Scenario) -> None:
         for command in commands_in(line.step):
             if reads_a_file(command):
                 place = f"{scenario.where}, line {line.number}"
-                raise BadInput(f'{place}: a link may not read files, but "{brief(write(command))}" does')
+                raise BadInput(f"{place}: a link may not read files, as this step does: {brief(write(command))}")

@@ -104,12 +104,13 @@ def walkthrough_of(
     ending = [*result_slides(report)]
     if variants:
         ending.append(comparison_slide(variants, seed))
+    panes = PaneChooser(run, result.background, tiles_in(text))
     drafts = [
-        PageDraft(_first_position(run, stops), _introduction(commentary, run, own_settings, designs)),
+        PageDraft(_first_position(run, stops), _introduction(commentary, run, panes.tiles, own_settings, designs)),
         *(PageDraft(stop.position, ((Passage("plain", stop.text),),), stop.line) for stop in stops),
         PageDraft(end_of(run), tuple(ending)),
     ]
-    first_page, *other_pages = pages_of(drafts, run, PaneChooser(run, result.background, tiles_in(text)))
+    first_page, *other_pages = pages_of(drafts, run, panes)
     warm_up = Line(0, Wait(drafts[0].position.at))
     first_page = replace(first_page, setup=setup, preparation=(warm_up,))
 
@@ -144,14 +145,16 @@ def _first_position(run: Run, stops: Sequence[Stop]) -> Position:
 
 
 def _introduction(
-    commentary: Commentary, run: Run, settings: Sequence[str], designs: Sequence[Design]
+    commentary: Commentary, run: Run, tiles: Sequence[str], settings: Sequence[str], designs: Sequence[Design]
 ) -> tuple[tuple[Passage, ...], ...]:
     """Return the first slides: the script's own introduction, and the settings that differ from the script's."""
     paragraphs = list(commentary.introduction)
     if not paragraphs:
         spec = run.scenario.spec
-        services = join_with_and([service.name for service in spec.services])
-        paragraphs.append(f"The cluster runs {services} on {counted(len(spec.nodes), 'server')}.")
+        sentence = f"The cluster runs {join_with_and(list(tiles))} on {counted(len(spec.nodes), 'server')}"
+        if hidden := len(spec.services) - len(tiles):
+            sentence += f", and {counted(hidden, 'other service')} without a tile"
+        paragraphs.append(f"{sentence}.")
 
     if settings:
         paragraphs.append(f"This walkthrough plays the run with {format_for_title(settings)}.")

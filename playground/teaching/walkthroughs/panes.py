@@ -17,8 +17,8 @@ class PaneChooser:
     def __init__(self, run: Run, background: Collection[str], requested: Sequence[str] = ()) -> None:
         self._run = run
         services = [service.name for service in run.scenario.spec.services]
-        self._tiles = tuple(name for name in requested if name in services) or _tiles_of(run, background)
-        self.panel_requests = _panel_requests(run, self._tiles)
+        self.tiles = tuple(name for name in requested if name in services) or _tiles_of(run, background)
+        self.panel_requests = _panel_requests(run, self.tiles)
         """The ids of the requests whose responses the client panel shows."""
 
         request_ids = run.session.answers.ids_by_place()
@@ -37,9 +37,9 @@ class PaneChooser:
         """
         latest = max((place for place in self._panes if place < position.commands), default=None)
         below = LowerPane() if latest is None else self._panes[latest]
-        pane = "overview" if len(self._tiles) > 1 else ""
+        pane = "overview" if len(self.tiles) > 1 else ""
         follows = any(step.number == position.commands < end.commands for step in self._run.script.followed.values())
-        return Focus(pane=pane, tiles=self._tiles, below=below, hidden=("steps",), follows=follows)
+        return Focus(pane=pane, tiles=self.tiles, below=below, hidden=("steps",), follows=follows)
 
 
 def _tiles_of(run: Run, background: Collection[str]) -> tuple[str, ...]:

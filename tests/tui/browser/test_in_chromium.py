@@ -8,6 +8,7 @@ import json
 import pytest
 
 from playground.debug.stored.saving import origin_of
+from playground.debug.travel.script_links import pack
 from playground.debug.travel.sharing import as_line, named, read_stored, recorded
 
 SMALL = {"width": 840, "height": 540}
@@ -81,6 +82,18 @@ def download_the_record(page):
     assert json.loads(page.downloaded("mine-record.json").read_text())["done"]
 
 
+def open_a_link_to_a_walkthrough(page):
+    script = 'set services=["raft"]\nset nodes=3\n# <b>The leader</b> crashes.\nkill leader\nwait 10ms\n'
+    fragment = f"script={pack(script, 'demo.chaos')}"
+    page.reload(fragment)
+    page.until("The cluster runs raft")
+    page.press("Enter")
+    page.until("<b>The leader</b> crashes")
+    page.click("share")
+    page.until("The link opens this walkthrough")
+    assert page.browser.value("location.hash") == f"#{fragment}"
+
+
 @pytest.mark.slow
 def test_the_tour_a_lesson_a_reload_and_a_shared_run(page):
     take_the_tour(page)
@@ -89,3 +102,4 @@ def test_the_tour_a_lesson_a_reload_and_a_shared_run(page):
     reload_with_a_shared_run(page)
     download_the_record(page)
     practise(page, streak=1)
+    open_a_link_to_a_walkthrough(page)
