@@ -95,6 +95,7 @@ def confined() -> Iterator[Budget]:
 
 def check_system(kind: str) -> None:
     """Raise Rejected if a confined script may not use this system. Call it before loading the system."""
+    check_budget()  # Settings are read many times for a comparison or an error message, before any run starts.
     if BUDGET.get() is not None and kind not in SYSTEMS:
         reason = f'a link may not start programs or load code, so it cannot use the system "{brief(kind)}"'
         raise Rejected(f"{reason}; valid systems: {', '.join(SYSTEMS)}")
