@@ -1,7 +1,7 @@
 """Confines a script from a stranger: it gets only simulated systems, no files, and a budget for its work.
 
-Parse and run such a script inside `confined`. The checks sit where a system is loaded, a file is read and a world runs,
-so they also cover the further runs of a comparison or a report.
+Parse and run such a script inside `confined`. The checks sit where a system is loaded (`catalogue.check_system`), a file
+is read and a world runs, so they also cover the further runs of a comparison or a report.
 """
 
 from __future__ import annotations
@@ -14,12 +14,8 @@ from contextvars import ContextVar
 from algorithms.units import SECOND
 from playground.io.browser import IN_BROWSER
 from playground.io.errors import BadInput
-from playground.io.escaping import brief
 from playground.io.limits import size
 from playground.io.memory import peak_memory
-
-SYSTEMS = ("raft", "ring", "paxos", "synod", "broker", "keeper", "primary_backup", "balancer", "two_phase")
-"""The systems whose settings name neither files nor code. Any other, and every plug-in, is rejected."""
 
 MOST_EVENTS = 1_000_000
 """The turns, lost packets and faults of all runs together."""
@@ -91,14 +87,6 @@ def confined() -> Iterator[Budget]:
         raise BadInput(str(reason)) from None
     finally:
         BUDGET.reset(token)
-
-
-def check_system(kind: str) -> None:
-    """Raise Rejected if a confined script may not use this system. Call it before loading the system."""
-    check_budget()  # Settings are read many times for a comparison or an error message, before any run starts.
-    if BUDGET.get() is not None and kind not in SYSTEMS:
-        reason = f'a link may not start programs or load code, so it cannot use the system "{brief(kind)}"'
-        raise Rejected(f"{reason}; valid systems: {', '.join(SYSTEMS)}")
 
 
 def check_budget() -> bool:

@@ -20,7 +20,8 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, cast, runtime_checkable
 
 from playground.io.errors import BadInput, nearest
-from playground.session.untrusted import BUDGET
+from playground.io.escaping import brief
+from playground.session.untrusted import BUDGET, Rejected, check_budget
 
 if TYPE_CHECKING:
     from importlib.metadata import EntryPoint
@@ -56,6 +57,8 @@ FOR_LESSONS = ("two_phase",)
 """The systems that have only what a lesson needs. Lists of systems leave them out."""
 IN_PROCESSES = (*HOSTS, "redis_server")
 """The systems that start processes, which a browser cannot."""
+FOR_LINKS = ("raft", "ring", "paxos", "synod", "broker", "keeper", "primary_backup", "balancer", "two_phase")
+"""The systems that a stranger's script may use. Their settings name neither files nor code."""
 PROGRAM = "program"
 """The kind of service that runs unchanged Python programs."""
 OWN_CODE = "maelstrom"
@@ -196,6 +199,14 @@ def in_use(name: str) -> Installed:
         _JOINED[package_of(name)] = system.requests.language(name)
         _language_changed()
     return system
+
+
+def check_system(kind: str) -> None:
+    """Raise Rejected if a confined script may not use this system. Call it before reading the system's settings."""
+    check_budget()  # Settings are read many times for a comparison or an error message, before any run starts.
+    if BUDGET.get() is not None and kind not in FOR_LINKS:
+        reason = f'a link may not start programs or load code, so it cannot use the system "{brief(kind)}"'
+        raise Rejected(f"{reason}; valid systems: {', '.join(FOR_LINKS)}")
 
 
 def module_of(system: str, part: str) -> str:

@@ -50,6 +50,17 @@ def _own_folder(tmp_path, monkeypatch):
     Path("demo.chaos").write_text(DEMO)
 
 
+@pytest.fixture
+def plugin_trace(tmp_path, monkeypatch):
+    """Install a plug-in called "planted", and return the file that importing it creates."""
+    trace = tmp_path / "imported"
+    (tmp_path / "planted_system.py").write_text(f"open({str(trace)!r}, 'w').close()\nraise ImportError")
+    monkeypatch.syspath_prepend(tmp_path)
+    plugin = EntryPoint("planted", "planted_system:SYSTEM", catalogue.GROUP)
+    monkeypatch.setattr(catalogue, "_from_elsewhere", lambda: {"planted": plugin})
+    return trace
+
+
 def forged(content):
     """Pack any text or bytes, without the checks of the sender's side."""
     data = content if isinstance(content, bytes) else content.encode()
@@ -178,15 +189,19 @@ def test_a_confined_session_reads_no_file_whatever_gives_the_command(monkeypatch
         '#pinned {"settings":["services=[\\"KIND\\"]"]}',
     ],
 )
-def test_a_link_uses_no_system_with_code_even_if_programs_are_allowed(kind, header, monkeypatch):
+def test_a_link_uses_no_system_with_code_even_if_programs_are_allowed(kind, header, monkeypatch, plugin_trace):
     monkeypatch.setenv("PLAYGROUND_RUN_PROGRAMS", "1")
-    monkeypatch.syspath_prepend(Path.cwd())
-    Path("planted_system.py").write_text("open('imported', 'w').close()")
-    plugin = EntryPoint("planted", "planted_system:SYSTEM", catalogue.GROUP)
-    monkeypatch.setattr(catalogue, "_from_elsewhere", lambda: {"planted": plugin})
     with pytest.raises(BadInput, match="may not start programs"):
         linked_walkthrough(forged(f"{header.replace('KIND', kind)}\nheal"))
-    assert not Path("imported").exists()
+    assert not plugin_trace.exists()
+
+
+def test_a_confined_script_imports_no_plugin_even_for_a_hint(plugin_trace):
+    with untrusted.confined():
+        catalogue.plugins()
+    assert not plugin_trace.exists()
+    catalogue.plugins()
+    assert plugin_trace.exists()
 
 
 @pytest.mark.parametrize(
