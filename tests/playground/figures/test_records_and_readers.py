@@ -22,7 +22,8 @@ from playground.systems.broker.lookup import leading_replicas
 
 SMALL = 'set services=["broker"]\nset nodes=3\nset broker.client.process_time=0ms\n'
 RETENTION = "set broker.retention_time=1s\nset broker.segment_time=300ms\nkill c1 c2 for 4s\nwait 1s"
-LEAVE = "wait 1s\nremove consumer c1\nremove consumer c2\n"
+LEAVE = "set broker.client.revoke_time=0s\nwait 1s\nremove consumer c1\nremove consumer c2\n"
+"""The group is empty from 1 s on."""
 EXPIRY = f"set broker.offsets_retention=500ms\n{LEAVE}wait 3s\nadd consumer c1\nwait 1s"
 RATE = 20
 
