@@ -279,7 +279,8 @@ def settings_named() -> list[tuple[str, str, str]]:
 def test_every_setting_that_a_chapter_names_exists_and_takes_the_value() -> None:
     for system, setting, value in settings_named():
         servers, clients = system_of(system).settings, system_of(system).client_settings
-        assert setting in (*servers.__struct_fields__, *clients.__struct_fields__, system), f"{system}: {setting}"
+        known = (*servers.__struct_fields__, *clients.__struct_fields__, *system_of(system).machines.shorthands)
+        assert setting in (*known, system), f"{system}: {setting}"
         if value:
             table = system if setting in servers.__struct_fields__ else f"{system}.client"
             cluster = f"[cluster]\nservices = ['{system}']\n[cluster.{table}]\n{setting} = {value}\n"
