@@ -132,14 +132,8 @@ def _of_links(faults: Sequence[LinkFault], servers: Collection[str], hidden: Col
         subjects = [f"{name}'s links" for name in frozenset.intersection(*links)]
         subjects.append(f"{len(links)} links")
 
-    change = link_words(first) if len(links) == 1 else _in_plural(link_words(first))
+    change = link_words(first, is_plural=len(links) > 1)
     for subject in subjects:
         yield f"cut {subject}" if isinstance(first, Cut) else f"{subject} {change}"
     if template := SHORT_LINK_FAULTS.get(type(first)):
         yield from map(template.format, subjects)
-
-
-def _in_plural(predicate: str) -> str:
-    """Make a predicate such as "loses 50%" agree with several links. One such as "slower by 5 ms" has no verb."""
-    verb, space, rest = predicate.partition(" ")
-    return verb.removesuffix("s") + space + rest.replace("its ", "their ")

@@ -52,8 +52,10 @@ def values_of(fault: Fault, in_words: Callable[[int], str] = duration) -> dict[s
     return values | {"share": write_share(values.get("probability", 0))}
 
 
-def _short(fault: Fault) -> str:
-    return wording_of(fault).short.format_map(values_of(fault))
+def _short(fault: Fault, is_plural: bool = False) -> str:
+    wording = wording_of(fault)
+    template = wording.short_plural if is_plural and wording.short_plural else wording.short
+    return template.format_map(values_of(fault))
 
 
 def message_words(fault: MessageFault) -> str:
@@ -61,9 +63,11 @@ def message_words(fault: MessageFault) -> str:
     return _short(fault)
 
 
-def link_words(fault: LinkFault) -> str:
-    """What happens to the link, without its two ends."""
-    return f"{_short(fault.fault)}: {fault.kind}" if isinstance(fault, OfKind) else _short(fault)
+def link_words(fault: LinkFault, is_plural: bool = False) -> str:
+    """State what happens to the link, or to several with `is_plural`, without naming the ends."""
+    if isinstance(fault, OfKind):
+        return f"{_short(fault.fault, is_plural)}: {fault.kind}"
+    return _short(fault, is_plural)
 
 
 class LinkSet(NamedTuple):

@@ -30,6 +30,8 @@ class Wording(NamedTuple):
     """For the story and the console's answer, as something that the user did."""
     time: str = ""
     """The field that `{time}` puts into words, without its sign. It holds microseconds or a `Latency`."""
+    short_plural: str = ""
+    """The `short` text for several links, if it has a verb that must agree with them."""
 
 
 class Undo(NamedTuple):

@@ -22,9 +22,11 @@ def _slow(fault: faults.Slow) -> Wording:
 def _delay(fault: faults.Delay) -> Wording:
     if fault.latency is None:
         event = "Traffic {links} has its usual latency again."
-        return Wording(Sort.HEALED, "takes its usual time", event, "Restored the normal latency of {links}.")
+        story = "Restored the normal latency of {links}."
+        return Wording(Sort.HEALED, "takes its usual time", event, story, short_plural="take their usual time")
     event = "Traffic {links} now has a latency of {time}."
-    return Wording(Sort.TROUBLE, "takes {time}", event, "Set the latency of {links} to {time}.", time="latency")
+    story = "Set the latency of {links} to {time}."
+    return Wording(Sort.TROUBLE, "takes {time}", event, story, time="latency", short_plural="take {time}")
 
 
 def _limit(fault: faults.Limit) -> Wording:
@@ -143,6 +145,7 @@ NETWORK = (
             "holds what is sent",
             "Traffic {links} is held back until a command releases it.",
             "Held back the messages on {links}.",
+            short_plural="hold what is sent",
         ),
         samples=(faults.Hold(*_LINK),),
         badge=lambda link: "held back" if link.held else "",
@@ -202,6 +205,7 @@ NETWORK = (
             "loses {probability:.0%}",
             "The network drops {share} of the messages {links}.",
             "Made {links} lose {share} of the messages.",
+            short_plural="lose {probability:.0%}",
         ),
         samples=(faults.Lose(*_LINK, 0.3),),
         write=lambda links, share: f"lose {links} {write_share(share)}",
@@ -221,6 +225,7 @@ NETWORK = (
             "duplicates {probability:.0%}",
             "The network duplicates {share} of the messages {links}.",
             "Made {links} duplicate {share} of the messages.",
+            short_plural="duplicate {probability:.0%}",
         ),
         samples=(faults.Duplicate(*_LINK, 0.3),),
         write=lambda links, share: f"duplicate {links} {write_share(share)}",
@@ -241,6 +246,7 @@ NETWORK = (
             "The network reorders {share} of the messages {links}, by up to {time}.",
             "Made {links} reorder {share} of the messages.",
             time="window",
+            short_plural="reorder {probability:.0%} within {time}",
         ),
         samples=(faults.Reorder(*_LINK, 0.3, 20_000),),
         write=lambda links, share, window: f"reorder {links} {write_share(share)} within {write_duration(window)}",
