@@ -8,6 +8,7 @@ from tui.control.controls import Controls
 from tui.dashboard import layout
 from tui.dashboard.picture import gateways_of
 from tui.input.key_commands import Choice
+from tui.systems.registry import with_real_names
 
 _MENU_DIGITS = 9
 """The number of services that the menu of tiles can offer, with one digit each."""
@@ -57,9 +58,9 @@ class TileChoice:
     def action_choose_tiles(self) -> None:
         """Open a menu in which a digit shows or hides the tile of each of the first nine services."""
         choices = []
-        for digit, service in enumerate(self.services[:_MENU_DIGITS], start=1):
-            verb = "Hide" if service in self._view.tiles else "Show"
-            choices.append(Choice(str(digit), f"{verb} {service}", service))
+        for digit, service in enumerate(self._controls.run.session.spec.services[:_MENU_DIGITS], start=1):
+            verb = "Hide" if service.name in self._view.tiles else "Show"
+            choices.append(Choice(str(digit), f"{verb} {with_real_names(service.name, service.kind)}", service.name))
         choices.append(Choice("u", "Restore the default tiles", ""))
         self._controls.menus.open("tiles", tuple(choices), self._toggle_tile)
 

@@ -161,7 +161,7 @@ def _short_of_copies(state: RingState, census: KeysByReplicaCount) -> Response:
         longest = f"{fact}: {state.servers.absence(state.missing)}"
     else:
         longest = fact
-    wordings = longest, fact, f"{counted(count, 'key')}: {left} {noun}", "keys under-replicated"
+    wordings = longest, fact, f"{_keys_have(count)} {left} {noun}", "keys under-replicated"
     if state.ring.coming or (not state.missing and (state.settings.anti_entropy or state.deliverable_hints)):
         return working(*wordings)
     return degraded(*wordings) if state.missing else stuck(*wordings)
