@@ -300,6 +300,8 @@ class PlaygroundApp(App[int]):
         main = MainScreen(run, old_main.config, shown.heading)
         main.restarting.what_if = shown.what_if
 
+        if event.keeps_view or not is_new:
+            main.mark_key_of(old_main)
         if event.keeps_view:
             main.look_like(old_main)
         elif is_new:

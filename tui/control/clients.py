@@ -18,6 +18,7 @@ from tui.dashboard.layout import CLIENTS, COSTS, STORY
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.telling import has_room_for_panel, open_tab
 from tui.input.key_commands import CannotNow
+from tui.live.key_text import cautions
 from tui.live.response_text import explanation
 from tui.live.responses import Response, Responses, Row
 
@@ -56,16 +57,17 @@ class ClientControl:
         self._voice.attempt(self._write)
 
     def _write(self) -> None:
-        self._open()
+        self.open()
         panel = self.view.client_panel
-        self._send({panel.client: write_commands(self._responses, self._services, panel.acks)})
+        self._send({panel.client: write_commands(self._responses, self._services, panel.acks, panel.value)})
+        panel.value = ""
 
     def action_client_read(self) -> None:
         """Read the value from every visible system, on the current client and on one other."""
         self._voice.attempt(self._read)
 
     def _read(self) -> None:
-        self._open()
+        self.open()
         clients = readers(self._playback.run.session, self.view.client_panel.client)
         self._send({client: self._responses.read_commands(self._services, client) for client in clients})
 
@@ -76,13 +78,16 @@ class ClientControl:
         running = [client for client in clients if run.session.world.node(client).up]
         if not running:
             raise CannotNow(f"{clients[0]} is down. Press {self.view.keys['client_switch']} to use another client.")
+        if not self._responses.able_to_store(self._services):
+            raise CannotNow(" ".join(cautions(self._responses, self._services)))
         if not any(commands.values()):
             raise CannotNow("The visible systems cannot store a value now: the broker has no topic.")
 
-        with run.one_action():
+        panel = self.view.client_panel
+        with panel.sending(run):
             for client in running:
                 send(run, commands[client], [client])
-        self.view.client_panel.selected = None
+        panel.selected = None
         self._voice.say("")
 
     def action_client_switch(self) -> None:
@@ -90,7 +95,7 @@ class ClientControl:
         self._voice.attempt(self._switch_client)
 
     def _switch_client(self) -> None:
-        self._open()
+        self.open()
         panel = self.view.client_panel
         clients = application_clients(self._playback.run.session)
         if len(clients) == 1:
@@ -103,14 +108,14 @@ class ClientControl:
         self._voice.attempt(self._switch_acks)
 
     def _switch_acks(self) -> None:
-        self._open()
+        self.open()
         if not any(self._responses.columns[service].has_acks for service in self._services):
             raise CannotNow("Only a broker has the setting acks, and none is visible.")
         panel = self.view.client_panel
         panel.acks = "1" if panel.acks == "all" else "all"
         self._voice.say("")
 
-    def _open(self) -> None:
+    def open(self) -> None:
         """Open the panel, with a valid client. Raises CannotNow if the cluster cannot use it."""
         clients = application_clients(self._playback.run.session)
         if not clients:
@@ -159,10 +164,11 @@ class ClientControl:
         return target is not None
 
     def _selected(self, rows: Sequence[Row], height: int) -> Response | None:
-        from tui.dashboard.client_panel import section_heights
+        from tui.dashboard.client_panel import own_key_rows, section_heights
 
-        number = self.view.client_panel.selected
-        return selected_response(visible_rows(rows, section_heights(height).requests, number), number)
+        panel = self.view.client_panel
+        room = section_heights(height, own_key_rows(panel, height)).requests
+        return selected_response(visible_rows(rows, room, panel.selected), panel.selected)
 
     def action_out(self) -> None:
         """Close the panel, unless Escape has to leave a zoom or the focus first."""

@@ -23,6 +23,7 @@ from tui.control.jobs import Jobs
 from tui.control.menus import Menus
 from tui.control.node_menu import NodeMenu
 from tui.control.notes import NoteControl
+from tui.control.own_key import OwnKeyControl
 from tui.control.partitions import Partitions
 from tui.control.playback import Playback
 from tui.control.presenting import Presenting
@@ -81,7 +82,8 @@ class Controls:
         self.presenting = Presenting(playback, self.travel, voice, self.key_names)
         self.client = ClientControl(playback, voice, self.following, self.viewpoint, lambda: self.view.show_tiles())
         console.readers.insert(0, self.client.read)
-        self.parts: list[object] = [self.following, self.client, self.presenting]
+        self.own_key = OwnKeyControl(screen, playback, selection, voice, self.client)
+        self.parts: list[object] = [self.following, self.client, self.own_key, self.presenting]
         """Controllers that come before the view, such as a lesson's."""
         self.shared: list[object] = [self.touring, playback, selection, console, growth, self.faults, partitions]
         """Controllers that come after the view."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from tui.control.playback import Playback
 from tui.control.voice import Voice
 from tui.dashboard.picture import machines_of, topology_on_screen
@@ -158,9 +160,9 @@ class Selection:
 
     # ------------------------------------------------------------ items
 
-    def items(self, run: LiveRun) -> dict[str, str]:
-        """Return the item of each service that the latest request or click has chosen."""
-        return self._items.of(run)
+    def items(self, run: LiveRun, panel_keys: Collection[str] = ()) -> dict[str, str]:
+        """Return the item of each service that the latest request or click has chosen, except for the `panel_keys`."""
+        return self._items.of(run, panel_keys)
 
     def choose(self, item: str, run: LiveRun) -> None:
         """Choose an item of the selected service, whatever has been requested in `run` so far."""

@@ -267,6 +267,7 @@ def _moment_of(run: LiveRun, view: Viewpoint) -> Moment:
         services=spec.services,
         nodes=spec.nodes,
         chosen=view.chosen,
+        own_key=view.client_panel.own_key,
         selected_link=view.link,
         everything=view.everything,
         hidden=view.hidden,

@@ -26,7 +26,9 @@ from tui.dashboard.client_rows import (
     selected_response,
     visible_rows,
 )
+from tui.dashboard.client_state import ClientPanel
 from tui.dashboard.layout import STORY
+from tui.dashboard.own_key_lines import draw_own_key
 from tui.dashboard.picture import Picture, Viewpoint, draw_hint, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
@@ -40,6 +42,8 @@ _GAP = 2
 """Columns before each cell. One of them is for the mark of the selected cell."""
 _USUAL_CELL = len("apple: n1 n2 n3")
 """Columns for a value with three replicas."""
+_LONGEST_NAME = 14
+"""The columns to which a label or a hint cuts a key or a value that the user has typed."""
 _WIDE = 98
 """From this width on, the panel has margins and longer labels."""
 _MIN_HEIGHT_FOR_KEYS = 8
@@ -61,10 +65,18 @@ class _Heights(NamedTuple):
     sentences: int
 
 
-def section_heights(panel_height: int) -> _Heights:
+def own_key_rows(panel: ClientPanel, panel_height: int) -> int:
+    """Return the rows above the headings: one for the placement of the user's own key, and one for its latest move."""
+    if not panel.own_key:
+        return 0
+    return 2 if panel.moves.latest and panel_height >= _MIN_HEIGHT_FOR_KEYS else 1
+
+
+def section_heights(panel_height: int, rows_above: int = 0) -> _Heights:
     """Divide the rows between the headings and the keys. The requests get theirs first, and then the explanations."""
-    room = max(1, panel_height - 1 - (panel_height >= _MIN_HEIGHT_FOR_KEYS))
-    requests = min(room, max(_FEWEST_REQUESTS, room // 2))
+    room = max(1, panel_height - rows_above - 1 - (panel_height >= _MIN_HEIGHT_FOR_KEYS))
+    fewest = _FEWEST_REQUESTS - 1 if rows_above else _FEWEST_REQUESTS
+    requests = min(room, max(fewest, room // 2))
     replicas = min((room - requests) // 2, 3)
     return _Heights(requests, replicas, room - requests - replicas)
 
@@ -79,13 +91,17 @@ def draw_client_panel(canvas: Canvas, picture: Picture) -> None:
     if not services:
         inner.fitted(0, 0, "None of the visible systems stores values by key.", canvas.colors.text)
         return
-    heights = section_heights(canvas.height)
+    rows_above = own_key_rows(panel, canvas.height)
+    heights = section_heights(canvas.height, rows_above)
     all_rows = responses.rows(services)
     rows = visible_rows(all_rows, heights.requests, panel.selected)
     selected = selected_response(rows, panel.selected)
     if canvas.height >= _MIN_HEIGHT_FOR_KEYS or len(rows) < heights.requests - 1:
         _draw_keys(canvas, picture, responses, services)
         inner = inner.part(0, 0, inner.width, inner.height - 1)
+    if rows_above:
+        draw_own_key(inner.part(0, 0, inner.width, rows_above), picture)
+        inner = inner.part(0, rows_above, inner.width, inner.height)
     if selected is None:
         _draw_introduction(inner, view)
         return
@@ -104,7 +120,7 @@ def draw_client_panel(canvas: Canvas, picture: Picture) -> None:
     needed = sum(len(wrap(sentence, inner.width - 2)) for sentence in required)
     replica_rows = min(max(heights.replicas, 1), inner.height - y - needed)
     if replica_rows > 0:
-        inner.text(0, y, first_fit((f"{responses.key} on the servers now", "on the servers"), edges[0]))
+        inner.text(0, y, first_fit((f"{_short_key(responses)} on the servers now", "on the servers"), edges[0]))
         for service, cell in zip(services, _cells(inner, y, replica_rows, edges), strict=True):
             _draw_replicas(cell.part(_GAP, 0, cell.width, cell.height), responses.columns[service])
         y += replica_rows
@@ -121,13 +137,13 @@ def request_details(picture: Picture, width: int, panel_height: int) -> list[Tex
     panel = picture.view.client_panel
     responses = panel.responses(picture.run)
     all_rows = responses.rows(responses.with_columns(picture.view.cost_table_services))
-    rows = visible_rows(all_rows, section_heights(panel_height).requests, panel.selected)
+    heights = section_heights(panel_height, own_key_rows(panel, panel_height))
+    rows = visible_rows(all_rows, heights.requests, panel.selected)
     selected = selected_response(rows, panel.selected)
     lines = []
     for response in failures_of_request(rows, selected) if selected is not None else ():
         style = "bold" if response is selected else ""
         lines += [Text(line, style) for line in wrap(_sentence(picture, response), width - BORDER_COLUMNS)]
-    heights = section_heights(panel_height)
     return lines if len(rows) + len(lines) > sum(heights) else []
 
 
@@ -136,6 +152,8 @@ def _draw_introduction(canvas: Canvas, view: Viewpoint) -> None:
     if view.keys:
         write, read = view.keys["client_write"], view.keys["client_read"]
         text += f" {write} writes a value to all visible systems, and {read} reads it back."
+        if not view.client_panel.own_key:
+            text += f" {view.keys['client_key']} lets you type your own key, and shows which nodes hold it."
     for y, line in enumerate(wrap(text, canvas.width - 1)):
         canvas.text(1, y, line)
 
@@ -151,7 +169,7 @@ def _draw_keys(canvas: Canvas, picture: Picture, responses: Responses, services:
     reach = reach_of(session.world, panel.client, session.spec.clients)
     writer = client_label(responses, panel.client, reach, services)
     is_wide = canvas.width >= _WIDE
-    write = f"put {next_value(responses.all_rows())}"
+    write = f"put {clip(panel.value, _LONGEST_NAME) or next_value(responses.all_rows())}"
 
     hints = [f"{keys['client_write']}: {write} as {writer}", f"{keys['client_read']}: get"]
     hints.append(f"{keys['client_switch']}: {'switch client' if is_wide else 'client'}")
@@ -188,7 +206,9 @@ def _lay_out(
         if first + sum(enough) <= width:
             break
     if is_wide:  # Leave room for a side, so that the columns do not move when a partition starts.
-        first = max(first, min(cell_len(f"10.0 s app1 (majority) put {responses.key}=apple"), width - sum(needs)))
+        first = max(
+            first, min(cell_len(f"10.0 s app1 (majority) put {_short_key(responses)}=apple"), width - sum(needs))
+        )
 
     room = width - first
     can_be_equal = max(enough) * len(needs) <= room
@@ -218,16 +238,22 @@ def _label_wordings(responses: Responses, rows: Sequence[Row], services: Sequenc
     time_width = max(map(cell_len, times), default=0)
     client_width = max(map(cell_len, clients), default=0)
 
+    key = _short_key(responses)
     with_time = []
     with_key = []
     shortest = []
     for row, time, client in zip(rows, times, clients, strict=True):
         padded = client.ljust(client_width)
-        request = f"get {responses.key}" if row.written is None else visible(f"put {responses.key}={row.written}")
+        value = clip(visible(row.written or ""), _LONGEST_NAME)
+        request = f"get {key}" if row.written is None else f"put {key}={value}"
         with_time.append(f"{time.rjust(time_width)} {padded} {request}")
         with_key.append(f"{padded} {request}")
-        shortest.append(f"{padded} get" if row.written is None else visible(f"{padded} put {row.written}"))
+        shortest.append(f"{padded} get" if row.written is None else f"{padded} put {value}")
     return [with_time, with_key, shortest]
+
+
+def _short_key(responses: Responses) -> str:
+    return clip(visible(responses.key), _LONGEST_NAME)
 
 
 def _cells(inner: Canvas, y: int, height: int, edges: Sequence[int]) -> list[Canvas]:

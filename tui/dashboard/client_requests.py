@@ -30,9 +30,10 @@ def readers(session: Session, current: str) -> list[str]:
     return [name for name in clients if name in (current, *others[:1])]
 
 
-def write_commands(responses: Responses, services: Sequence[str], acks: Acks) -> dict[str, str]:
-    """Return the command that writes the next value, for each of the services that can store one now."""
-    value = next_value(responses.all_rows())
+def write_commands(responses: Responses, services: Sequence[str], acks: Acks, value: str = "") -> dict[str, str]:
+    """Return the command that writes `value` or the next one, for each of the services that can store one now."""
+    value = value or next_value(responses.all_rows())
+    services = responses.able_to_store(services)
     commands = {service: responses.columns[service].write_command(value, acks) for service in services}
     return {service: command for service, command in commands.items() if command}
 

@@ -56,6 +56,7 @@ def draw_pane(canvas: Canvas, picture: Picture) -> None:
         from tui.dashboard.client_panel import draw_client_panel  # The first screen does not draw the panel.
 
         draw_client_panel(table, picture)
+        hints = _panel_hints(picture)
     else:
         hints = _draw_text(text, picture, is_wide=is_boxed)
 
@@ -96,6 +97,13 @@ def _long_title(picture: Picture, tab: str) -> str:
     title, _ = TITLES[tab]
     actions = picture.view.actions
     return f"{title} ({actions})" if tab == COSTS and actions else title
+
+
+def _panel_hints(picture: Picture) -> list[str]:
+    view = picture.view
+    if not view.keys or view.is_lesson:
+        return []
+    return [f"{view.keys['client_key']}: {'change key' if view.client_panel.own_key else 'your own key'}"]
 
 
 def _table_hints(picture: Picture) -> list[str]:

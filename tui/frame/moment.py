@@ -46,6 +46,8 @@ class Aim(Struct, frozen=True):
     """What a lesson's page leaves out."""
     is_staged: bool = False
     """Whether the picture is that of a lesson's scene, and must keep its shape from one to the next."""
+    own_key: str = ""
+    """The key that the user has placed with the client panel, and that the pictures mark; empty for none."""
 
 
 View = Callable[[World, str, str], Record | None]

@@ -126,6 +126,11 @@ class Scene:
         return self.moment.aim.chosen.get(self.spec.name, "")
 
     @property
+    def own_key(self) -> str:
+        """The key that the user has placed, and whose position the picture marks; empty for none."""
+        return self.moment.aim.own_key
+
+    @property
     def everything(self) -> bool:
         """Whether the user has asked for what is usually hidden."""
         return self.moment.aim.everything
@@ -189,7 +194,7 @@ class Scene:
         # A picture may be painted again after a node was added, so its servers can differ from the world's.
         nodes = (self.moment.servers, [(node.up, node.paused) for node in world.nodes.values()], self.topology)
         news = _without_times(self.sentence)  # A table must not contradict the sentence below it.
-        aim = (self.selected, self.chosen, self.everything, self.moment.aim.hidden, self.is_calm)
+        aim = (self.selected, self.chosen, self.own_key, self.everything, self.moment.aim.hidden, self.is_calm)
         wanted = (nodes, news, self.down, self.before, aim, self.followed, self.time.is_still)
         is_due = max(self.time.seconds - memory.taken_at, self.time.step) >= FRESH
         moment = world.turns, world.now, len(self.session.interventions)  # A wiped disk takes no turn.

@@ -94,6 +94,8 @@ MAIN_KEYS: tuple[Key, ...] = (
 CLIENT_KEYS: tuple[Key, ...] = (
     Key("client_write", "i", "i", "Write", "Open the client panel, and write a value to all visible systems."),
     Key("client_read", "g", "g", "Read", "Open the client panel, and read that value back on two clients."),
+    Key("client_key", "Y", "Y", "Your key",
+        "Type your own key, and see which nodes hold it: its replicas, its partition and its leader.", opens=True),
     Key("client_switch", "at", "@", "Switch client", "Choose the client that writes, and so its side of a partition."),
     Key("client_acks", "number_sign", "#", "Acks",
         "Switch the client panel's broker writes between acks=all and acks=1."),
@@ -216,6 +218,7 @@ FIRST_PAGE = {
     "Understand": {
         "client_write": "Write a value as a client",
         "client_read": "Read it back",
+        "client_key": "Which nodes hold my key?",
         "diagram": "Sequence diagram",
         "why": "Why did that happen?",
         "overview": "Report for the run so far",

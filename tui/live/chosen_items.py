@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from playground.checks.harm import TRACED_KEY
 from tui.live.live import LiveRun
 
@@ -13,15 +15,16 @@ class ChosenItems:
         self.chosen: dict[str, str] = {}
         self._times_asked: dict[str, int] = {}
 
-    def of(self, run: LiveRun) -> dict[str, str]:
+    def of(self, run: LiveRun, panel_keys: Collection[str] = ()) -> dict[str, str]:
         """Return the items by service, after following the run's new requests.
 
-        The client panel's requests choose nothing, because the details of their key would crowd the tiles.
+        The client panel's requests, for its default key or for `panel_keys`, choose nothing. The details of the default
+        key would crowd the tiles, and the user's own key has a mark that must not outlast it.
         """
         for name, log in run.log.services.items():
             if log.times_asked != self._times_asked.get(name, 0):
                 self._times_asked[name] = log.times_asked
-                if log.asked != TRACED_KEY:
+                if log.asked != TRACED_KEY and log.asked not in panel_keys:
                     self.chosen[name] = log.asked
         return dict(self.chosen)
 

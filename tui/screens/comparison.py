@@ -36,6 +36,7 @@ from tui.dashboard.tile import draw_tile
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.filming.replay import Replay
+from tui.input.typed_key import TypedKey
 from tui.live.what_if import concerned
 from tui.screens.sheet import Sheet
 
@@ -62,6 +63,14 @@ class HistoryFrame(NamedTuple):
 
     picture: Picture
     event: str
+
+    def marking(self, own_key: str) -> HistoryFrame:
+        """Return this frame with the mark of the user's own key, if there is one."""
+        if not own_key:
+            return self
+        view = self.picture.view
+        view.client_panel.place(TypedKey(own_key))
+        return self._replace(picture=Board().take(self.picture.run, view))
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the tile of the service that is being compared."""
@@ -264,7 +273,8 @@ class BothRuns(Sheet):
 
     def _set_frames(self, glimpses: list[HistoryFrame]) -> None:
         """Show these frames, and take the current instant and service from the first run's."""
-        self.glimpses = glimpses
+        own_key = self.controls.viewpoint.client_panel.own_key
+        self.glimpses = [frame.marking(own_key) for frame in glimpses]
         self.at = glimpses[0].picture.run.now
         self.service = glimpses[0].picture.view.service
 

@@ -82,6 +82,7 @@ class LessonScreen(MainScreen):
         self.controls.parts = [WalkControl(self.controls), *self.controls.parts, lesson, lesson.view]
         # A lesson has no client panel, and gives its keys other meanings.
         self.controls.parts.remove(self.controls.client)
+        self.controls.parts.remove(self.controls.own_key)
         panel_actions = {key.action for key in CLIENT_KEYS}
         keys = (key for key in self.controls.keys if key.action not in panel_actions)
         self.controls.keys = (*map(_adapt_key, keys), *ONLY_HERE)

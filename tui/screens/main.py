@@ -39,6 +39,7 @@ from tui.input.actions import takes_consumers
 from tui.input.keys import BY_ACTION, FOOTER, KEYS, LONGEST_LABELS, OPTIONAL, SHORT_LABELS
 from tui.input.layouts import in_latin, why_nothing
 from tui.input.remedies import has_bad_links, remedy_for
+from tui.input.typed_key import TypedKey
 from tui.live.live import LiveRun
 from tui.live.runs import run_until_ready
 from tui.screens.inquiry import Inquiry
@@ -150,6 +151,11 @@ class MainScreen(SteadyScreen[None]):
         if other.view.viewpoint.zoom == TILE and other.run.following is None:
             self.view.viewpoint.zoom = TILE
 
+    def mark_key_of(self, other: MainScreen) -> None:
+        """Place the key that the user has placed on the screen `other`, if any."""
+        if own_key := other.view.viewpoint.client_panel.own_key:
+            self.view.viewpoint.client_panel.place(TypedKey(own_key))
+
     def farewell(self) -> str:
         """Return the text to print after the screen has closed. Subclasses override this."""
         return ""
@@ -214,6 +220,8 @@ class MainScreen(SteadyScreen[None]):
         self.controls.concluding.look()  # Starts computing the result of a scenario that has ended.
         self.controls.following.look()  # Selects the server that a followed request has reached.
         self.controls.presenting.look()  # In presenter mode, explains why time has stopped.
+        if everything:
+            self.controls.own_key.look()  # Reports that the user's key has moved.
 
         self.show(everything)
         self.inquiry.report_violation()

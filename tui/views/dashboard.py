@@ -179,7 +179,7 @@ class DashboardView:
         view.link = selection.link
         view.is_tile_chosen = selection.is_tile_chosen
         view.everything = selection.everything
-        view.chosen = selection.items(shown_run)
+        view.chosen = selection.items(shown_run, view.client_panel.keys_sent.values())
         view.pace = run.pace_words()
 
         if EVENTS in self.arrangement.placed:

@@ -13,9 +13,10 @@ from tui.drawing.theme import ink
 from tui.frame.scene import Scene
 from tui.systems.broker.replica_logs import REMOVED, STORED, STRAY
 from tui.systems.broker.replica_signs import ARRIVING, AWAITED, IN_SYNC, LEADS, LEAVING, OUT_OF_SYNC
-from tui.systems.broker.row import PROMISED, UNREAD
+from tui.systems.broker.row import OWN_KEY, PROMISED, UNREAD
 
 BY_MEANING = {
+    OWN_KEY: "your key",
     AWAITED: "writes wait for it",
     STRAY: "not on newest leader",
     IN_SYNC: "in sync",

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from playground.systems.broker.narration.event_log import BrokerLog
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
+from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
@@ -31,9 +32,14 @@ LEAST_BAR = 3
 LONGEST_BAR = 16
 """Columns of the bar that shows how far a new replica has come."""
 
+LEAST_KEY = 7
+LONGEST_KEY = 16
+"""Columns for the user's key on the wire."""
+
 DOWN = "an unavailable partition: writes get no response"
 UNREAD = "consumer lag: records that the group still needs to read or reread"
 HANDED_OVER = "a change of leader or consumer, from old (left) to new (right)"
+OWN_KEY = "the partition of your key"
 PROMISED = "the partition will be reassigned once its current consumer releases it"
 
 
@@ -64,10 +70,11 @@ class News(NamedTuple):
 
 
 class Row:
-    """What is to be said of one partition."""
+    """What is to be said of one partition. `own_key` is the user's key, if it belongs to this partition."""
 
-    def __init__(self, scene: Scene, state: BrokerState, partition: Partition, group: Group) -> None:
+    def __init__(self, scene: Scene, state: BrokerState, partition: Partition, group: Group, own_key: str = "") -> None:
         self.partition = partition
+        self._own_key = own_key
         self._scene = scene
         self._state = state
         self._group = group
@@ -83,6 +90,8 @@ class Row:
     @property
     def urgency(self) -> int:
         """Where not all rows fit, those with the highest are shown."""
+        if self._own_key:
+            return 3
         if self.partition.is_down:
             return 2
         return 1 if self._news else 0
@@ -155,6 +164,13 @@ class Row:
             self._draw_second_line(below, columns)
         else:
             self._draw_wire(wire, columns)
+            self._name_own_key(wire)
+
+    def _name_own_key(self, wire: Canvas) -> None:
+        """Write the user's key on an idle wire that has room for a part of it."""
+        if self._own_key and not self._has_backlog and wire.width >= LEAST_KEY:
+            name = clip(self._own_key, min(wire.width - 1, LONGEST_KEY))
+            wire.text(0, 0, f"{wire.look.glyphs.chosen}{name}", wire.colors.bright, bold=True)
 
     def _draw_second_line(self, line: Canvas, columns: Columns) -> None:
         """What the first piece of news has displaced."""
@@ -167,12 +183,15 @@ class Row:
 
     def _draw_label(self, line: Canvas, label: str, is_chosen: bool) -> None:
         partition = self.partition
+        is_chosen = is_chosen or bool(self._own_key)
         ground = mix(line.ground, line.colors.bright, 0.22) if is_chosen else line.ground
         style = ink(partition.color(line), ground, bold=partition.is_down, underline=is_chosen and line.look.monochrome)
         end = line.put(0, 0, label, style)
-        if partition.is_down and line.look.monochrome:
+        if self._own_key:  # The sign of an outage can give way, because the row also has its reason in words.
+            line.sign(end, 0, line.look.glyphs.chosen, line.colors.bright, OWN_KEY)
+        elif partition.is_down and line.look.monochrome:
             line.sign(end, 0, "✕", line.colors.vermilion, DOWN)
-        elif partition.is_down:
+        if partition.is_down and not line.look.monochrome:
             line.explain(label, style, DOWN)
 
     def _draw_figures(self, line: Canvas, columns: Columns) -> None:

@@ -7,6 +7,7 @@ from math import ceil
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
+from playground.session.plugin.client_panel import column_of
 from playground.status.words import listed, they
 from playground.systems.broker.narration.event_log import BrokerLog
 from playground.systems.broker.state.service import BrokerState
@@ -39,7 +40,8 @@ class Table:
     def __init__(self, scene: Scene, state: BrokerState, partitions: Sequence[Partition], group: Group) -> None:
         self._scene = scene
         self._group = group
-        self._rows = [Row(scene, state, partition, group) for partition in partitions]
+        own_keys = {partition_of_own_key(scene): scene.own_key}
+        self._rows = [Row(scene, state, partition, group, own_keys.get(partition.name, "")) for partition in partitions]
         self._partitions = partitions
         self._topics = list(dict.fromkeys(visible(partition.key.topic) for partition in partitions))
 
@@ -154,6 +156,13 @@ class Table:
         if isinstance(log, BrokerLog) and log.producers:
             wordings.insert(0, f"{wordings[0]}, written by {listed(sorted(log.producers), 3)}")
         return first_fit(wordings, width)
+
+
+def partition_of_own_key(scene: Scene) -> str:
+    """Return the partition to which the client panel writes the user's key, such as `orders/2`; "" without a key."""
+    column = column_of(scene.world, scene.spec, scene.own_key) if scene.own_key else None
+    placement = column.placement() if column is not None else None
+    return placement.partition if placement is not None else ""
 
 
 def _width_of_figure(name: str) -> int:

@@ -33,7 +33,7 @@ from tui.systems.broker.notes import draw_notes, rows_of_members, unassigned_con
 from tui.systems.broker.partitions import Partition, partitions_of
 from tui.systems.broker.readers import EMPTY_GROUP, Group, groups_of
 from tui.systems.broker.replica_logs import draw_logs, rows_of_logs
-from tui.systems.broker.table import Table
+from tui.systems.broker.table import Table, partition_of_own_key
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits, rows_of_strip
 from tui.tiles.replicas import DETAILED
 
@@ -338,6 +338,8 @@ def _draw_logs(
 def _pick_featured_partition(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> Partition | None:
     """Return the partition whose logs are drawn: the followed one, or else the selected one; None for no logs.
 
+    With `needs_one`, the partition of the user's own key counts as selected.
+
     If there is no such partition, but `needs_one` is set or the followed request names a topic, the least healthy one
     is picked, and is remembered in `scene.memory` for later frames.
     """
@@ -345,7 +347,7 @@ def _pick_featured_partition(scene: Scene, partitions: Sequence[Partition], need
         return None
 
     by_name = {partition.name: partition for partition in partitions}
-    requested = scene.chosen
+    requested = scene.chosen or (partition_of_own_key(scene) if needs_one else "")
     if scene.followed is not None and scene.followed.topic:
         requested = f"{scene.followed.topic}/{scene.followed.partition}"
         needs_one = True

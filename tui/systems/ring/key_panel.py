@@ -7,18 +7,23 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
+from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 from tui.systems.ring.key_on_disks import key_face
 from tui.systems.ring.spread import Spread
-from tui.systems.ring.values import DELETED_ON, LIVES_ON, Copy, KeyFace, Replica
+from tui.systems.ring.values import BELONGS_ON, DELETED_ON, LIVES_ON, Copy, KeyFace, Replica
+
+SHORTEST_NAME = 5
+LONGEST_NAME = 12
+"""Columns for a key's name in one row with its replicas."""
 
 SIGNS = {Copy.WHOLE: "✓", Copy.DOWN: "✕", Copy.IDLE: "✕", Copy.BEHIND: "…", Copy.NOTHING: "…", Copy.STRAY: "→"}
 WORDS = {status: status.value for status in Copy} | {Copy.WHOLE: "", Copy.DOWN: "is down"}
 
 
 def key_in_full(scene: Scene, spread: Spread, needs_one: bool) -> KeyFace | None:
-    """The followed key or the selected one. If the picture `needs_one` anyway, it prefers one that has a hint."""
-    name = (scene.followed and scene.followed.key) or scene.chosen
+    """Return the followed key, the selected one or the user's own. An example for `needs_one` preferably has a hint."""
+    name = (scene.followed and scene.followed.key) or scene.chosen or scene.own_key
     if not name and needs_one:
         name = scene.memory.item = _example(scene, spread)
     if not name:
@@ -36,11 +41,15 @@ def _example(scene: Scene, spread: Spread) -> str:
     return scene.log.asked or (last if last in candidates else next(iter(candidates), ""))
 
 
-def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
+def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False, is_own: bool = False) -> None:
     """The key and its replicas in the last row. The verb is not about other nodes, so these are set apart."""
     colors = canvas.colors
     y = canvas.height - 1
-    x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
+    name = _short_name(face, canvas.width, is_own)
+    x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {name} ", colors.bright, bold=True)
+    if all(replica.copy is Copy.NOTHING and replica.token is not None for replica in face.replicas):
+        _draw_unwritten(canvas.part(x, y, canvas.width, 1), face)
+        return
     # One sign for a node's hints.
     replicas = list({(replica.node, replica.copy): replica for replica in face.replicas}.values())
     strays = [it for it in replicas if it.token is None and not _plus(face, it)]
@@ -48,7 +57,7 @@ def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
     room = canvas.width - x - sum(len(replica.node) + 2 + len(_plus(face, replica)) for replica in replicas) + 1
     short_verb = "on " if face.verb == LIVES_ON else ""
     wordings: tuple[str, ...] = (f"{face.verb} ", short_verb, "")
-    if has_walk and face.verb == LIVES_ON and not strays:
+    if has_walk and not is_own and face.verb == LIVES_ON and not strays:
         wordings = ("walks clockwise to ", "walks to ", *wordings)
     x = canvas.text(x, y, next(wording for wording in wordings if len(wording) <= max(0, room)))
     for replica in replicas:
@@ -62,6 +71,24 @@ def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
         if x + len(words + stray.node) < canvas.width:
             x = _sign(canvas, canvas.name(canvas.text(x, y, words), y, stray.node), y, stray) + 1
             words = ""
+
+
+def _short_name(face: KeyFace, width: int, is_own: bool) -> str:
+    """Cut the key so that its replicas fit into the row.
+
+    The user's own key keeps its start, as in the client panel. Any other keeps its end, where similar keys differ.
+    """
+    replicas = sum(len(replica.node) + 2 for replica in face.replicas if replica.token is not None)
+    room = max(SHORTEST_NAME, min(LONGEST_NAME, width - replicas - 2))
+    name = visible(face.key)
+    return clip(name, room) if is_own else clip(name[::-1], room)[::-1]
+
+
+def _draw_unwritten(row: Canvas, face: KeyFace) -> None:
+    """Name the replicas of a key that nobody has written. Signs for their missing copies would suggest a fault."""
+    nodes = [replica.node for replica in face.replicas]
+    verb = first_fit((f"{BELONGS_ON} ", "goes to ", "→ "), row.width - len(" ".join(nodes)))
+    row.names(row.text(0, 0, verb), 0, nodes)
 
 
 def _plus(face: KeyFace, replica: Replica) -> str:

@@ -69,7 +69,7 @@ class RingAndBars:
             self._draw_side_by_side(canvas, beside, is_detailed)
         elif has_two_columns and height - half >= GOOD_RING:
             self._draw_stacked(canvas, half, is_detailed=False)
-        elif self._scene.chosen and min(height, width // 2) >= LOWEST_WALK:
+        elif (self._scene.chosen or self._scene.own_key) and min(height, width // 2) >= LOWEST_WALK:
             self.draw_ring(canvas)  # The user has asked for a key, and its walk takes the bars' place in the ring.
         elif not self._draw_nested(canvas):
             self._draw_cramped(canvas)

@@ -368,11 +368,12 @@ class _TileLayout:
         """Draw one row on the key that the user has picked, or else on the latest change, or else on an example key."""
         scene = self._scene
         spread = self._spread
-        has_picked_key = scene.chosen or (scene.followed and scene.followed.key)
+        has_picked_key = scene.chosen or scene.own_key or (scene.followed and scene.followed.key)
         if not has_picked_key and self._shows_change and scene.shows("statistics"):
             draw_headline(row, spread)
         elif self._key is not None:
-            draw_key_row(row, self._key, has_walk=spread.settings.placement == "ring")
+            is_own = self._key.key == scene.own_key
+            draw_key_row(row, self._key, has_walk=spread.settings.placement == "ring", is_own=is_own)
 
     def _draw_bars_and_text(self, canvas: Canvas) -> None:
         """Draw the bars, and in the remaining rows the key panel and the sentences."""

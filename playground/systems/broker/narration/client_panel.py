@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from math import inf
 
 from algorithms.broker import replica as broker_replica
 from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Polled, ProduceRecord, ReadPartition
 from algorithms.broker.errors import Error
+from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import Failed, Record
 from nodes.world import World
@@ -38,6 +40,8 @@ class BrokerColumn(PanelColumn):
     def __init__(self, world: World, spec: ServiceSpec) -> None:
         super().__init__(world, spec)
         self._known_partition: TopicPartition | None = None
+        self._searched: tuple[tuple[int, int], TopicPartition] | None = None
+        """The world's turns and the topic's size at the last search for the key's latest record, and its result."""
 
     def write_command(self, value: str, acks: Acks) -> str:
         partition = self._partition()
@@ -142,8 +146,37 @@ class BrokerColumn(PanelColumn):
         image = lookup.newest_image(self.world, self.spec.name)
         topic = next((name for name in image.topics if name not in INTERNAL), "") if image is not None else ""
         if image is not None and topic and (count := len(image.of_topic(topic))):
-            self._known_partition = TopicPartition(topic, partition_of_key(self.key, count))
+            self._known_partition = self._partition_among(topic, count)
         return self._known_partition
+
+    def _partition_among(self, topic: str, count: int) -> TopicPartition:
+        """Return the partition with the key's latest record, or else the one that the key's hash chooses.
+
+        They differ after partitions were added: records never move, and a producer may still use the old count.
+        """
+        settings = self.spec.settings
+        assert isinstance(settings, BrokerSettings), "A broker is set by BrokerSettings."
+        counts = range(count, min(count, settings.num_partitions) - 1, -1)
+        numbers = dict.fromkeys(partition_of_key(self.key, size) for size in counts)
+        candidates = [TopicPartition(topic, number) for number in numbers]
+        if len(candidates) == 1:
+            return candidates[0]
+
+        moment = self.world.turns, count
+        if self._searched is None or self._searched[0] != moment:  # The search reads whole logs.
+            self._searched = moment, max(candidates, key=self._latest_timestamp)
+        return self._searched[1]
+
+    def _latest_timestamp(self, partition: TopicPartition) -> float:
+        """Return the time of the key's latest record in the partition's longest running log; -inf if it has none."""
+        states = lookup.brokers(self.world, self.spec.name).values()
+        logs = [state.replicas[partition].log for state in states if partition in state.replicas]
+        longest = max(logs, key=lambda log: log.end_offset, default=None)
+        for batch in reversed(longest.batches) if longest is not None else ():
+            for record in reversed(batch.records):
+                if record.key == self.key:
+                    return record.timestamp
+        return -inf
 
     def _logs(self) -> dict[str, broker_replica.Replica]:
         """Return the replica of the key's partition on each running broker that has one."""
