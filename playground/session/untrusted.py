@@ -1,7 +1,7 @@
 """Confines a script from a stranger: it gets only simulated systems, no files, and a budget for its work.
 
-Parse and run such a script inside `confined`. The checks sit where a system is loaded (`catalogue.check_system`), a file
-is read and a world runs, so they also cover the further runs of a comparison or a report.
+Parse and run such a script inside `confined`. The checks sit where a system is loaded (`catalogue.check_system`), a
+file is read and a world runs, so they also cover the further runs of a comparison or a report.
 """
 
 from __future__ import annotations

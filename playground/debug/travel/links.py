@@ -55,12 +55,11 @@ def read_address(fragment: str) -> Address:
     scene = fields.pop("scene", None)
     if scene is not None and not re.fullmatch(r"[1-9][0-9]{0,5}", scene):
         raise BadInput(f'the scene must be a positive whole number, not "{brief(scene)}"')
-    return Address(
-        seed=None if seed is None else int(seed),
-        restart=restart is not None,
-        scene=None if scene is None else int(scene),
-        **fields,
-    )
+    return Address(seed=_as_number(seed), restart=restart is not None, scene=_as_number(scene), **fields)
+
+
+def _as_number(digits: str | None) -> int | None:
+    return None if digits is None else int(digits)
 
 
 def script_in(text: str) -> str:

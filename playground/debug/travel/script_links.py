@@ -77,8 +77,10 @@ def pack(text: str, path: str, seed: int | None = None, settings: Sequence[str] 
     """Return the value of `#script=` for a script. Raises BadInput if the script is invalid or too large."""
     scenario = edited(read_file(text, path, settings), settings)
     name = Path(path).name
+    if not re.match(_FILE_NAME, name):
+        name = _UNNAMED
     pins = Pins(
-        name=name if re.match(_FILE_NAME, name) else _UNNAMED,
+        name=name,
         seed=scenario.seed if seed is None else seed,
         settings=tuple(settings),
         editions=editions_of(scenario.spec),
