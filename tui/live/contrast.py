@@ -18,8 +18,10 @@ from playground.figures.record import LoadWindow, Outage
 from playground.figures.words.cost import outage_time
 from playground.figures.words.labels import measure_of
 from playground.figures.words.outages import what_is_down
+from playground.runs.incidents.group_record import unread_times
 from playground.runs.incidents.ranking import Weight
 from playground.status.backlog import Unread
+from playground.status.group_history import LaneState
 from playground.status.words import at_least, lasting
 from tui.live.effects import Effect
 from tui.systems.what_if import FULLEST, MOVED_COPIES, SERVED_REQUESTS, STOPPED, STOPPED_PARTITIONS, Count
@@ -216,8 +218,19 @@ def _pauses(old: Effect, new: Effect) -> Difference:
         if before and _longest_pause(old) != time:
             clause += f" instead of {_longest_pause(old)}"
 
+    old_released, new_released = (_count_released(effect) for effect in (old, new))
+    if before == after and old_released != new_released:  # Otherwise the protocols would seem to do the same.
+        released = f"consumers release {counted(new_released, 'partition')} instead of {old_released}"
+        clause = f"{released}, but their listener (revoke_time) also blocks those that they keep. So {clause}"
+
     old_total, new_total = (sum(pause.length for pause in effect.pauses) for effect in (old, new))
     return Difference(Topic.READING, clause, new_total > old_total, weight=Weight.DELAY)
+
+
+def _count_released(effect: Effect) -> int:
+    """Count the partitions that stopped for another reason than their consumer's rebalance listener."""
+    released = [[pause for pause in record.pauses if pause.state is not LaneState.BLOCKED] for record in effect.groups]
+    return sum(len(unread_times(pauses)) for pauses in released)
 
 
 def _longest_pause(effect: Effect) -> str:

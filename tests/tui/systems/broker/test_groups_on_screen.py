@@ -136,6 +136,8 @@ def test_an_answer_has_the_pauses_that_each_run_shows_when_it_is_watched_from_it
 
     canvas = Canvas.blank(WIDTH, 30, Look(), {})
     assert draw_answer(canvas, answer) <= 24
+    if action == "add consumer":  # A third consumer takes a third of the partitions.
+        assert "2 partitions instead of 6" in answer.sentence
     for panel, recording, effect in zip(lane_panels(answer), recordings, answer.effects, strict=True):
         replay = Replay(recording.spec, recording.seed)
         play_again(replay.session, recording, effect.history.until)
