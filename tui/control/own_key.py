@@ -81,4 +81,4 @@ class OwnKeyControl:
         responses = panel.responses(self._playback.run)
         if panel.moves.look(responses, self._view.tiles):
             key = clip(panel.own_key, _KEY_IN_MESSAGE)
-            self._voice.say(f"Key {key}: {moves_text(responses, panel.moves.latest)}.")
+            self._voice.announce(f"Key {key}: {moves_text(responses, panel.moves.latest)}.")

@@ -33,6 +33,7 @@ class Voice:
         self._status = status
         self._transcript = transcript
         self._paint = paint
+        self._news: str | None = None
 
     def paint(self, everything: bool = True) -> None:
         """Show the world as it is now."""
@@ -57,7 +58,15 @@ class Voice:
         A mere "ok" is no news there: the story tells what the request has done.
         """
         self._transcript.tell(text, good)
-        self.say("" if good and text.endswith(": ok") else text, "$text-success" if good else "$text-warning")
+        if not (good and text.endswith(": ok")):
+            self.say(text, "$text-success" if good else "$text-warning")
+        elif self.said != self._news:
+            self.say("")
+
+    def announce(self, text: str) -> None:
+        """Show news that is not the response to a key. The "ok" of some request does not remove it."""
+        self._news = text
+        self.say(text)
 
     def log(self, text: str) -> None:
         """Add a line to the console alone, for routine output that must not replace the status line's message."""

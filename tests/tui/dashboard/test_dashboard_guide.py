@@ -4,14 +4,18 @@ import re
 from pathlib import Path
 
 import pytest
-from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts
+from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
 
 GUIDE = Path(__file__).parents[3] / "docs/guide/dashboard.md"
 
 
+def excerpts():
+    return re.findall(r"```text\n(.*?)```", GUIDE.read_text(encoding="utf-8"), re.DOTALL)
+
+
 @pytest.mark.slow
 async def test_the_experiment_goes_as_the_guide_says():
-    logs, reactions, repair = re.findall(r"```text\n(.*?)```", GUIDE.read_text(encoding="utf-8"), re.DOTALL)
+    logs, reactions, repair, _ = excerpts()
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
 
@@ -34,3 +38,19 @@ async def test_the_experiment_goes_as_the_guide_says():
         await press(pilot, "<", "<", "l", "1", "enter")
         assert texts(app) == ["cut n3 -- n1"]
         assert await unseen("n3 remains leader", 1) == []
+
+
+@pytest.mark.slow
+async def test_the_readers_key_moves_as_the_guide_says_and_no_response_hides_the_news():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "escape", "Y", *"user1", "equals_sign", *"hello", "enter")
+        assert excerpts()[-1].strip() in shown(app)
+        await press(pilot, "i", "n")
+        messages = []
+        for _ in range(16):
+            await let_pass(app, pilot, 250_000)
+            messages.append(app.main.status.plain)
+        assert all(message.startswith("Key user1:") for message in messages)
+        assert "replica moved from n5 to n6 in the ring" in messages[-1]
+        assert "leader changed from n1 to n6 in the broker" in messages[-1]

@@ -119,7 +119,7 @@ def _looking(canvas: Canvas, scene: Scene, view: KeeperView) -> Member:
 
 def _following(ensemble: Ensemble, view: KeeperView) -> Member:
     if view.phase != "broadcast":
-        return Member(view.name, "synchronises")
+        return Member(view.name, "syncing")
     head = view.leader or ""
     own = view.last_committed
     newest = ensemble.views[head].last_committed if head in ensemble.views else None
