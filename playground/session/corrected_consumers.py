@@ -45,12 +45,10 @@ CONSUMER_CHOICES = (
 )
 """The patterns of the keys that choose how consumers behave, under any of their names and for any client."""
 
-_SERVICE = "broker"
-
 
 def with_chosen_consumers(spec: Spec, settings: Sequence[str], *, is_earlier_file: bool = False) -> Spec:
     """Return a cluster that `settings` have made from a preset, with the corrected consumers if those ask for them."""
-    if spec.production or _broker_of(spec) is None:
+    if spec.production or _consumed_service(spec) is None:
         return spec
     keys = shared_keys(spec, settings)
     is_choosing = any(fnmatchcase(key, pattern) for key in keys for pattern in CONSUMER_CHOICES)
@@ -62,19 +60,19 @@ def with_chosen_consumers(spec: Spec, settings: Sequence[str], *, is_earlier_fil
 
 def has_corrected_consumers(spec: Spec) -> bool:
     """Return whether the cluster has the setting `CONSUMER_RULES` turned on."""
-    broker = _broker_of(spec)
-    return broker is not None and getattr(broker.client, _field_of(CONSUMER_RULES), False)
+    service = _consumed_service(spec)
+    return service is not None and getattr(service.client, _field_of(CONSUMER_RULES), False)
 
 
 def with_corrected_consumers(spec: Spec, stated_keys: Collection[str] = ()) -> Spec:
     """Apply `CORRECTED_CONSUMERS`, except for the settings that are stated, or that real timings have changed."""
-    broker = _broker_of(spec)
-    if spec.production or broker is None:
+    service = _consumed_service(spec)
+    if spec.production or service is None:
         return spec
     corrections = []
     for setting in CORRECTED_CONSUMERS:
         key = key_of(setting)
-        record = broker.client if key == CONSUMER_RULES else broker.settings
+        record = service.client if key == CONSUMER_RULES else service.settings
         field = _field_of(key)
         if key not in stated_keys and getattr(record, field) == getattr(type(record)(), field):
             corrections.append(setting)
@@ -95,8 +93,10 @@ def settings_to_pin(stated_keys: Collection[str]) -> list[str]:
     return [setting for setting in needed if key_of(setting) not in stated_keys]
 
 
-def _broker_of(spec: Spec) -> ServiceSpec | None:
-    return next((service for service in spec.services if service.name == service.kind == _SERVICE), None)
+def _consumed_service(spec: Spec) -> ServiceSpec | None:
+    """Return the presets' service that has consumers, if the cluster still has it."""
+    name, _, _ = CONSUMER_RULES.partition(".")
+    return next((service for service in spec.services if service.name == service.kind == name), None)
 
 
 def _field_of(key: str) -> str:

@@ -20,7 +20,7 @@ from playground.runs.playing.run import Run, played
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import CLUSTERS, named_cluster, showcase
-from playground.session.editions import LATEST_FAULTS, LATEST_PRODUCTION
+from playground.session.editions import CONSUMER_RULES, LATEST_FAULTS, LATEST_PRODUCTION
 from playground.session.recording import Recording
 from playground.session.recording import load as load_recording
 from playground.session.session import Session
@@ -80,6 +80,8 @@ def test_a_script_names_the_cluster_and_the_settings_that_the_user_has_chosen(na
     edition.append(f"set fault_edition={LATEST_FAULTS}")
     if name == "screen-with-capacity":
         edition.append("set load_edition=1")
+    if name != "production":
+        edition.append(f"set {CONSUMER_RULES}=true")
     assert header.strip().splitlines() == [f"use {name}", *edition, *(f"set {each}" for each in settings), "seed 1"]
 
 
@@ -89,7 +91,8 @@ def test_a_script_repeats_random_play(seed):
     Path("a.chaos").write_text(script := as_script(run))
     settings = [line.partition("=")[0] for line in script.splitlines() if line.startswith("set ")]
     editions = ("production", "fault") if seed % 4 == 0 else ("fault", "load")
-    assert settings == [f"set {edition}_edition" for edition in editions]
+    consumers = [] if seed % 4 == 0 else [f"set {CONSUMER_RULES}"]
+    assert settings == [*(f"set {edition}_edition" for edition in editions), *consumers]
     assert digest_of("a.chaos", run.until) == played(run).digest
 
 

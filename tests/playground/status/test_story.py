@@ -114,7 +114,7 @@ def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
         'c2 is down, but still in the group "billing", with p2 and p3.',
         'The coordinator times out waiting for c2, so the group "billing" rebalances.',
     ]
-    told = after(session, monitor, "consume stop on c3", 500 * MS)["broker"]
+    told = after(session, monitor, "consume stop on c3", (750 + 500) * MS)["broker"]  # It runs its listener first.
     assert told[0] == 'c3 leaves the group "billing", which rebalances.'
 
 

@@ -214,8 +214,10 @@ def test_a_new_node_gets_keys_and_partitions_and_bridges_no_partition():
 def test_scripts_run_on_the_cluster_of_the_dashboard():
     """If the dashboard changes on purpose, apply the difference here with `changed`, and leave the scripts' alone."""
     whole, three = script("use dashboard\nheal").spec, script("heal").spec
-    assert script("use screen\nheal").spec == replace(unlimited_showcase(), script_rules=True)
-    assert script("use screen-with-capacity\nset load_edition=3\nheal").spec == replace(showcase(), script_rules=True)
+    consumers = "set broker.client.rebalance_in_poll=true\n"
+    assert script(f"use screen\n{consumers}heal").spec == replace(unlimited_showcase(), script_rules=True)
+    limited = script(f"use screen-with-capacity\nset load_edition=3\n{consumers}heal").spec
+    assert limited == replace(showcase(), script_rules=True)
     assert three.services == whole.services[:3]
 
 

@@ -180,7 +180,7 @@ def test_a_fenced_leader_that_keeps_its_followers_is_not_said_to_commit_nothing(
 
 def test_a_group_without_consumers_stays_in_the_tile_while_it_has_no_coordinator():
     with closing(Watched(spec_of("broker", ()))) as board:
-        board.do("remove consumer", "remove consumer", then=200 * MS)
+        board.do("remove consumer", "remove consumer", then=(750 + 200) * MS)  # They run their listeners first.
         board.do("kill n2", then=50 * MS)
         text = board.text("broker", (40, 16))
         assert "group billing: no coordinator" in text
