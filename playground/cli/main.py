@@ -443,7 +443,13 @@ def diff(
     return compare(first, second, settings, seeds, jobs, verbose=verbose, prints_json=json)
 
 
-@app.command(argument_help=RUN)
+SHARE_SECTIONS = {
+    "Common options": "--site --at --line --seed",
+    "Scenario": "--use --nodes --set --plant",
+}
+
+
+@app.command(argument_help=RUN, sections=SHARE_SECTIONS)
 @click.argument("run")
 @click.option(
     "--at", metavar="TIME", help="Truncate the run at this simulated time, such as 2.5s (default: the end of the run)."
@@ -458,7 +464,9 @@ def diff(
 @cluster_options
 @plantable
 def share(run: str, at: str | None, site: str | None, line: bool, seed: int | None, settings: tuple[str, ...]) -> int:
-    """Encode a run as one line of text that others can replay.
+    """Encode a script as a link, or a run as one line of text.
+
+    Example: playground share one-crash
 
     A chaos script (FILE.chaos) becomes a short link, which opens as a walkthrough in a browser or with
     `playground learn LINK`. Any other run, or a script with --at or --plant, becomes a share line.

@@ -144,3 +144,10 @@ async def test_share_copies_a_link_to_the_walkthrough_of_a_run_with_notes():
         link = app.clipboard.removeprefix("playground learn ").strip('"')
     pages = linked_walkthrough(script_in(link)).lesson.pages
     assert pages[1].captions[0][0].text == "Only this."
+
+
+@pytest.mark.slow
+async def test_a_line_about_a_node_is_not_taken_for_a_mistyped_note():
+    async with opened(spec=small_cluster()) as (app, _):
+        assert "note" not in answer(app, "node n1")
+        assert "note" in answer(app, "ntoe Hello")

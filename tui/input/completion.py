@@ -59,7 +59,7 @@ INSTRUMENTS = (
     Form("break", "break", "list the breakpoints", "break"),
     Form("unbreak", "unbreak NUMBER|all", "delete a breakpoint", "unbreak 1"),
     Form("continue", "continue", "run at full speed to the next breakpoint", "continue"),
-    Form("note", "note [TEXT]", "add a caption for the saved run's walkthrough, or list them", "note Now n1 crashes."),
+    Form("note", "note [TEXT]", "add a caption for the saved run's walkthrough, or list them", "note Now n1 crashes"),
     Form("load", "load FILE|SCENARIO", "open a saved session, a recording or a scenario", "load mine.toml"),
     Form("status", "status", "show the status of each service", "status"),
     Form("help", "help [COMMAND]", "explain a command, or list all commands", "help cut"),

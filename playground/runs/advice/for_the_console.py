@@ -162,6 +162,8 @@ def _with_known_verb(situation: Situation, line: str) -> str:
     """Empty if the verb is known already, or is neither another word nor a slip for a known one."""
     verb = _verb(line)
     verbs = dict.fromkeys(form.verb for form in (*language().commands, *situation.forms))
+    if verb in ("node", "nodes", "vote", "votes"):  # These are meant as typed, and are no slips for "note".
+        verbs.pop("note", None)
     meant = "" if verb in verbs else synonym_of(verb) or typo_of(verb, verbs)
     return meant and re.sub(rf"(?i)(?<!\S){re.escape(verb)}", meant, line, count=1)
 
