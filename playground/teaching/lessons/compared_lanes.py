@@ -37,7 +37,8 @@ def compared_panels(lesson: Lesson, page: int) -> list[Panel]:
     """Return a panel for each title of the page's `lanes`. All show the same time after the cluster's last action."""
     found: list[tuple[str, GroupRecord, int]] = []
     for title, records in zip(reversed(lesson.pages[page].focus.lanes), _clusters(lesson, page), strict=False):
-        if actions := [(at, record) for record in records for at in _actions(record)]:
+        actions = [(at, record) for record in records for at in _actions(record)]
+        if actions:
             at, record = max(actions, key=lambda pair: pair[0])
             found.insert(0, (title, record, at))
     if not found:
