@@ -29,6 +29,7 @@ def parse_typed_key(text: str) -> TypedKey:
     for noun, word in typed._asdict().items():
         if len(word) > LONGEST:
             raise BadInput(f"The {noun} has {len(word):,} characters; the limit is {LONGEST}.")
-        if unprintable := next((character for character in word if not character.isprintable()), ""):
-            raise BadInput(f"The {noun} contains the unprintable character U+{ord(unprintable):04X}.")
+        for character in word:
+            if not character.isprintable():
+                raise BadInput(f"The {noun} contains the unprintable character U+{ord(character):04X}.")
     return typed

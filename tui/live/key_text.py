@@ -23,14 +23,15 @@ def placement_wordings(responses: Responses, service: str) -> tuple[str, ...]:
     if placement is None:
         return ("all members store every key", "all members") if column.needs_majority else ()
 
-    def named(names: Sequence[str]) -> list[str]:
-        return [f"{name} (down)" if not responses.run.session.world.node(name).up else name for name in names]
+    def with_state(name: str) -> str:
+        return name if responses.run.session.world.node(name).up else f"{name} (down)"
 
     if placement.partition:
-        followers = [name for name in placement.replicas if name != placement.leader]
-        return _partition_wordings(placement, named([placement.leader] if placement.leader else []), named(followers))
+        leaders = [with_state(placement.leader)] if placement.leader else []
+        others = [with_state(name) for name in placement.replicas if name != placement.leader]
+        return _partition_wordings(placement, leaders, others)
 
-    replicas = named(placement.replicas)
+    replicas = list(map(with_state, placement.replicas))
     move = f", moving to {listed(placement.incoming, _ALL)}" if placement.incoming else ""
     return (
         f"{'replicas' if len(replicas) > 1 else 'replica'} on {listed(replicas, _ALL)}{move}",

@@ -48,9 +48,10 @@ async def test_the_readers_key_moves_as_the_guide_says_and_no_response_hides_the
         assert excerpts()[-1].strip() in shown(app)
         await press(pilot, "i", "n")
         messages = []
-        for _ in range(16):
-            await let_pass(app, pilot, 250_000)
+        for step in [5_000] * 20 + [250_000] * 16:  # The ring starts its move shortly before it responds.
+            await let_pass(app, pilot, step)
             messages.append(app.main.status.plain)
-        assert all(message.startswith("Key user1:") for message in messages)
+        is_news = [message.startswith("Key user1:") for message in messages]
+        assert all(is_news[is_news.index(True) :])
         assert "replica moved from n5 to n6 in the ring" in messages[-1]
         assert "leader changed from n1 to n6 in the broker" in messages[-1]
