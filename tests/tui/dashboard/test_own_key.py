@@ -30,6 +30,7 @@ from tui.input.typed_key import LONGEST, TypedKey, parse_typed_key
 from tui.live.key_moves import KeyMove, _differences
 from tui.live.key_text import cautions, move_clause
 from tui.live.loss_questions import loss_questions
+from tui.live.response_text import explanation
 from tui.live.responses import Responses, Verdict
 
 MS, SECOND = 1_000, 1_000_000
@@ -312,3 +313,14 @@ def test_the_mark_and_the_read_stay_with_the_record_when_partitions_are_added():
         board.read()
         assert {board.marked_partition()} == board.partitions_with("before")
         assert board.responses.of(("broker",))[-1].values == ("before",)
+
+
+@pytest.mark.slow
+def test_a_missed_value_that_is_its_writers_name_is_not_repeated():
+    with closing(Keyed()) as board:
+        board.do("partition n4 n5 app2 | *")
+        board.write("app2", client="app2", then=2 * SECOND)
+        board.read(then=SECOND)
+        sentence = explanation(board.responses, board.responses.of(("ring",))[-1])
+        assert "missed app2's write" in sentence
+        assert sentence.count("app2") == 1
