@@ -139,6 +139,7 @@ def test_the_marks_and_the_reported_moves_follow_the_stored_key_under_drawn_acti
         for step in range(3):
             board.watch(*drawn_action(draw, board), seconds=12)
             assert_marks_are_true(board, f"value{step}")
+        board.watch(seconds=1)  # The last write can itself move the key, to a partition that was added.
         final = board.responses.columns["broker"].placement()
 
         # Applied to the first placement, the reported moves give the last one.
