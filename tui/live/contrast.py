@@ -206,8 +206,8 @@ def _throughput(old: LoadWindow, new: LoadWindow) -> Difference:
 
 def _pauses(old: Effect, new: Effect) -> Difference:
     """Compare how many partitions consumers stop reading and for how long, even if both are alike."""
-    before = old.count(STOPPED)
-    after = new.count(STOPPED)
+    before = _count_released(old)
+    after = _count_released(new)
     clause = "1 partition stops" if after == 1 else f"{after or 'no'} partitions stop"
     clause += " in both runs" if before == after else f" instead of {before or 'none'}"
     if not before and not after:
@@ -217,11 +217,10 @@ def _pauses(old: Effect, new: Effect) -> Difference:
         clause += f", for {time}" if new.is_still_paused else f", for up to {time}"
         if before and _longest_pause(old) != time:
             clause += f" instead of {_longest_pause(old)}"
-
-    old_released, new_released = (_count_released(effect) for effect in (old, new))
-    if before == after and old_released != new_released:  # Otherwise the protocols would seem to do the same.
-        released = f"consumers release {counted(new_released, 'partition')} instead of {old_released}"
-        clause = f"{released}, but their listener (revoke_time) also blocks those that they keep. So {clause}"
+    if kept := new.count(STOPPED) - after:
+        longest = max(pause.length for pause in new.pauses if pause.state is LaneState.BLOCKED)
+        verb = "waits" if kept == 1 else "wait"
+        clause += f"; {kept:,} more {verb} up to {lasting(longest)} for the rebalance listener"
 
     old_total, new_total = (sum(pause.length for pause in effect.pauses) for effect in (old, new))
     return Difference(Topic.READING, clause, new_total > old_total, weight=Weight.DELAY)

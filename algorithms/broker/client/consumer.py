@@ -536,7 +536,7 @@ class Consumer:
             self._commits.give_up(tuple(revoked))
         if revoked:
             self._session.explain(rules.REVOKE, partitions=tuple(revoked))
-            self._delivery.run_listener()
+            self._delivery.run_listener(len(revoked), len(old_positions))
             membership.must_join = membership.is_cooperative
 
         self._fetcher.positions = {}

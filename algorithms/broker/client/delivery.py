@@ -52,12 +52,17 @@ class Delivery:
         """Whether a rebalance has to wait for the application. That is never so without `rebalance_in_poll`."""
         return self._session.settings.rebalance_in_poll and (self.is_busy or self.is_revoking)
 
-    def run_listener(self) -> None:
-        """Block the application for `revoke_time`. The timer causes a turn at the end."""
+    def run_listener(self, revoked: int = 1, owned: int = 1) -> None:
+        """Block the application while it releases `revoked` of its `owned` partitions, by default all of them.
+
+        The listener gets only the revoked partitions, so it takes their share of `revoke_time`. The timer causes a turn
+        at the end.
+        """
         settings = self._session.settings
         if settings.rebalance_in_poll and settings.revoke_time:
-            self._revoking_until = self._session.now + settings.revoke_time
-            self._session.timer("consumer rejoin", settings.revoke_time)
+            duration = max(1, settings.revoke_time * revoked // owned)
+            self._revoking_until = self._session.now + duration
+            self._session.timer("consumer rejoin", duration)
         elif settings.revoke_time or self.is_busy:
             self.has_skipped_wait = True
 

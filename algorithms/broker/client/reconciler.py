@@ -147,7 +147,7 @@ class Reconciler:
         """Run the rebalance listener, and give up the partitions when it has returned."""
         if not self._has_run_listener:
             self._has_run_listener = True
-            self._delivery.run_listener()
+            self._delivery.run_listener(len(self._revoking), len(self._held))
         if not self._delivery.is_revoking:
             self._give_up()
 

@@ -47,7 +47,7 @@ def lower_load(session: Session) -> None:
     spec = session.spec
     highest = max(usual_rate(spec, service.name) for service in spec.services)
     factor = FAINT if highest * IDLE_LOAD_FACTOR >= HEAVY_RATE else IDLE_LOAD_FACTOR
-    if load_of(session.world, spec) > factor:
+    if busy_clients(spec) and load_of(session.world, spec) > factor:
         _set_load(session, factor)
 
 

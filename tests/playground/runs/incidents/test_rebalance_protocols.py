@@ -78,18 +78,19 @@ def test_a_join_waits_for_the_listener_which_also_blocks_the_partitions_that_sta
     group = group_after(protocol, "add consumer\nwait 2s", consumers=2)
     gained = owned_by(group, "c3", group.until)
     assert paused(group) == ALL
+    listener = LISTENER if protocol == "eager" else LISTENER // 3  # Each member gives up one of its three partitions.
     for pause in pauses_of(group, ALL):
         if protocol == "eager" or pause.partition in gained:
-            assert LISTENER <= pause.length <= LISTENER + HEARTBEAT + BATCH + TRAVEL
+            assert listener <= pause.length <= listener + HEARTBEAT + BATCH + TRAVEL
             assert pause.state is LaneState.UNOWNED
         else:
             assert (pause.state, pause.successor) == (LaneState.BLOCKED, pause.member)
-            assert pause.length == pytest.approx(LISTENER, abs=MS)
+            assert pause.length == pytest.approx(listener, abs=MS)
     assert not repeated(group)
 
 
 def test_a_lag_during_a_long_listener_is_charged_to_the_listener(protocol):
-    group = group_after(protocol, "add consumer\nwait 4s", "revoke_time=2s", consumers=2)
+    group = group_after(protocol, "add consumer\nwait 9s", "revoke_time=6s", consumers=2)
     (lag,) = group.of_kind(GroupIncidentKind.LAG)
     assert "revoke_time" in lag.wait.cause
 

@@ -75,6 +75,13 @@ def test_a_topic_stays_down_if_and_only_if_too_few_of_its_replicas_are_alive(see
         assert max(topic.longest_outage for topic in figures.topics.values()) == figures.longest_outage
 
 
+@pytest.mark.slow
+def test_a_cluster_whose_only_topic_is_idle_runs_to_its_end():
+    _, result = script(BROKER + "set topic.orders.traffic=0\n" + KILL)
+    assert result.figures["broker"].requests == 0
+    assert not result.failed_steps
+
+
 def test_a_blocked_topic_does_not_delay_another():
     topics = topics_of(BROKER + TWO_TOPICS + KILL)
     assert topics["clicks"].failed > 0
