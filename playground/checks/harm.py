@@ -82,10 +82,6 @@ class Harm(Struct):
     other_losses: dict[object, dict[str, TracedLoss]] = field(default_factory=dict)
     """Like `traced_losses`, for each other traced key that has had a loss."""
 
-    def trace(self, key: str) -> None:
-        """Trace this key too from now on, also in the form of a path."""
-        self.traced_keys.update((key, f"/{key}"))
-
     def trace_request(self, request: Record) -> None:
         """Trace the key or the path of a request that a user or a script has sent, if it has one."""
         key = getattr(request, "key", None) or getattr(request, "path", None)

@@ -38,7 +38,13 @@ NO_ACTIONS = "No actions yet. Each kill, partition or new node gets a row here."
 NO_REQUESTS = "no requests"
 
 ImpactTone = Literal["none", "change", "degraded", "severe"]
-TONE_OF_TOTAL: dict[str, ImpactTone] = {"": "none", "failed": "degraded", "stale": "degraded", "lost": "severe"}
+TONE_OF_TOTAL: dict[str, ImpactTone] = {
+    "": "none",
+    "failed": "degraded",
+    "stale": "degraded",
+    "lost": "severe",
+    "skipped": "severe",
+}
 """By the label of a total, which is empty for a count of 0."""
 
 MEANINGS = {

@@ -332,7 +332,7 @@ class Picture(Struct, frozen=True):
         metrics = self.conclusion.result.figures.get(service)
         if not metrics:
             return live_totals
-        return Totals(metrics.failed, metrics.stale_reads, metrics.lost_writes)
+        return Totals(metrics.failed, metrics.stale_reads, metrics.lost_writes, metrics.never_read or None)
 
     def selected_cell(self) -> Cell | None:
         """Return the selected cell in the table of costs, or None if the table is empty.

@@ -114,7 +114,6 @@ class LessonScript:
 
         self.watchers = watching(session, None)
         self.monitor = Monitor(session.world, spec, self.watchers)
-        self.monitor.trace(self.sitting.lesson.panel_keys)
         self.monitor.follow(session)
         self.experiment = Experiment(session, self.monitor, Phrases(self.sitting.lesson.language))
         return session
@@ -376,7 +375,6 @@ class LessonRun(LiveRun):
         past.log.world = past.session.world
         past.watchers = watching(past.session, None)
         past.monitor = Monitor(past.session.world, session.spec, past.watchers)
-        past.monitor.trace(self.taught.player.lesson.panel_keys)
         past.monitor.follow(past.session)
         past.readings = HealthCache(past.monitor, past.session.world)
         past.session.kept = session.kept

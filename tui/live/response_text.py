@@ -192,10 +192,14 @@ def _cause_of_failure(responses: Responses, response: Response) -> str:
     """Return the obstacle if it explains the failure, or else the error, after what a minority's client could reach."""
     if obstacle := _obstacle(responses, response):
         return obstacle
-    reach = response.reach
-    if reach is not None and side_of(responses, reach, (response.service,)) in ("minority", "half"):
-        return f"{response.client} could reach only {listed(reach.servers)} ({response.detail})"
+    if response.reach is not None and _is_in_minority(responses, response):
+        return f"{response.client} could reach only {listed(response.reach.servers)} ({response.detail})"
     return response.detail
+
+
+def _is_in_minority(responses: Responses, response: Response) -> bool:
+    reach = response.reach
+    return reach is not None and side_of(responses, reach, (response.service,)) in ("minority", "half")
 
 
 def _recorded_cause(responses: Responses, response: Response) -> str:
@@ -205,6 +209,8 @@ def _recorded_cause(responses: Responses, response: Response) -> str:
     if cause is None:
         return ""
     reach = response.reach
+    if cause.reason is Reason.OWN_SERVER_LOST and _is_in_minority(responses, response):
+        return ""  # That cause blames the client for staying with a server, but it could reach no better one.
     if reach is None or cause.reason is Reason.NO_MAJORITY or not lacked_majority(responses, response):
         return in_words(cause)
     reached, total = voters_reached(responses, reach, (response.service,))

@@ -6,7 +6,7 @@ each slide `still`. After it has started the page's commands, `record` runs them
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from contextlib import closing
 from typing import NamedTuple
 
@@ -47,9 +47,8 @@ class Stop(NamedTuple):
 class LessonCamera:
     """A screen without a terminal, whose reader selects nothing. It stores its pictures in `album`."""
 
-    def __init__(self, album: Album, crashes: CrashHandler, panel_keys: Collection[str] = ()) -> None:
-        """`crashes` is given the recording of the latest session. `panel_keys` are those of the lesson."""
-        self._panel_keys = panel_keys
+    def __init__(self, album: Album, crashes: CrashHandler) -> None:
+        """`crashes` is given the recording of the latest session."""
         self._painter = FramePainter(album)
         self._crashes = crashes
         self._view = Viewpoint(tiles=(), is_lesson=True)
@@ -66,7 +65,7 @@ class LessonCamera:
 
     def open(self, spec: Spec, seed: int) -> Session:
         """Create a session with the observers that the painters need. This is the player's opener."""
-        self._opened = _replay(spec, seed, self._panel_keys)
+        self._opened = _replay(spec, seed)
         self._crashes.recording = self._opened.session.recording
         return self._opened.session
 
@@ -90,7 +89,7 @@ class LessonCamera:
         view.spotlight = spotlight_of(focus, view.service, view.node)
 
         if focus.moment is not None and not player.is_explaining:
-            self._past = _as_of(player.scene.session, moment_of(player), self._panel_keys)
+            self._past = _as_of(player.scene.session, moment_of(player))
         if focus.key:
             self._items.choose(view.service, focus.key, self._shown)
 
@@ -203,16 +202,15 @@ class LessonCamera:
         return self._painter.paint(run, view, seconds, self._focus)
 
 
-def _replay(spec: Spec, seed: int | str, panel_keys: Collection[str]) -> Replay:
+def _replay(spec: Spec, seed: int | str) -> Replay:
     run = Replay(spec, seed)
-    run.monitor.trace(panel_keys)
     run.actor = "step"  # The narration must not attribute the lesson's commands to the reader.
     return run
 
 
-def _as_of(session: Session, at: int, panel_keys: Collection[str]) -> Replay:
+def _as_of(session: Session, at: int) -> Replay:
     """Return a copy of the session's run at an earlier instant."""
-    past = _replay(session.spec, session.seed, panel_keys)
+    past = _replay(session.spec, session.seed)
     past.session.kept = session.kept
     play_again(past.session, session.recording(), at)
     return past

@@ -51,11 +51,17 @@ class GroupTriggers:
             return stop
         coordinators = [self._history.coordinator_before(time.stop), self._history.coordinator_before(time.start)]
         # A member keeps sending to a former coordinator until its request times out.
-        coordinators += [takeover.old for takeover in self._history.takeovers if takeover.at <= time.stop][-1:]
+        takeovers = [takeover for takeover in self._history.takeovers if takeover.at <= time.stop]
+        if takeovers and not self._has_recovered(member, range(takeovers[-1].at, time.start)):
+            coordinators.append(takeovers[-1].old)
         for coordinator in dict.fromkeys(coordinators):
             if fault := self._index.separating(member, coordinator, time) or self._index.stopping(coordinator, time):
                 return fault
         return None
+
+    def _has_recovered(self, member: str, time: range) -> bool:
+        """Return whether a stall of the member's commits ended in this time, so that it had found its coordinator."""
+        return any(stall.member == member and stall.until in time for stall in self._history.commit_stalls)
 
     def of_pause(self, pause: Pause, events: Sequence[MemberEvent], rebalance: range) -> Trigger | None:
         """Return the trigger of a pause, given the time and the events of the `rebalance` that it is part of."""

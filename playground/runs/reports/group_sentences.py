@@ -30,13 +30,19 @@ _CHANGES = {
 def unread_phrases(pauses: Sequence[Pause], total: int, verb: str = "", *, with_noun: bool = True) -> list[str]:
     """Describe the pauses of `total` partitions, as in "all 6 partitions unread for 772 ms"; empty without any.
 
-    Partitions that paused less than half as long get a second phrase. `verb` is "are" or "were", if one is wanted.
+    Partitions that paused less than half as long, or only briefly for their owner's listener, get a second phrase.
+    `verb` is "are" or "were", if one is wanted.
     """
     times = unread_times(pauses)
     if not times:
         return []
     longest = max(times.values())
-    long = {partition: time for partition, time in times.items() if 2 * time >= longest}
+    released = {pause.partition for pause in pauses if pause.state is not LaneState.BLOCKED}
+    long = {}
+    for partition, time in times.items():
+        least_share = 0.5 if partition in released else SIMILAR
+        if time >= least_share * longest:
+            long[partition] = time
     short = {partition: time for partition, time in times.items() if partition not in long}
     unended = {pause.partition for pause in pauses if not pause.successor}
 

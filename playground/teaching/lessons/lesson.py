@@ -310,11 +310,6 @@ class Lesson(Record, frozen=True):
         """Its questions, by their pages."""
         return {at: page.question for at, page in enumerate(self.pages) if page.question is not None}
 
-    @property
-    def panel_keys(self) -> set[str]:
-        """The keys that its client panels show."""
-        return {page.focus.below.key for page in self.pages if page.focus.below and page.focus.below.key}
-
     def accepts(self, edition: str) -> bool:
         """Whether an attempt at that edition counts for this one."""
         return edition in (self.edition, *self.replaces, *self.formerly.editions)

@@ -81,7 +81,7 @@ def scenes_of(lesson: Lesson, album: Album, live: str = "") -> list[WebScene]:
     """Play a lesson with its own solutions, and return its scenes. Their frames refer to rows in `album`."""
     counters = _counters(lesson, album)
     with crash_handler(lesson.spec, lesson.seed) as crashes:
-        camera = LessonCamera(album, crashes, lesson.panel_keys)
+        camera = LessonCamera(album, crashes)
         with closing(LessonPlayer(lesson, opener=camera.open)) as player:
             player.stays_for_answers = True
             return list(_Author(player, camera, counters, live).scenes())
@@ -108,7 +108,7 @@ def _counter_run(lesson: Lesson, index: int, counter: CounterRun, album: Album) 
     attempt = Attempt(lesson.name, lesson.edition, page=index, furthest=index)
 
     with crash_handler(counter.setup.spec, counter.setup.seed) as crashes:
-        camera = LessonCamera(album, crashes, lesson.panel_keys)
+        camera = LessonCamera(album, crashes)
         with closing(LessonPlayer(replace(lesson, pages=tuple(pages)), attempt, camera.open)) as player:
             camera.aim(player)
             frames = [camera.still(player, _NO_SLIDE)]

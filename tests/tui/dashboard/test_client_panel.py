@@ -184,7 +184,7 @@ def test_only_a_write_that_may_have_taken_effect_has_an_unknown_outcome(outcome,
 def test_of_several_writes_of_one_value_the_last_one_before_the_loss_is_lost():
     writes = [sent_write(number, "apple", number * SECOND) for number in range(3)]
     harm = Harm()
-    harm.trace("other")
+    harm.trace_request(SimpleNamespace(key="other"))
     harm.trace_loss("fruit", "apple", 1_500 * MS)
     harm.trace_loss("other", "apple", 2_500 * MS)
     assert [write.verdict for write in _with_verdicts(writes, harm)] == [Verdict.OK, Verdict.LOST, Verdict.OK]

@@ -79,7 +79,7 @@ def disagreements(seed):
     wrong = list(false_cells(rows, steps))
     for service, total in totals.items():
         figures = result.overview.figures[service]
-        if total != (figures.failed, figures.stale_reads, figures.lost_writes):
+        if total != (figures.failed, figures.stale_reads, figures.lost_writes, figures.never_read or None):
             wrong.append(("totals", service, total))
     return wrong
 

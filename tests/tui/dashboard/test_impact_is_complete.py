@@ -113,9 +113,9 @@ def test_a_blocked_rebalance_belongs_to_the_fault_that_blocked_the_group():
     with closing(Watched()) as board:
         board.do("kill n2", then=2_500 * MS)
         board.do("partition n2 n5 | n1 n3 n4", then=1_200 * MS)
-        assert "unassigned" not in latest_cell(board, "broker")
+        assert "unread" not in latest_cell(board, "broker")
         board.do("cut n3 -- n2", then=3_200 * MS)
-        assert ["unassigned" in row["broker"] for row in table_of(board).rows] == [False, True, False]
+        assert ["unread" in row["broker"] for row in table_of(board).rows] == [False, True, False]
 
 
 @pytest.mark.slow

@@ -137,7 +137,8 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
             assert any(has_whole(text, each) for each in wordings if each)
             totals = picture.totals(service)
             figures = conclusion.result.figures.get(service)
-            assert not (totals and figures) or totals == (figures.failed, figures.stale_reads, figures.lost_writes)
+            if totals and figures:
+                assert totals == (figures.failed, figures.stale_reads, figures.lost_writes, figures.never_read or None)
             assert not (harm and health_of(text) == "✓")
 
 

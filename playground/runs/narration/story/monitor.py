@@ -14,7 +14,7 @@ the same lanes at any speed. Times are microseconds.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import groupby
 
@@ -120,12 +120,6 @@ class Monitor:
         self._world.add_observer(Watch(self._observe, nodes=(), after_faults=self._end_command))
         for name, monitor in self.services.items():
             self._world.add_observer(Watch(monitor.observe, service=name, after_faults=monitor.after_faults))
-
-    def trace(self, keys: Iterable[str]) -> None:
-        """Record each stale read and lost write of these keys from now on, as the client panel needs."""
-        for key in keys:
-            for service in self.services.values():
-                service.harm.trace(key)
 
     def follow(self, session: Session) -> None:
         """Also track the crashes, recovery work and data movement for an overview. Call this again after unpickling."""

@@ -37,6 +37,8 @@ class Totals(NamedTuple):
     failed: int
     stale: int | None
     lost: int | None
+    skipped: int | None = None
+    """The records that consumer groups will never receive; None unless there are any."""
 
 
 class Outcome(Record, frozen=True):

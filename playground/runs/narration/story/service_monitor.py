@@ -33,6 +33,7 @@ from playground.session.plugin.registry import system_of
 from playground.session.spec import LoadSpec
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
+from playground.status.backlog import NEVER_READ
 from playground.status.response import Response, Stage, response_of
 from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG
 from playground.status.state import WHOLE, ServiceState
@@ -342,10 +343,12 @@ class ServiceMonitor:
         harm = self.harm
         if not meter.client_outages and not meter.ends:
             return None
+        skipped = sum(anomaly.records for anomaly in self.narrator.anomalies if anomaly.kind == NEVER_READ)
         return Totals(
             failed=meter.ends[End.FAILED] + meter.ends[End.UNKNOWN],
             stale=harm.stale if harm.stale or counts_stale_reads(meter, harm) else None,
             lost=harm.lost if harm.lost or self._sees_losses else None,
+            skipped=skipped or None,
         )
 
     def _plain_response(self) -> Response:

@@ -83,6 +83,7 @@ def test_skipped_records_appear_with_their_cause_and_are_no_catching_up():
         for at in (incident.until + SECOND, incident.until + RECENT + SECOND):
             board.run.run_to(at)
             assert f"{records} skipped" in text_of(board, "broker")
+        assert board.run.monitor.services["broker"].totals().skipped == incident.records
         lines = [line.text for line in board.run.monitor.story]
     assert any(records in line and incident.cause in line for line in lines)
     assert not any("caught up" in line for line in lines)
@@ -137,7 +138,7 @@ def test_an_answer_has_the_pauses_that_each_run_shows_when_it_is_watched_from_it
     canvas = Canvas.blank(WIDTH, 30, Look(), {})
     assert draw_answer(canvas, answer) <= 24
     if action == "add consumer":  # A third consumer takes a third of the partitions.
-        assert "2 partitions instead of 6" in answer.sentence
+        assert "2 partitions stop instead of 6" in answer.sentence
     for panel, recording, effect in zip(lane_panels(answer), recordings, answer.effects, strict=True):
         replay = Replay(recording.spec, recording.seed)
         play_again(replay.session, recording, effect.history.until)
