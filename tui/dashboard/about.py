@@ -35,7 +35,6 @@ from tui.dashboard.followed import SIGNS
 from tui.dashboard.picture import Picture, tone_color
 from tui.dashboard.telling import waits_to_start
 from tui.drawing.canvas import Canvas
-from tui.drawing.paper import clip
 from tui.drawing.wrapping import wrap
 
 if TYPE_CHECKING:
@@ -467,14 +466,3 @@ def format_next_step(picture: Picture) -> str:
         return f"Next: {step.words}"
     seconds_left = max(0, step.due - picture.run.now) / 1e6
     return f"In {seconds_left:.2f} s: {step.words}"
-
-
-def wrapped(text: str, width: int, rows: int) -> list[str]:
-    """Wrap text into at most `rows` rows. If it does not fit, the last row ends with an ellipsis."""
-    lines = list(wrap(text, width))
-    if rows < 1:
-        return []
-    if len(lines) <= rows:
-        return lines
-    remainder = " ".join(lines[rows - 1 :])
-    return [*lines[: rows - 1], clip(remainder, width)]

@@ -23,7 +23,6 @@ from playground.runs.commands.topology import Topology
 from playground.session.plugin.followed import Followed
 from tui.dashboard import layout
 from tui.dashboard.cell_report import draw_cell_report
-from tui.dashboard.charts import draw_charts
 from tui.dashboard.cost_rows import CostRows
 from tui.dashboard.cost_table import draw_costs
 from tui.dashboard.events import draw_events
@@ -69,6 +68,12 @@ def _draw_diagram(canvas: Canvas, picture: Picture) -> None:
         draw_diagram(canvas, Plot(picture.view.diagram, (canvas.width, canvas.height)))
 
 
+def _draw_charts(canvas: Canvas, picture: Picture) -> None:
+    from tui.dashboard.charts import draw_charts  # The first screen does not need the report.
+
+    draw_charts(canvas, picture)
+
+
 def _draw_first_line(canvas: Canvas, picture: Picture) -> None:
     """Draw the dashboard's header, or in a lesson the header with the lesson's progress."""
     if picture.view.staging is None:
@@ -94,7 +99,7 @@ PAINTERS: dict[str, Callable[[Canvas, Picture], None]] = {
     layout.LAST_ACTION: draw_last_action,
     layout.TABS: draw_tabs,
     layout.NODE: draw_node,
-    layout.CHARTS: draw_charts,
+    layout.CHARTS: _draw_charts,
     layout.EVENTS: draw_events,
     layout.DIAGRAM: _draw_diagram,
     layout.CELL_REPORT: draw_cell_report,

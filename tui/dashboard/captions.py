@@ -13,6 +13,9 @@ from tui.dashboard.picture import Picture
 from tui.live.live import LiveRun
 from tui.systems.registry import display_of
 
+REMOVED = "removed"
+"""The shortest wording of a departure, which does not name the systems."""
+
 MEMBERS_STAY = 250_000
 """While time runs, a service's former members are looked up once in so much virtual time (us)."""
 
@@ -50,7 +53,7 @@ def departure_of(picture: Picture, name: str) -> tuple[str, ...]:
         return ()
     titles = listed([run.monitor.title(service) for service in left])
     names = ", ".join(map(picture.display_name, left))
-    return f"left {titles}", f"left {names}", "removed"
+    return f"left {titles}", f"left {names}", REMOVED
 
 
 def _former_members(run: LiveRun, service: str) -> Collection[str]:

@@ -17,7 +17,6 @@ from playground.io.escaping import visible
 from playground.session.plugin.client_panel import PanelColumn, Replica
 from playground.status.words import in_tenths
 from tui.capture.sent_requests import reach_of
-from tui.dashboard.about import wrapped
 from tui.dashboard.cell_report import BORDER_COLUMNS
 from tui.dashboard.client_rows import (
     explained_responses,
@@ -32,7 +31,7 @@ from tui.dashboard.own_key_lines import draw_own_key
 from tui.dashboard.picture import Picture, Viewpoint, draw_hint, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
-from tui.drawing.wrapping import first_fit, wrap
+from tui.drawing.wrapping import first_fit, wrap, wrapped
 from tui.live.response_text import TONES, cell_wordings, client_label, explanation
 from tui.live.responses import Response, Responses, Row
 
@@ -51,7 +50,7 @@ _MIN_HEIGHT_FOR_KEYS = 8
 
 _MEANINGS = {
     "✓": "in the client panel: the write was acknowledged (acked), or the read succeeded",
-    "!": "in the client panel: the read was stale, found conflicting values, or found nothing",
+    "!": "in the client panel: the read missed a write, found conflicting values, or found nothing",
     "?": "in the client panel: the write was not acknowledged, but may still take effect",
     "✕": "in the client panel: the request failed, or the acknowledged write was lost",
 }

@@ -45,12 +45,13 @@ def read_in_partition(now: Situation) -> Sight | None:
 
     sentences = []
     if stale := _having(reads, Verdict.STALE):
-        sentences.append(as_sentence(f"{_titles(now, stale)} stayed available but missed a write (a stale read)"))
+        term = " (a stale read)" if any(read.is_overwritten for read in stale) else ""
+        sentences.append(as_sentence(f"{_titles(now, stale)} stayed available but missed a write{term}"))
     stale_services = {response.service for response in stale}
     failed = [read for read in _having(reads, Verdict.FAILED) if read.service not in stale_services]
     if failed:
         sentences.append(f"In {_titles(now, failed)}, {failed[0].client}'s read failed.")
-    return Sight(" ".join(sentences) or "No read was stale, and none failed.", is_final=True)
+    return Sight(" ".join(sentences) or "No read missed a write, and none failed.", is_final=True)
 
 
 def read_after_heal(now: Situation) -> Sight | None:

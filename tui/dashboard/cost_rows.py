@@ -233,7 +233,7 @@ def _cells(run: LiveRun, step: Step, *, has_effect: bool) -> dict[str, list[Fact
         facts = cell_of(reaction, shard_noun, present)
         if service in rejecting:
             facts = [Fact(Weight.CHANGE, ("change was rejected", "rejected")), *(fact for fact in facts if fact.weight)]
-        cells[service] = facts
+        cells[service] = sorted(facts, key=lambda fact: -fact.weight)
     return cells
 
 

@@ -17,10 +17,10 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.session.language import write_step
 from playground.session.plugin.faults import write_list
 from playground.session.variation import key_of
-from tui.dashboard.about import wrapped
 from tui.dashboard.form_fields import Field, Value, fields_of
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.drawing.canvas import Canvas
+from tui.drawing.wrapping import wrapped
 from tui.live.what_if import WhatIf, spec_of
 from tui.systems.what_if import Question
 

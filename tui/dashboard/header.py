@@ -22,7 +22,6 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.drawing.wrapping import first_fit
-from tui.live.what_if import WHAT_IF
 
 if TYPE_CHECKING:
     from playground.runs.reports.on_screen.conclusion import Conclusion
@@ -105,6 +104,8 @@ def _fit_title(title: str, width: int) -> str:
         return first_fit(("cluster playground", "playground"), width)
     if cell_len(title) <= width or width >= _MIN_TITLE_WIDTH:
         return clip(title, width)
+    from tui.live.what_if import WHAT_IF  # The first screen has no title.
+
     return first_fit((WHAT_IF,), width) if title.startswith(f"{WHAT_IF} ") else ""
 
 

@@ -16,7 +16,6 @@ from playground.io.escaping import visible
 from playground.session.language.requests import nodes_of
 from playground.session.language.values import Ask
 from playground.status.words import listed
-from tui.dashboard.about import format_next_step
 from tui.dashboard.cost_rows import CostRow
 from tui.dashboard.cost_table import BETWEEN_FACTS, fact_color, is_serious
 from tui.dashboard.layout import OPENING
@@ -61,8 +60,7 @@ def draw_last_action(canvas: Canvas, picture: Picture) -> None:
     colors = canvas.colors
     summary = _of_request(canvas, picture) or _of_step(canvas, picture.costs())
     if summary is None:
-        is_opening = picture.view.occasion == OPENING and bool(picture.view.description)
-        canvas.fitted(1, 0, format_next_step(picture) if is_opening else f"{LABELS[0]}none yet")
+        canvas.fitted(1, 0, _before_any_action(picture))
         return
 
     titles = {effect.service: picture.display_name(effect.service) for effect in summary.effects}
@@ -84,6 +82,14 @@ def draw_last_action(canvas: Canvas, picture: Picture) -> None:
                 x = canvas.fitted(x, y, text, effect.color, bold=effect.color == colors.vermilion)
                 prefix = BETWEEN_FACTS
     color_names(canvas.page, picture.servers, canvas.look)
+
+
+def _before_any_action(picture: Picture) -> str:
+    if picture.view.occasion != OPENING or not picture.view.description:
+        return f"{LABELS[0]}none yet"
+    from tui.dashboard.about import format_next_step  # Only scenarios need it.
+
+    return format_next_step(picture)
 
 
 def _clauses(effects: Sequence[_Effect], texts: Sequence[str], titles: dict[str, str]) -> dict[str, str]:

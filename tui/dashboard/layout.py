@@ -50,6 +50,9 @@ TWO_ROWS = 50
 LOW = 28
 """A board with fewer rows has only one row of tiles."""
 
+USUAL_TILES = 3
+"""The number of tiles that are shown by default."""
+
 COSTS_FRAME = 2
 """The rows of the table of costs that are no actions: its headings, and its totals."""
 
@@ -61,7 +64,7 @@ def tile_id(place: int) -> str:
 
 def usual_tiles(width: int, height: int, is_scenario: bool) -> int:
     """How many tiles are shown unless the user chooses them. Only a scenario introduces more than three services."""
-    return 6 if is_scenario and height >= TWO_ROWS and width >= 3 * COMFORTABLE else 3
+    return 6 if is_scenario and height >= TWO_ROWS and width >= 3 * COMFORTABLE else USUAL_TILES
 
 
 def most_tiles(width: int, height: int) -> int:

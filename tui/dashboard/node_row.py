@@ -16,7 +16,7 @@ from playground.runs.commands.topology import SideLabel
 from playground.session.load import load_of
 from playground.session.zones import zoning_of
 from playground.status.words import they
-from tui.dashboard.captions import degradation_of, departure_of, fault_of, role_of
+from tui.dashboard.captions import REMOVED, degradation_of, departure_of, fault_of, role_of
 from tui.dashboard.link_lines import Room, draw_lines
 from tui.dashboard.machines import WIDEST, draw_caption, side_labels
 from tui.dashboard.picture import Picture
@@ -217,7 +217,8 @@ def _draw_captions(
         if name in places:
             distances = (abs(span.start - places[name].start) for other, span in places.items() if other != name)
             width = min(distances, default=canvas.width) - 1
-            if draw_caption(canvas, places[name], note.wordings, width, note.color, room, y=_CAPTIONS):
+            wordings = [wording for wording in note.wordings if wording != REMOVED]  # A note has room for more.
+            if draw_caption(canvas, places[name], wordings, width, note.color, room, y=_CAPTIONS):
                 continue
         remaining[name] = note
     return remaining

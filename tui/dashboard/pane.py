@@ -8,7 +8,6 @@ from rich.text import Text
 
 from algorithms.machine import counted
 from tui.dashboard import layout
-from tui.dashboard.about import draw_about, paragraphs
 from tui.dashboard.cost_table import draw_costs
 from tui.dashboard.followed import draw_followed
 from tui.dashboard.layout import ABOUT, CLIENTS, COSTS, OPENING, REQUEST, RESULT, STORY
@@ -126,6 +125,8 @@ def _draw_text(canvas: Canvas, picture: Picture, is_wide: bool) -> list[str]:
         draw_story(canvas, picture)
         return story_hints(view)
 
+    from tui.dashboard.about import draw_about, paragraphs  # Only scenarios need it.
+
     # A wide pane has room for the next tab too.
     left = canvas.part(0, 0, canvas.width // 2, canvas.height) if is_wide else canvas
     right = canvas.part(left.width + 2, 0, canvas.width, canvas.height)
@@ -141,6 +142,8 @@ def _draw_text(canvas: Canvas, picture: Picture, is_wide: bool) -> list[str]:
 
 
 def _result_lines(picture: Picture, width: int) -> Sequence[Text]:
+    from tui.dashboard.about import paragraphs  # Only scenarios need it.
+
     finale = picture.run.finale
     if finale is None:
         return []

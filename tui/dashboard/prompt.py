@@ -2,7 +2,8 @@
 
 It shows the first of these that applies: the tour's step, the keys of a followed request or of a scenario's start or
 end, the response to the latest key, a scenario's next step, and a suggestion. A suggestion is a *remedy*, a key that
-helps a stuck or overloaded service, or else an *offer*, a key that a service itself suggests.
+helps a stuck or overloaded service, or else an *offer*, a key that a service itself suggests. If none applies, a
+dim line names the keys for the lessons and the hidden systems.
 """
 
 from __future__ import annotations
@@ -11,13 +12,14 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from playground.session.load import load_of
-from tui.dashboard.about import format_next_step, wrapped
+from playground.status.words import listed
 from tui.dashboard.followed import following_keys
 from tui.dashboard.layout import OPENING, REQUEST, RESULT
+from tui.dashboard.other_systems import other_systems
 from tui.dashboard.picture import Picture, Viewpoint
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
-from tui.drawing.wrapping import first_fit, wrap
+from tui.drawing.wrapping import first_fit, wrap, wrapped
 from tui.input.remedies import Remedy, remedy_for
 
 TOUR_ROWS = 2
@@ -27,6 +29,8 @@ SUGGESTION = "Suggestion:"
 
 _TINT = 0.16
 _HINT_GAP = 3
+_WIDE_FOOTER = 180
+"""From so many columns on, the footer offers the lessons and the other systems itself."""
 
 
 class _TourRow(NamedTuple):
@@ -90,7 +94,26 @@ def _draw_next_key(canvas: Canvas, picture: Picture) -> None:
     elif picture.run.next_step() is None and (suggestion := _suggestion(picture, canvas.width - len(SUGGESTION) - 3)):
         _draw_hints(canvas, [suggestion], label=SUGGESTION)
     elif view.description:
+        from tui.dashboard.about import format_next_step  # Only scenarios need it.
+
         canvas.fitted(1, 0, format_next_step(picture), canvas.colors.gold, bold=True)
+    elif not view.is_lesson and canvas.width < _WIDE_FOOTER:
+        _draw_invitation(canvas, picture)
+
+
+def _draw_invitation(canvas: Canvas, picture: Picture) -> None:
+    """Name what a newcomer would not find otherwise, and for which a narrow footer has no room."""
+    keys = picture.view.keys
+    offers = {"library": "lessons and scenarios"}
+    if others := other_systems(picture.run, picture.view.tiles):
+        offers["choose_tiles"] = f"show {listed(others)}"
+
+    x = 1
+    for action, text in offers.items():
+        hint = f"{keys[action]}: {text}" if action in keys else ""
+        if hint and x + len(hint) <= canvas.width:
+            canvas.target(x, 0, len(hint), "key", keys[action])
+            x = canvas.text(x, 0, hint) + _HINT_GAP
 
 
 def _highlight(canvas: Canvas) -> None:

@@ -151,7 +151,8 @@ def _wraps_last_action(width: int, rows: int, view: Viewpoint) -> bool:
 
     One narrow row cannot name every system. The tables of the other tabs do that themselves, and need the row.
     """
-    return width < BESIDE and view.shows_several and view.telling == STORY and rows >= ROWS_FOR_WRAPPED_ACTION
+    has_effects = view.shows_several and view.actions > 0
+    return width < BESIDE and has_effects and view.telling == STORY and rows >= ROWS_FOR_WRAPPED_ACTION
 
 
 def _box_above(pane: Region, lines: int) -> Region:

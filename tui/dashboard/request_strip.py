@@ -153,7 +153,7 @@ def _qualities(picture: Picture, service: str, count: int, span: int) -> list[Qu
         history = seen.requests[service]
         harmed_at = list(seen.losses[service])
     else:
-        history = run.readings.of(service).history
+        history = run.readings.recent_history(service)
         harmed_at = list(run.monitor.services[service].losses.marks)
     if picture.outcome(service).is_suffering:  # The history has a wait or a stall only once it is long.
         harmed_at.append(run.now)

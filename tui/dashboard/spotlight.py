@@ -16,6 +16,9 @@ from tui.tiles.member import mark_acting
 DIMMED = 0.65
 """The share of its colour that a dimmed cell keeps."""
 
+STATUS_ROWS = 2
+"""The status line and the timeline. The tour does not dim them, so that an outage elsewhere stays visible."""
+
 DOUBLE = str.maketrans("╭╮╯╰─│┏┓┛┗━┃", "╔╗╝╚═║" * 2)
 HASHES = str.maketrans("+-|@", "####")
 
@@ -39,9 +42,10 @@ def draw_spotlight(canvas: Canvas, view: Viewpoint, service: str) -> None:
     has_shades = canvas.colors.tint > 0 and not canvas.look.monochrome
     if has_shades and view.is_aside(service):
         # By identity: to hash the style of every cell would take a tenth of a frame's time.
-        styles = {id(style): style for row in canvas.page.styles for style in row}
+        rows = canvas.page.styles[:-STATUS_ROWS] if view.staging is None else canvas.page.styles
+        styles = {id(style): style for row in rows for style in row}
         dimmed = {key: _dimmed(style, canvas.ground) for key, style in styles.items()}
-        canvas.page.styles = [[dimmed[id(style)] for style in row] for row in canvas.page.styles]
+        canvas.page.styles[: len(rows)] = [[dimmed[id(style)] for style in row] for row in rows]
     elif view.shows_several and not has_shades and service == spoken:
         _frame(canvas)
     if service == spoken and thing is not None:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from itertools import islice
 
 from playground.status.values import Line
-from tui.dashboard.about import wrapped
 from tui.dashboard.narrative import actor_of, is_action, lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint, health_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
+from tui.drawing.wrapping import wrapped
 
 NEW = 1.5
 """Seconds for which a new sentence is bright."""

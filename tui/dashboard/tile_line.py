@@ -7,10 +7,9 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from playground.runs.narration.story.outcome import Sign
-from tui.dashboard.about import wrapped
 from tui.dashboard.picture import Picture, badge_of
 from tui.drawing.canvas import Canvas
-from tui.drawing.wrapping import wrap
+from tui.drawing.wrapping import wrap, wrapped
 
 NARROW = 34
 """In fewer columns, a sentence takes three rows."""
@@ -42,6 +41,12 @@ def has_loss_badge(picture: Picture, service: str) -> bool:
     return picture.view.staging is None and totals is not None and bool(totals.lost)
 
 
+def _after_loss(wordings: Sequence[str]) -> list[str]:
+    """Add to a healthy system's wordings why its sign is a warning."""
+    extended = [f"{wording}; {loss}" for wording in wordings for loss in ("lost data earlier", "lost data")]
+    return [*extended, "works now; lost data"]
+
+
 def _wordings_and_color(canvas: Canvas, picture: Picture, service: str) -> tuple[Sequence[str], str]:
     colors = canvas.colors
     followed = picture.followed
@@ -59,8 +64,7 @@ def _wordings_and_color(canvas: Canvas, picture: Picture, service: str) -> tuple
         if outcome.sign is Sign.WELL:  # It works again, but a green check mark would deny the loss.
             sign = Sign.TROUBLE.value
             canvas.explain(sign, colors.gold, "the system is serving clients, but has lost data in this run")
-            after_loss = [f"{wording}, after data loss" for wording in outcome.wordings]
-            return [f"{sign} {wording}" for wording in (*sentences, *after_loss, *outcome.wordings)], colors.gold
+            return [f"{sign} {wording}" for wording in (*sentences, *_after_loss(outcome.wordings))], colors.gold
     sign, color = badge_of(canvas, outcome)
     offer = outcome.response.offer
     if picture.view.is_lesson and offer is not None and not offer.shorter:  # A lesson's picture has no prompt.

@@ -12,10 +12,10 @@ from playground.io.escaping import visible
 from playground.runs.reports.lanes import Panel, paint_lanes, window_of
 from playground.session.timelines import title_of
 from playground.status.words import lasting
-from tui.dashboard.about import wrapped
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.dashboard.request_strip import draw_history, draw_legend
 from tui.drawing.canvas import Canvas
+from tui.drawing.wrapping import wrapped
 from tui.live.answering import Answer
 from tui.live.contrast import LEAST_UNREAD
 from tui.live.effects import Effect

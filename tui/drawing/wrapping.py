@@ -8,6 +8,8 @@ from functools import lru_cache
 
 from rich.cells import cell_len, chop_cells
 
+from tui.drawing.paper import clip
+
 WORD = re.compile(r"\S*\d (?:ms|s|kB|MB)\b\S*|\S+")
 """A number stays with its unit."""
 
@@ -52,3 +54,14 @@ def lengthened(choices: Sequence[Sequence[str]], fits: Callable[[Sequence[str]],
         candidates = ([*texts[:place], wording, *texts[place + 1 :]] for wording in wordings)
         texts = next(filter(fits, candidates), texts)
     return texts
+
+
+def wrapped(text: str, width: int, rows: int) -> list[str]:
+    """Wrap text into at most `rows` rows. If it does not fit, the last row ends with an ellipsis."""
+    lines = list(wrap(text, width))
+    if rows < 1:
+        return []
+    if len(lines) <= rows:
+        return lines
+    remainder = " ".join(lines[rows - 1 :])
+    return [*lines[: rows - 1], clip(remainder, width)]

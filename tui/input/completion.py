@@ -7,7 +7,6 @@ from collections.abc import Callable
 from nodes.world import World
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.landmarks import UNITS
-from playground.runs.advice.typed_settings import SET_FORM
 from playground.runs.scenarios.built_in import all_names
 from playground.session.language import COMMANDS, Form, complete
 from playground.session.language.table import language
@@ -122,6 +121,8 @@ def last_word(text: str) -> str:
 
 def hint(text: str) -> Form | None:
     """The form of the command being typed, if its verb is known."""
+    from playground.runs.advice.typed_settings import SET_FORM  # The first screen has no console.
+
     words = text.replace(":", ": ").split()
     if words[:1] == [SET_FORM.verb] and not "".join(words[1:]).startswith("/"):  # A path is a znode's.
         return SET_FORM

@@ -264,6 +264,7 @@ FOOTER = (
     "overview",
     "jump_back",
     "library",
+    "choose_tiles",
     "follow_write",
     "slower",
     "faster",
@@ -278,11 +279,12 @@ OPTIONAL = (
     "slower",
     "faster",
     "add_consumer",
-    "library",
     "jump_back",
     "calm",
     "overview",
     "zoom",
+    "choose_tiles",
+    "library",
     "forth",
     "grow",
     "repeat",
@@ -292,8 +294,8 @@ OPTIONAL = (
 )
 """The actions that the footer drops, in this order, until the others fit into one row."""
 
-SHORT_LABELS = {"forth": "Pick", "links": "Link", "grow": "Add"}
-"""Shorter labels that the footer uses for some actions, so that more keys fit."""
+SHORT_LABELS = {"forth": "Pick", "links": "Link", "grow": "Add", "library": "Lessons"}
+"""The labels that the footer uses for some actions, because they are shorter or easier to recognize."""
 
 LONGEST_LABELS = {"kill": "Restart", "zoom": "Zoom", "pause": "Resume"}
 """The longest label of each action whose label changes. The footer keeps room for these, so that no key moves."""

@@ -17,6 +17,8 @@ from playground.status.values import Status
 
 TICK = 10_000
 """The last digit of the header's clock (us). Waits grow without any turn, so a reading ends when that digit changes."""
+HISTORY_STAYS = 100_000
+"""Less than the time that one bar of a tile's timeline covers (us)."""
 
 
 class ServiceHealth:
@@ -47,6 +49,7 @@ class HealthCache:
         self._world = world
         self._kept: dict[str, ServiceHealth] = {}
         self._kept_for: tuple[int, ...] = ()
+        self._histories: dict[str, RequestHistory] = {}
 
     def observe(self, seen: Observation) -> None:
         """A turn outdates the reading of its service, and a fault all of them."""
@@ -57,13 +60,21 @@ class HealthCache:
 
     def forget(self) -> None:
         self._kept.clear()
+        self._histories.clear()
+
+    def recent_history(self, service: str) -> RequestHistory:
+        """Return the service's history as of at most `HISTORY_STAYS` ago, or since `forget` if that is later."""
+        history = self._histories.get(service)
+        if history is None or self._world.now - history.until >= HISTORY_STAYS:
+            history = self._histories[service] = self.of(service).history
+        return history
 
     def of(self, service: str) -> ServiceHealth:
         """A reading since which nothing has happened in the service."""
         moment = self._world.now // TICK, self._monitor.told, self._monitor.episode.acted_at
         if moment != self._kept_for:
             self._kept_for = moment
-            self.forget()
+            self._kept.clear()
         if service not in self._kept:
             self._kept[service] = ServiceHealth(self._monitor.services[service], self._world)
         return self._kept[service]

@@ -33,6 +33,7 @@ from tui.config import Config
 from tui.control.controls import Controls, deliver
 from tui.control.touring import is_newcomer
 from tui.dashboard.layout import CLIENTS, NODE, TILE
+from tui.dashboard.other_systems import other_systems
 from tui.dashboard.telling import waits_to_start
 from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers
@@ -119,6 +120,7 @@ class MainScreen(SteadyScreen[None]):
         # The view is built from the controllers, so `controls.view` does not exist before this line.
         self.view = controls.view = DashboardView(controls)
         self._footer = KeyBar(id="keys")
+        self._is_paint_pending = False
 
     @property
     def run(self) -> LiveRun:
@@ -181,7 +183,7 @@ class MainScreen(SteadyScreen[None]):
         self.controls.travel.watch_class_file(self)
         self.view.take_focus()
         self.set_timer(FIRST_GLANCE, self.warm_up)
-        self.call_after_refresh(self.paint)
+        self._paint_after_layout()
         self.paint()
 
     def warm_up(self) -> None:
@@ -194,7 +196,17 @@ class MainScreen(SteadyScreen[None]):
     def on_resize(self, event: events.Resize) -> None:
         """Update the CSS class `narrow`, and repaint after the new layout."""
         self.set_class(_is_narrow(event.size), "narrow")
-        self.call_after_refresh(self.paint)
+        self._paint_after_layout()
+
+    def _paint_after_layout(self) -> None:
+        """Paint once the widgets have their sizes. Mounting and the first resize share one such frame."""
+
+        def paint() -> None:
+            self._is_paint_pending = False
+            self.paint()
+
+        if not self._is_paint_pending:
+            self._is_paint_pending = self.call_after_refresh(paint)
 
     def on_screen_suspend(self) -> None:
         """Notify the playback of whether another screen covers this one.
@@ -290,6 +302,7 @@ class MainScreen(SteadyScreen[None]):
         if not takes_consumers(run.session):
             labels["add_consumer"] = ""
 
+        labels["choose_tiles"] = ", ".join(other_systems(run, self.view.viewpoint.tiles))
         labels["zoom"] = self._zoom_label()
         if run.is_time_stopped:  # Time is stopped.
             labels["pause"] = "Resume" if run.following is None or run.following.is_over else "Next"

@@ -20,7 +20,6 @@ from playground.session.events.log_line import LogLine, Sort
 from tui.control.controls import Controls
 from tui.control.view import About
 from tui.dashboard import layout
-from tui.dashboard.about import description_of
 from tui.dashboard.board import Board, service_in
 from tui.dashboard.layout import CLIENTS, COSTS, EVENTS, NODE, PANE, PROMPT, STORY, TILE
 from tui.dashboard.picture import Picture
@@ -58,7 +57,10 @@ class DashboardView:
         self.viewpoint = view = controls.viewpoint
         scenario = controls.run.branches.scenario
         view.focus = TILES
-        view.description = description_of(scenario) if scenario is not None else ""
+        if scenario is not None:
+            from tui.dashboard.about import description_of  # Only scenarios need it.
+
+            view.description = description_of(scenario)
         view.is_page_up_taken = any("pageup" in key.keys.split(",") for key in controls.keys)
 
         self.camera = Camera(controls)

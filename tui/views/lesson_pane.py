@@ -22,7 +22,9 @@ from tui.drawing.style import Look
 from tui.live.live import LiveRun
 
 MOST_ACTIONS = 4
-"""The most rows for actions in the impact table. It collapses older ones."""
+"""The most rows for actions in the impact table. It keeps the worst and the latest ones."""
+LINES_PER_ACTION = 2
+"""A cell wraps, and the worst action has its mark below its name."""
 MOST_REQUESTS = 4
 """The most rows for requests in a short client panel. It would fill one more row with half an explanation."""
 PANEL_BORDERS = 2
@@ -44,7 +46,7 @@ def pane_rows(pane: LowerPane, run: LiveRun, view: Viewpoint, room: int) -> int:
     view.client_panel.key = pane.key or KEY
     wanted = 0
     if pane.name == "impact" and (actions := count_rows(run)):
-        wanted = layout.COSTS_FRAME + min(actions, MOST_ACTIONS)
+        wanted = layout.COSTS_FRAME + min(actions, MOST_ACTIONS) * LINES_PER_ACTION
     elif pane.name == "clients" and (requests := view.client_panel.responses(run).rows(view.cost_table_services)):
         wanted = FULL_PANEL if room >= FULL_PANEL else PANEL_BORDERS + min(len(requests), MOST_REQUESTS)
     return min(wanted, room) if room >= SMALLEST_PANE else 0

@@ -96,7 +96,7 @@ def test_a_system_that_suffers_names_the_key_that_mends_it_at_any_size(board, fa
         assert ("key", key) in [target[3:] for target in board.canvas("prompt", (size[0], 1)).marks.targets]
     board.do(repair, then=900 * MS)
     assert said(board).startswith("✓")
-    assert ":" not in prompt(board)
+    assert "Suggestion" not in prompt(board)
 
 
 @pytest.mark.parametrize(("fault", "words"), [("kill", "x: restart n1"), ("pause", "z: resume n1")])
@@ -128,7 +128,7 @@ def test_no_key_is_advised_while_a_system_recovers_by_itself(service, fault):
 @pytest.mark.parametrize("width", [60, 80, 120])
 def test_a_title_that_does_not_fit_is_clipped_and_not_replaced(board, width):
     board.view.title = "Which balancing policy copes with a slow worker? " * 3
-    assert board.view.title[:15] in prompt(board, width)
+    assert board.view.title[:15] in board.text("header", (width, 1))
 
 
 @pytest.mark.parametrize("service", SYSTEMS)
@@ -143,7 +143,7 @@ def test_a_service_is_degraded_while_a_server_is_missing(service):
 def test_a_page_without_keys_names_none(board):
     board.view.keys = {}
     board.do("kill n1 n2 n3", then=200 * MS)
-    assert ":" not in prompt(board)
+    assert "Suggestion" not in prompt(board)
 
 
 def test_a_client_that_is_cut_off_is_named_and_gets_help(board):
@@ -196,8 +196,8 @@ def test_a_loss_is_a_badge_and_leaves_the_line_to_the_present_state():
         board.do("kill n1 n2 n3 n4 n5", "disk n1 n2 n3 n4 n5 wipe", "restart n1 n2 n3 n4 n5", then=2 * SECOND)
         tile = board.text("ring", WIDE)
         assert re.search(r"\d+ acknowledged writes lost", tile.splitlines()[0])
-        assert "✓" not in tile
-        assert "lost" not in said(board, "ring"), "The line is about the present."
+        assert not said(board, "ring").startswith("✓")
+        assert "acknowledged" not in said(board, "ring"), "The line is about the present."
 
 
 def test_consumers_that_are_behind_are_told_once():

@@ -401,3 +401,14 @@ def test_harm_of_the_final_checks_is_no_fact_of_the_run_that_goes_on():
         assert "off screen" in result.notes[-1].text
         board.do(then=100_000)
         assert "fail" not in parts(board)[layout.HEADER]
+
+
+@pytest.mark.parametrize(("fault", "is_green"), [("kill leader(raft)", False), ("kill follower(raft)", True)])
+def test_a_result_is_green_only_without_an_outage(fault, is_green):
+    steps = f"wait 500ms\nput x 1\nwait 100ms\n{fault}\nput x 2\nwait 2s"
+    scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
+    with closing(scenario_run_for_viewer(scenario, 1, Pace(UNLIMITED))) as run:
+        play(run)
+        conclusion = conclude(run.finale.ending)
+    assert (conclusion.result.figures["raft"].outage is None) == is_green
+    assert ("green" in str(conclusion.lines(120)[0].style)) == is_green

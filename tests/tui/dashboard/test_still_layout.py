@@ -49,6 +49,13 @@ class Inspector:
         main = self.app.main
         for place, service in enumerate(main.view.viewpoint.tiles):
             self._expect_same((service, "tile"), main.view.parts[layout.tile_id(place)].region)
+        picture = main.view.camera.current()
+        raft = main.view.parts[layout.tile_id(main.view.viewpoint.tiles.index("raft"))]
+        cards = {}
+        for target in raft.marks.targets:
+            if target.kind == "node" and target.value in picture.servers:
+                cards.setdefault(target.value, (target.x, target.y))
+        self._expect_same(("Raft's cards", picture.topology.sides), cards)
         if main.is_active:
             self._count_prompts()
             self._read_cells()

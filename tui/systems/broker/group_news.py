@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
@@ -11,8 +11,6 @@ from playground.io.escaping import visible
 from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord, unread_times
 from playground.runs.narration.story.service_monitor import monitor_of
 from playground.runs.reports.group_sentences import unread_phrases
-from playground.runs.reports.groups_so_far import groups_so_far, record_since
-from playground.runs.reports.lanes import MOST_LANES, Panel, Row, paint_lanes, window_of
 from playground.status.backlog import NEVER_READ
 from playground.status.group_history import GroupHistory, LaneState
 from playground.status.words import at_least, lasting
@@ -20,7 +18,9 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
-from tui.tiles.lanes import draw_lanes
+
+if TYPE_CHECKING:
+    from playground.runs.reports.lanes import Row
 
 RECENT = 10 * SECOND
 """For how long after its end the tile reports an interruption (us)."""
@@ -55,6 +55,8 @@ def news_of(scene: Scene) -> list[GroupNews]:
         return []
     if not any(_may_have_news(history, scene.world.now) for history in monitor.measurement.groups.histories(None)):
         return []
+    from playground.runs.reports.groups_so_far import groups_so_far, record_since  # A calm group needs no record.
+
     records = groups_so_far(scene.session, scene.spec.name, monitor.measurement, scene.world.now - RECENT)
     news = []
     for record in records:
@@ -71,7 +73,7 @@ def _may_have_news(history: GroupHistory, now: int) -> bool:
     latest = [lane[-1] for lane in history.lanes.values()]
     instants = [*(stretch.since for stretch in latest), *(event.at for event in history.member_events[-1:])]
     instants += [stall.until for stall in history.commit_stalls]
-    has_changed = any(at >= history.formed_at and now - at <= RECENT for at in instants)
+    has_changed = any(at > history.formed_at and now - at <= RECENT for at in instants)
     is_paused = any(stretch.state is not LaneState.READ for stretch in latest)
     return has_changed or is_paused or any(anomaly.kind == NEVER_READ for anomaly in history.anomalies)
 
@@ -154,6 +156,8 @@ def draw_recent_lanes(canvas: Canvas, news: Sequence[GroupNews], group: str, row
     if not rows:
         return canvas.height
 
+    from tui.tiles.lanes import draw_lanes  # The first screen has no lanes.
+
     top = canvas.height - len(rows)
     if top <= rows_above + len(others):
         draw_lanes(canvas, rows)
@@ -171,6 +175,8 @@ def _deserves_lanes(record: GroupRecord) -> bool:
 
 def _fitted_lanes(record: GroupRecord, width: int, height: int) -> list[Row]:
     """Paint a group's interruptions with as many lanes as fit; nothing if too few do."""
+    from playground.runs.reports.lanes import MOST_LANES, Panel, paint_lanes, window_of
+
     window = window_of([record])
     if window is None:
         return []

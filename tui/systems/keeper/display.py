@@ -10,8 +10,9 @@ from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Failed, Ok, Record
 from nodes.world import World
 from playground.systems.keeper.lookup import carried, zxid_words
+from tui.drawing.canvas import Canvas
+from tui.frame.scene import Scene
 from tui.systems.display import Display
-from tui.systems.keeper.tile import draw_tile
 from tui.systems.keeper.words import MESSAGES, alias
 
 
@@ -34,12 +35,18 @@ def result(request: Record, outcome: Record) -> str:
             return ""
 
 
+def _draw_tile(canvas: Canvas, scene: Scene) -> None:
+    from tui.systems.keeper.tile import draw_tile  # The first screen hides this tile.
+
+    draw_tile(canvas, scene)
+
+
 DISPLAY = Display(
     name="keeper",
     help="Shows the nodes, the client sessions, and the selected node's tree with its watches and locks. In the logs "
     "below, each column is an entry and each cell shows its epoch. Numbering restarts in each epoch, so zxid 2_5 "
     "is entry 5 of epoch 2. Click a znode or press Up or Down to see its details.",
-    picture=draw_tile,
+    picture=_draw_tile,
     view=light_view,
     result=result,
     messages=MESSAGES,

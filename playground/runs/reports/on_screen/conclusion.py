@@ -74,7 +74,8 @@ class Conclusion:
 
     def _laid_out(self, width: int) -> Iterator[Text]:
         result = self.result
-        yield from _paragraphs([self.sentence.text], width, f"bold {STYLES[self.sentence.tone]}")
+        color = STYLES[self.sentence.tone] or STYLES["waiting"]  # A plain sentence reports trouble that is over.
+        yield from _paragraphs([self.sentence.text], width, f"bold {color}")
         for note in self.notes:
             yield from _paragraphs([note.text], width, STYLES[note.tone])
         report = self.report or _report(result)
@@ -108,7 +109,7 @@ def conclude(ending: Ending) -> Conclusion:
     if is_late:
         notes.append(Cell(LATE))
     report = _report(result)
-    sentence = Cell(_sentence(report), _tone(result))
+    sentence = Cell(_sentence(report), _tone(report))
     return Conclusion(result, sentence, tuple(notes), _harm(result), is_late, report=report)
 
 
@@ -177,13 +178,20 @@ def _sentence(report: RunReport) -> str:
     return f"{checks} {lasting_harm(result)}".rstrip()
 
 
-def _tone(result: RunResult) -> Tone:
-    """Green only if nothing is down, lost or stale. A guarantee that is broken on purpose is still broken."""
+def _tone(report: RunReport) -> Tone:
+    """Choose green only if nothing was down, failed, lost or stale, because the sentence reports those.
+
+    A guarantee that is broken on purpose is still broken.
+    """
+    result = report.result
     if result.outcome == "fail" or broken_checks(result):
         return "bad"
     is_stale = any(figures.stale_reads for figures in result.figures.values())
     is_harmed = is_stale or result.excused or result.unserved or lasting_harm(result)
-    return "waiting" if is_harmed or result.is_undecided else "good"
+    if is_harmed or result.is_undecided:
+        return "waiting"
+    has_recovered = any(figures.failed or figures.outage for figures in result.figures.values())
+    return "plain" if has_recovered and report.headline else "good"
 
 
 def _harm(result: RunResult) -> dict[str, str]:

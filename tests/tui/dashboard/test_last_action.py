@@ -1,0 +1,79 @@
+"""The line about the last action, the row of nodes, and the keys that the prompt and the footer offer."""
+
+import re
+
+import pytest
+from helpers.screen.boards import alone
+from helpers.screen.hunting import MS
+from helpers.screen.piloting import click_on, let_pass, newcomer, press, shown, without_frames
+
+from tui.dashboard.layout import CLIENTS, COSTS, LAST_ACTION, MACHINES, STORY
+
+ROWS_OF_NODES = ((80, 1), (120, 2), (200, 4))
+
+
+def test_the_line_has_the_worst_fact_of_the_latest_row_and_then_a_later_request():
+    with alone("raft") as board:
+        board.do("kill leader", then=800 * MS)
+        assert re.search(r"killed n\d → Raft: was down for \d+ ms", board.text(LAST_ACTION, (120, 1)))
+        board.do("put x 7", then=100 * MS)
+        assert re.search("x = 7 → Raft: ok", board.text(LAST_ACTION, (120, 1)))
+
+
+def test_the_line_states_for_how_long_a_rebalance_left_partitions_unread():
+    with alone("broker") as board:
+        board.do("add consumer", then=2_000 * MS)
+        assert re.search(r"c3 → broker: .*6 partitions unread for", board.text(LAST_ACTION, (120, 1)))
+
+
+def test_a_node_without_its_vote_is_said_to_have_left_at_every_size():
+    with alone("raft") as board:
+        assert not any("left" in board.text(MACHINES, size) for size in ROWS_OF_NODES)
+        board.do("members n1 n2 n3 n4", then=500 * MS)
+        assert all("left Raft" in board.text(MACHINES, size) for size in ROWS_OF_NODES)
+
+
+def test_every_cut_link_is_drawn_or_counted_at_every_size():
+    with alone("raft") as board:
+        board.do("cut n1 -- n3", "cut n2 -- n4", "cut n3 -- n5", then=10 * MS)
+        for size in ROWS_OF_NODES:
+            text = board.text(MACHINES, size)
+            assert "3 links" in text or all(link in text for link in ("n1–n3", "n2–n4", "n3–n5")), text
+
+
+@pytest.mark.slow
+async def test_a_removed_node_names_the_systems_that_it_has_left_and_is_the_last_action():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "t", "1", "N")
+        await let_pass(app, pilot, 1_000 * MS)
+        parts = app.main.view.parts
+        assert re.search("left (the )?ring(,| and the) broker", parts[MACHINES].plain)
+        assert "removed node n1" in parts[LAST_ACTION].plain
+
+
+@pytest.mark.slow
+async def test_a_key_or_a_click_switches_the_tab_and_page_up_works_from_each():
+    app = without_frames(newcomer())
+    view = app.main.view.viewpoint
+    async with app.run_test(size=(80, 24)) as pilot:
+        await press(pilot, "t", "x")
+        await let_pass(app, pilot, 300 * MS)
+        for tab in (COSTS, CLIENTS, STORY):
+            await press(pilot, "0", "pageup")
+            assert (view.telling, view.focus) == (COSTS, COSTS)
+            await press(pilot, "escape")
+            assert view.telling == tab
+        await click_on(pilot, "Your requests")
+        assert view.telling == CLIENTS
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [(80, 24), (160, 40), (180, 40), (200, 60)])
+async def test_the_lessons_and_the_hidden_systems_are_offered_by_name(size):
+    app = without_frames(newcomer())
+    async with app.run_test(size=size) as pilot:
+        await press(pilot, "t", "0")
+        bottom = " ".join(shown(app).splitlines()[-2:])
+        assert re.search("L:? [Ll]essons", bottom), bottom
+        assert re.search("O:? .*Paxos.*ZooKeeper", bottom), bottom
