@@ -5,6 +5,7 @@ from contextlib import closing
 from itertools import cycle
 
 import pytest
+from helpers.measured import scenario_of
 from helpers.screen.boards import LOOK, Watched
 from helpers.screen.pictures import SIZES, drawn, health_of
 from helpers.screen.piloting import answer, press, shown
@@ -404,9 +405,8 @@ def test_harm_of_the_final_checks_is_no_fact_of_the_run_that_goes_on():
 
 
 @pytest.mark.parametrize(("fault", "is_green"), [("kill leader(raft)", False), ("kill follower(raft)", True)])
-def test_a_result_is_green_only_without_an_outage(fault, is_green):
-    steps = f"wait 500ms\nput x 1\nwait 100ms\n{fault}\nput x 2\nwait 2s"
-    scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
+def test_a_result_that_reports_an_outage_is_not_green(fault, is_green):
+    scenario = scenario_of(f'use screen\nset services=["raft"]\nwait 1s\n{fault}\nwait 1s')
     with closing(scenario_run_for_viewer(scenario, 1, Pace(UNLIMITED))) as run:
         play(run)
         conclusion = conclude(run.finale.ending)

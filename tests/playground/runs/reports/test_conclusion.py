@@ -94,9 +94,8 @@ def test_a_stale_read_is_never_green_whether_or_not_a_check_forbids_it(name):
     assert "1 stale read in" in of(name).sentence.text
 
 
-def test_a_run_without_harm_is_green_unless_it_had_an_outage():
-    assert of_steps("put x 1\nwait 1s").sentence.tone == "good"
-    assert of("raft-leader-crash").sentence.tone == "plain"
+def test_a_run_without_harm_is_green():
+    assert of("raft-leader-crash").sentence.tone == "good"
 
 
 def test_a_step_that_does_not_come_true_is_told():
