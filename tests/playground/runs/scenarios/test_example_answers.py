@@ -184,7 +184,7 @@ def test_a_replica_of_a_hot_key_works_on_every_request(seed):
     assert spread < 2 * 100 * 3 / 9  # Twice the mean, with three replicas on nine nodes.
 
 
-def test_an_eager_rebalance_stops_all_six_partitions_and_a_cooperative_one_a_third(seed):
+def test_an_eager_rebalance_revokes_all_six_partitions_and_a_cooperative_one_a_third(seed):
     def stopped(figures):
         return {each.item for move in figures.moves if move.kind is Held.PARTITIONS for each in move.hand_overs}
 
