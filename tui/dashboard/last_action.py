@@ -6,7 +6,6 @@ A fault or a change has the cells of the impact table's last row. A write or a r
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -129,8 +128,10 @@ def _fit(summary: _Summary, titles: dict[str, str], width: int, rows: int) -> tu
             shown = extended
 
     terse = not fits(shown, may_be_terse=False)
-    choices = [LABELS, summary.names, *(effect.all_wordings(terse) for effect in shown)]
-    return shown, lengthened(choices, partial(have_room, shown))
+    # The name is lengthened last, because even its shortest form is clear.
+    choices = [LABELS, *(effect.all_wordings(terse) for effect in shown), summary.names]
+    label, *texts, name = lengthened(choices, lambda chosen: have_room(shown, (chosen[0], chosen[-1], *chosen[1:-1])))
+    return shown, [label, name, *texts]
 
 
 def _of_step(canvas: Canvas, rows: Sequence[CostRow]) -> _Summary | None:

@@ -94,7 +94,7 @@ def draw_node_row(canvas: Canvas, picture: Picture) -> None:
             below.text(span.start, _CAPTIONS, item.below, item.color or colors.dim)
         places = {item.machine: span for item, span in zip(items, columns, strict=True) if item.machine}
         ailments = _draw_captions(below, ailments, places, room)
-        if draw_lines(below, links, places, room, rows=(_CAPTIONS,)):
+        if draw_lines(below, links, places, room, rows=(_CAPTIONS,)) or _name_links(below, links, room):
             links = []
         roles = _draw_captions(below, roles, places, room)
 
@@ -222,6 +222,19 @@ def _draw_captions(
                 continue
         remaining[name] = note
     return remaining
+
+
+def _name_links(canvas: Canvas, links: Sequence[BrokenLink], room: Room) -> bool:
+    """Name each link below the machines, which is wider than the notes. Return False if the captions leave no room."""
+    for note in _link_notes(canvas, links):
+        text = note.wordings[0]
+        for x in range(1, canvas.width - len(text) - 1):
+            if room.has(x, len(text) + 2, _CAPTIONS):
+                canvas.text(x + 1, _CAPTIONS, text, note.color, bold=note.color == canvas.colors.vermilion)
+                if note.click is not None:
+                    canvas.target(x + 1, _CAPTIONS, len(text), *note.click)
+                return True
+    return False
 
 
 def _about(name: str, caption: _Note) -> _Note:

@@ -33,12 +33,12 @@ def test_a_node_without_its_vote_is_said_to_have_left_at_every_size():
         assert all("left Raft" in board.text(MACHINES, size) for size in ROWS_OF_NODES)
 
 
-def test_every_cut_link_is_drawn_or_counted_at_every_size():
+def test_every_cut_link_is_named_at_every_size():
     with alone("raft") as board:
         board.do("cut n1 -- n3", "cut n2 -- n4", "cut n3 -- n5", then=10 * MS)
         for size in ROWS_OF_NODES:
             text = board.text(MACHINES, size)
-            assert "3 links" in text or all(link in text for link in ("n1–n3", "n2–n4", "n3–n5")), text
+            assert all(link in text for link in ("n1–n3", "n2–n4", "n3–n5")), text
 
 
 @pytest.mark.slow
