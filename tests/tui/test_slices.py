@@ -26,7 +26,8 @@ def test_a_slow_stride_is_halved_even_if_the_goal_of_a_frame_has_cut_it_short():
 
 def test_work_of_several_rounds_of_the_event_loop_waits_for_one_slice_at_most():
     slices = []
-    run = SimpleNamespace(is_saving_keyframe=False, closed=False, advance=lambda seconds: None, work=slices.append)
+    saver = SimpleNamespace(is_saving=False)
+    run = SimpleNamespace(keyframe_saver=saver, closed=False, advance=lambda seconds: None, work=slices.append)
 
     async def key():
         driver = Driver(run, asyncio.get_running_loop())

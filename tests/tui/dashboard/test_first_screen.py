@@ -161,6 +161,6 @@ def test_the_pointer_never_hides_that_a_client_is_dead(selected):
 
 def test_consumers_are_said_to_give_up_their_partitions_while_the_group_still_waits_for_them():
     with alone("broker") as board:
-        board.do("add consumer", then=250 * MS)
+        board.do("add consumer", then=400 * MS)  # A heartbeat, and then the batch that is in progress.
         assert "released all partitions (an eager rebalance), and need 750 ms" in board.run.monitor.story[-1].text
         assert "is waiting for c1 and c2 to rejoin" in board.run.monitor.status("broker").sentence

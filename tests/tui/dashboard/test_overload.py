@@ -169,11 +169,11 @@ def test_keyframes_share_the_samples_of_the_load():
         assert then.samples[0] is now.samples[0]
 
 
-def test_a_saved_script_names_the_cluster_and_needs_no_setting():
+def test_a_saved_script_names_the_cluster_and_only_pins_its_rules():
     with closing(Watched()) as board:
-        assert as_script(board.run.session.recording()).startswith(
-            "use screen-with-capacity\nset fault_edition=2\nset load_edition=3\nseed 1\n"
-        )
+        header = as_script(board.run.session.recording()).split("\n\n")[0]
+    pins = ["set fault_edition=2", "set load_edition=3", "set broker.client.rebalance_in_poll=true", "seed 1"]
+    assert header.splitlines() == ["use screen-with-capacity", *pins]
 
 
 @pytest.mark.parametrize("cluster", [showcase, unlimited_showcase])
