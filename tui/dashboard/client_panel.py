@@ -125,7 +125,8 @@ def draw_client_panel(canvas: Canvas, picture: Picture) -> None:
         y += replica_rows
     if not view.cell_report:  # That box has the explanations.
         sentences = inner.part(0, y, inner.width, inner.height)
-        _draw_explanations(sentences, picture, explained_responses(rows, selected), len(required))
+        clipped = len(required) if view.keys else 0  # Without keys, as in a lesson, the rest could not be opened.
+        _draw_explanations(sentences, picture, explained_responses(rows, selected), clipped)
 
 
 def request_details(picture: Picture, width: int, panel_height: int) -> list[Text]:

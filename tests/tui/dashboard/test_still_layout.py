@@ -53,7 +53,7 @@ class Inspector:
         raft = main.view.parts[layout.tile_id(main.view.viewpoint.tiles.index("raft"))]
         cards = {}
         for target in raft.marks.targets:
-            if target.kind == "node" and target.value in picture.servers:
+            if target.kind == "node" and target.value in picture.servers and target.y:  # The border has gauges.
                 cards.setdefault(target.value, (target.x, target.y))
         self._expect_same(("Raft's cards", picture.topology.sides), cards)
         if main.is_active:
