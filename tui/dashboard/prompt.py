@@ -76,9 +76,8 @@ def _tour_rows(text: str, keys: str, width: int) -> list[_TourRow]:
     rows = [_TourRow(line, "") for line in wrap(text, width)]
     if len(rows) >= TOUR_ROWS:
         last = rows[-1].text
-        without_last_key, _, _ = keys.rpartition(". ")
-        if fitting := first_fit((keys, without_last_key), width - len(last) - 1):
-            return [*rows[:-1], _TourRow(last, fitting)]
+        if len(last) + 1 + len(keys) <= width:
+            return [*rows[:-1], _TourRow(last, keys)]
     return rows + [_TourRow("", line) for line in wrap(keys, width)]
 
 
@@ -97,7 +96,7 @@ def _draw_next_key(canvas: Canvas, picture: Picture) -> None:
         from tui.dashboard.about import format_next_step  # Only scenarios need it.
 
         canvas.fitted(1, 0, format_next_step(picture), canvas.colors.gold, bold=True)
-    elif not view.is_lesson and canvas.width < _WIDE_FOOTER:
+    elif not (view.is_lesson or view.covered_rows) and canvas.width < _WIDE_FOOTER:
         _draw_invitation(canvas, picture)
 
 

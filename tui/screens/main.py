@@ -302,7 +302,8 @@ class MainScreen(SteadyScreen[None]):
         if not takes_consumers(run.session):
             labels["add_consumer"] = ""
 
-        labels["choose_tiles"] = ", ".join(other_systems(run, self.view.viewpoint.tiles))
+        if not self.view.viewpoint.is_upright:  # A phone's buttons stand in columns, which are too narrow for this.
+            labels["choose_tiles"] = ", ".join(other_systems(run, self.view.viewpoint.tiles))
         labels["zoom"] = self._zoom_label()
         if run.is_time_stopped:  # Time is stopped.
             labels["pause"] = "Resume" if run.following is None or run.following.is_over else "Next"
