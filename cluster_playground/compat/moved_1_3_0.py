@@ -6,6 +6,7 @@ OF_1_3_0 = {
     "playground.runs.reports.cost_cells:SUSTAINED_OVERLOAD": "playground.runs.incidents.ranking",
     "playground.runs.reports.impact:impact_sentences": "cluster_playground.compat.earlier_reports",
     "playground.runs.reports.timeline:MOST_PERIODS": "playground.runs.reports.step_events:MOST_NODE_EVENTS",
+    "tui.dashboard.about:wrapped": "tui.drawing.wrapping",
     "tui.live.live": "tui.live.keyframe_saver tui.live.user_requests",
     "tui.views.dashboard:FAR": "tui.views.part_keys",
 }

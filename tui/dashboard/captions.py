@@ -82,5 +82,7 @@ def role_of(picture: Picture, name: str) -> tuple[str, ...]:
 def _leads(picture: Picture, name: str, service: str) -> bool:
     """A broker cluster's controller is of little interest to its clients, and has no role."""
     timeline = picture.run.session.timelines[service]
+    if timeline.leader != name:
+        return False
     has_roles = bool(picture.run.session.system(service).inspection.roles)
-    return timeline.leader == name and has_roles and timeline.state().leader == name
+    return has_roles and timeline.state().leader == name

@@ -288,7 +288,7 @@ class MainScreen(SteadyScreen[None]):
         Node selection is shown as a range of digits, such as `1-5`, unless the user has rebound those keys.
         """
         names = {key.action: key.shown for key in self.controls.keys if key.keys}
-        digits = "123456789"[: len(self.selection.numbered)]
+        digits = "123456789"[: len(self.view.camera.current().machines)]
         if all(names.get(f"select_node({digit})") == digit for digit in digits):
             names["forth"] = f"1-{digits[-1]}"
         return names

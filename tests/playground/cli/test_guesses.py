@@ -130,7 +130,7 @@ def test_a_sweep_starts_from_the_cluster_that_is_named():
 
 # ---------------------------------------------------------------- the examples in the help
 
-ON_SCREEN = {"play": "one crash", "open": "lost"}
+ON_SCREEN = {"play": "one crash", "open": "primary"}
 """What the screen shows."""
 SHORTER = {
     "sweep": "--seeds 1 --jobs 1",

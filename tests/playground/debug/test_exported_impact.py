@@ -72,7 +72,7 @@ def test_the_totals_and_the_last_tile_have_the_lost_writes_of_the_report(script,
     assert lost
     assert [f"{lost} lost", "severe"] in broker
     assert [f"{metrics['ring'].stale_reads} stale", "degraded"] in ring
-    assert f"✕ {lost} " in last_picture(board, 2)
+    assert f" {lost} acknowledged writes lost" in last_picture(board, 2)
 
 
 def test_the_page_ends_at_the_last_step_without_the_requests_of_the_final_checks(script, exported):
@@ -101,7 +101,7 @@ def test_what_only_the_final_checks_find_is_shown_at_the_last_step():
     branch = branch_of(page({"main": scenario}, "Late"))
     violations = [at for at, sort, *_ in branch["events"] if sort == "wrong"]
     assert (len(violations), max(violations)) == (len(found_at), last_step)
-    assert "✕" in last_picture(branch["board"], 0)
+    assert "acknowledged writes lost" in last_picture(branch["board"], 0)
 
 
 SAVED_PLAY = """use screen-with-capacity

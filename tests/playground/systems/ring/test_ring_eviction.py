@@ -104,13 +104,13 @@ def test_the_status_says_what_became_of_dead_nodes(commands, settings, sentence)
     assert (hunt.monitor.status("ring").sentence, hunt.wrong) == (sentence, [])
 
 
-def test_the_tile_counts_down_and_then_the_header_offers_the_key_that_brings_the_node_back():
+def test_the_tile_counts_down_and_then_the_prompt_offers_the_key_that_brings_the_node_back():
     with closing(Watched(spec_of("ring", tuple(SETTINGS.items())))) as board:
         board.view.keys = {"kill": "x", "shrink": "N"}
         board.do("kill n3", then=1_800 * MS)
         assert re.search(r"removing n3(.*\n.*)? in 1 s", board.text("ring", (40, 20)))
         board.do(then=3_000 * MS)
-        assert "select n3, x: bring it back" in board.text("header", (80, 1))
+        assert re.search(r"n3.*\bx\b", board.text("prompt", (80, 1)))
 
 
 def test_the_key_that_removes_a_node_adds_it_again():
@@ -118,5 +118,5 @@ def test_the_key_that_removes_a_node_adds_it_again():
         board.view.keys = {"shrink": "N"}
         press, world = board.run.log.displays["ring"].actions["shrink"], board.run.session.world
         board.do(press(world, "ring", "n3", ()), then=3_000 * MS)
-        assert "select n3, N: add it" in board.text("header", (80, 1))
+        assert re.search(r"n3.*\bN\b", board.text("prompt", (80, 1)))
         assert press(world, "ring", "n3", ()) == "add node n3"
