@@ -24,7 +24,7 @@ GROUPS = {
     "Other": ("completion",),
 }
 """Every command that is not hidden is in one group."""
-FIRST = ("play", "list", "run", "sweep", "learn", "practice", "lab", "test", "serve", "check", "open")
+FIRST = ("play", "list", "run", "sweep", "learn", "practice", "lab", "test", "serve", "check", "open", "share")
 """The commands that `--help` shows. `--help-all` shows the others too."""
 
 ELSEWHERE = {

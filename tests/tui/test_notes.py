@@ -99,7 +99,7 @@ async def test_a_saved_branch_has_exactly_the_notes_of_its_own_history(seed):
 async def test_a_note_follows_all_commands_of_one_key_and_quitting_keeps_it(tmp_path):
     async with opened(spec=showcase()) as (app, pilot):
         await press(pilot, "n")
-        answer(app, "note A node was added.")
+        assert "Esc and then S" in answer(app, "note A node was added.")  # In the console, S is only a letter.
         commands = len(app.main.run.session.interventions)
         await press(pilot, "x")
         assert "A node was added." in answer(app, "note")

@@ -5,8 +5,13 @@ from helpers.lesson_pages import scenes_in
 from helpers.screen.readers import SIZES, reading, written
 
 from playground.teaching.lessons import Stage, load
+from playground.teaching.lessons.slides import slides_of
 from playground.teaching.lessons.web import web_page
 from playground.teaching.walkthroughs import WalkthroughSession, walkthrough_of
+from tui.drawing.canvas import Canvas
+from tui.drawing.flow import Flow
+from tui.drawing.style import Look
+from tui.drawing.theme import DARK
 from tui.screens.lesson_keys import LessonControl
 from tui.views.lesson_layout import LOWER_PANE
 
@@ -70,3 +75,56 @@ def test_the_panel_of_the_cap_lesson_shows_each_reaction_to_its_own_key():
         (frame,) = (frame for caption, frame in frames.items() if caption.startswith(words))
         assert "put seat=Ada" in frame
         assert cell in frame
+
+
+SEAT = 'set services=["raft"]\n# Booking.\nput seat Ada\nwait 500ms\n# Reading.\nget seat\nwait 500ms\n'
+
+
+@pytest.mark.parametrize("size", SIZES)
+async def test_results_precede_the_next_caption_and_leave_when_the_run_continues(size):
+    async with reading(WalkthroughSession(walkthrough_of(SEAT), "my.chaos"), size) as reader:
+        assert "Next" in reader.footer
+        await reader.press("enter")
+        assert "Play" in reader.footer
+        await reader.press("enter")
+        assert reader.sees.index("At 1.0 s: put seat") < reader.sees.index("Reading.")
+        assert "store: seat=Ada" in reader.picture
+
+        player = reader.screen.lesson.player
+        player.advance()
+        assert [passage.text for passage in slides_of(player)[0].passages] == ["Reading."]
+        await reader.settle()
+        assert reader.sees.index("At 1.5 s: get seat") < reader.sees.index("Result:")
+        assert "Next" in reader.footer
+
+
+async def test_the_footer_offers_enter_only_when_it_works(monkeypatch):
+    monkeypatch.setattr(LessonControl, "reaction_time", 600.0)
+    async with reading(WalkthroughSession(walkthrough_of(SEAT), "my.chaos")) as reader:
+        timers = []
+        monkeypatch.setattr(reader.screen, "set_timer", lambda delay, callback: timers.append((delay, callback)))
+        await reader.press("enter", "enter")
+        assert "enter" not in reader.footer
+
+        (end_guard,) = (callback for delay, callback in timers if delay == LessonControl.reaction_time)
+        end_guard()
+        await reader.settle()
+        assert "enter Play" in reader.footer
+        await reader.press("enter")
+        assert "Result:" in reader.sees
+
+
+async def test_the_help_omits_the_keys_for_goals_and_further_lessons():
+    async with reading(WalkthroughSession(walkthrough_of(SEAT), "my.chaos")) as reader:
+        listed = {key.action: key.help for key in reader.screen.controls.keys if key.is_listed}
+    assert listed.keys().isdisjoint({"lesson_hint", "lesson_solution", "deeper", "hunt"})
+    assert not any("goal" in text for text in listed.values())
+
+
+@pytest.mark.parametrize("width", range(8, 30))
+def test_a_list_that_is_cut_ends_with_an_ellipsis(width):
+    values = ["a=1", "bb=22", "ccc=333", "d=4"]
+    canvas = Canvas.blank(width, 1, Look(DARK), {})
+    Flow(canvas).listed(values, most=10)
+    shown = canvas.page.plain().split()
+    assert shown == values or shown == [*values[: len(shown) - 1], "…"]

@@ -53,8 +53,8 @@ class NoteControl:
         run.settle()
         captions.append(Caption(run.now, len(run.session.interventions), text))
         captions.sort(key=lambda caption: (caption.at, caption.commands))
-        how_to_save = f'"save FILE.chaos", or the key {self._keys["save"]},'
-        return f"Added a note at {run.now / 1e6:.3f} s. {how_to_save} saves the run as a walkthrough."
+        how_to_save = f'enter "save FILE.chaos", or press Esc and then {self._keys["save"]}'
+        return f"Added a note at {run.now / 1e6:.3f} s. To save the walkthrough, {how_to_save}."
 
     def _list(self) -> str:
         captions = self._playback.run.branches.current.captions

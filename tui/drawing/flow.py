@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from rich.cells import cell_len
 from rich.style import Style
@@ -61,6 +61,18 @@ class Flow:
             self._make_room(cell_len(f"{name} {value}".strip()))
             x = canvas.text(self.x, self.y, f"{name} " if name else "")
             self.x = canvas.fitted(x, self.y, value, canvas.colors.text) + 2
+        return self
+
+    def listed(self, values: Sequence[str], most: int) -> Flow:
+        """Write at most `most` values, as far as they fit. An ellipsis stands for the others."""
+        canvas = self.canvas
+        for index, value in enumerate(values):
+            ellipsis = 0 if index == len(values) - 1 else len(" …")
+            is_full = self.x + cell_len(value) + ellipsis > canvas.width and self.y >= canvas.height - 1
+            if index == most or is_full:
+                self.x = canvas.text(min(self.x, canvas.width) - 1, self.y, "…") + 1
+                break
+            self.facts([("", value)])
         return self
 
     def key(self, sample: str, style: Style, meaning: str) -> Flow:

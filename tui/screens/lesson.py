@@ -45,10 +45,21 @@ OTHER_MEANINGS = {key.action: (key.label, key.help) for key in LESSON_KEYS} | {
     "leave": ("Leave", "Leave the lesson."),
 }
 """The label and the help text of each action whose meaning is specific to lessons."""
+IN_WALKTHROUGHS = OTHER_MEANINGS | {
+    "grow": ("Continue", "Play on to the next stop (also Enter). During a run, fast-forward."),
+    "branches": ("Back", "Go back one scene."),
+    "repeat": ("Reset", "Undo your own commands, and restore the script's run at this stop."),
+    "commands": ("Commands", "Show or hide the commands up to the next stop."),
+    "tutor": ("Captions", "Switch between the captions and the cluster."),
+    "leave": ("Leave", "Leave the walkthrough."),
+}
+"""The same for the walkthrough of a script."""
 ONLY_HERE = tuple(key for key in LESSON_KEYS if key.action in ("commands", "deeper", "hunt"))
 """The keys that a lesson adds to the help and the palette."""
 REFUSED = ("jump_back", "jump_forth", "compare", "present", "what_if")
 """The dashboard's actions that a lesson omits from the help and the palette."""
+NEED_A_COURSE = ("deeper", "hunt", "lesson_hint", "lesson_solution")
+"""The actions that a walkthrough omits too, because it has neither goals nor further lessons."""
 
 WATCH = 0.5
 """The interval, in real seconds, at which the file of a lesson that is being edited is polled for changes."""
@@ -85,7 +96,7 @@ class LessonScreen(MainScreen):
         self.controls.parts.remove(self.controls.own_key)
         panel_actions = {key.action for key in CLIENT_KEYS}
         keys = (key for key in self.controls.keys if key.action not in panel_actions)
-        self.controls.keys = (*map(_adapt_key, keys), *ONLY_HERE)
+        self.controls.keys = tuple(_adapt_key(key, lesson.player.lesson.is_walkthrough) for key in (*keys, *ONLY_HERE))
         self._typing = CommandTyping(self, lesson)
 
         self.tools.irreplaceable = "the lesson needs this cluster"
@@ -184,13 +195,15 @@ class LessonScreen(MainScreen):
         self.app.switch_screen(screen)
 
 
-def _adapt_key(key: Key) -> Key:
-    """Return a dashboard key as the help and the palette describe it during a lesson."""
-    label, help_text = OTHER_MEANINGS.get(key.action, (key.label, key.help))
+def _adapt_key(key: Key, is_walkthrough: bool) -> Key:
+    """Return a key as the help and the palette describe it during a lesson or a walkthrough."""
+    meanings = IN_WALKTHROUGHS if is_walkthrough else OTHER_MEANINGS
+    omitted = (*REFUSED, *NEED_A_COURSE) if is_walkthrough else REFUSED
+    label, help_text = meanings.get(key.action, (key.label, key.help))
     shown = key.shown
     if shown == "enter":  # Enter continues the lesson, so name the action's other key.
         shown = key.keys.partition(",")[0]  # `keys` is a comma-separated list, such as "F,enter".
-    is_listed = key.is_listed and key.action not in REFUSED
+    is_listed = key.is_listed and key.action not in omitted
     return replace(key, label=label, help=help_text, shown=shown, is_listed=is_listed)
 
 

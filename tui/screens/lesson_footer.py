@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from rich.cells import cell_len
+
 from playground.teaching.lessons import Stage
 from playground.teaching.lessons.showing import first_command
 from tui.control.controls import Controls
@@ -21,6 +23,8 @@ GIVE_WAY = ("leave", "back")
 """The labels of the buttons that a full footer drops, in this order."""
 FOR_A_GOAL = ("pause", "forth", "heal", "links", "partition", "grow", "kill")
 """The dashboard's actions that the footer can offer for a goal. They give way next, in this order."""
+GUARDED = ("next", "play", "more", "next-lesson")
+"""The labels of the continue key when it does something that is ignored just after a run."""
 
 
 class LessonFooter:
@@ -44,8 +48,11 @@ class LessonFooter:
         enter = self._button("onward", "type")._replace(action="submit")
         return [*digits, delete, enter]
 
-    def buttons(self, page: int, wanted_action: str) -> list[Button]:
-        """Return the buttons for the `page` on the screen. The key of any `wanted_action` comes first."""
+    def buttons(self, page: int, wanted_action: str, is_guarded: bool = False) -> list[Button]:
+        """Return the buttons for the `page` on the screen. The key of any `wanted_action` comes first.
+
+        While the continue key `is_guarded`, its place is blank, so that the other buttons do not move.
+        """
         if self._screen.has_class("typing"):
             return [self._button("out", "out")]
 
@@ -58,6 +65,8 @@ class LessonFooter:
         keys |= {"help": "help", "leave": "leave"}
 
         buttons = [self._button(action, label_id) for action, label_id in keys.items()]
+        if is_guarded and view.run.walk is None and keys.get("onward") in GUARDED:
+            buttons = [_blank(button) if button.action == "onward" else button for button in buttons]
         if wanted_action:
             buttons.insert(0, self._wanted_button(wanted_action))
         return buttons
@@ -127,5 +136,11 @@ class LessonFooter:
                 following = {"onward": "next-lesson"} if self._ending.offers else {}
                 detours = {action: offer.phrase for action, offer in self._ending.detours.items()}
                 return following | detours | practice | {"tutor": "cluster"}
+            case _ if player.lesson.is_walkthrough and player.page.task is not None:
+                return {"onward": "play"} | more
             case _:
                 return onward | more
+
+
+def _blank(button: Button) -> Button:
+    return Button(" " * cell_len(button.shown), "", "", room=cell_len(button.label))

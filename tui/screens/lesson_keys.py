@@ -153,7 +153,7 @@ class LessonControl:
 
         has_just_stopped = self.was_running and not self._is_running
         if has_just_stopped and not self._is_goal_reached:
-            self._deaf_until = monotonic() + self.reaction_time
+            self._guard_continue_key()
         self.was_running = self._is_running
 
         self.view.show(show, everything)
@@ -167,6 +167,19 @@ class LessonControl:
         if self._was_reacting != self.player.is_reacting:  # Free play records no moves, so it needs its own check.
             self._was_reacting = self.player.is_reacting
             self._playback.update_frame_timer()
+
+    def _guard_continue_key(self) -> None:
+        """Ignore the continue key for `reaction_time`, and then repaint, so that the footer offers it again."""
+        deadline = monotonic() + self.reaction_time
+        self._deaf_until = deadline
+
+        def end_guard() -> None:
+            if self._deaf_until == deadline:  # A timer may fire a little early, or belong to an earlier run.
+                self._deaf_until = 0.0
+            self._voice.paint()
+
+        if self.reaction_time:
+            self._screen.set_timer(self.reaction_time, end_guard)
 
     def _on_page_changed(self) -> None:
         """Discard the state of the previous page or stage, save progress, and prepare the new one."""
@@ -224,7 +237,7 @@ class LessonControl:
         """Return the footer's buttons for the lesson's keys that currently apply."""
         if self.line.display:
             return self._footer.keypad()
-        return self._footer.buttons(self._page, self.wanted_action)
+        return self._footer.buttons(self._page, self.wanted_action, is_guarded=monotonic() < self._deaf_until)
 
     def labels(self, usual: dict[str, str]) -> dict[str, str]:
         """Return the labels of the dashboard's keys. The footer has only those that the open goal needs."""

@@ -20,7 +20,7 @@ from tui.tiles.cards.circle import CARDS, card_rows
 from tui.tiles.cards.rows import CardRows
 from tui.tiles.election import Campaign, Refusal, tell_election
 from tui.tiles.graph import Graph
-from tui.tiles.holdings import pair_written, with_store
+from tui.tiles.holdings import pair_written, requested_first, with_store
 from tui.tiles.log_grid import LogGrid
 from tui.tiles.log_lengths import draw_length, draw_lengths
 from tui.tiles.log_table import Column, LogTable
@@ -172,9 +172,11 @@ def _notes(flow: Flow, scene: Scene, consensus: Consensus, table: LogTable) -> N
     about = consensus.about(name)
     if flow.gap(2).rows_left > len(about) // max(1, flow.canvas.width - 8) and has_notes and scene.shows("commit"):
         flow.line(2).say(f"{name} {about}")
-    pairs = consensus.states[name].state_machine.store.snapshot().pairs[:MOST_PAIRS]
+    pairs = consensus.states[name].state_machine.store.snapshot().pairs
     if pairs and flow.rows_left > 0:
-        flow.line(2).say(f"In {name}'s store:").facts(("", clip(visible(f"{it.key}={it.value}"), 24)) for it in pairs)
+        first_pairs = requested_first(scene, pairs)[: MOST_PAIRS + 1]  # One more, which becomes the ellipsis.
+        values = [clip(visible(f"{pair.key}={pair.value}"), 24) for pair in first_pairs]
+        flow.line(2).say(f"In {name}'s store:").listed(values, MOST_PAIRS)
 
 
 def unsynced(node: Node, service: str) -> list[Append]:

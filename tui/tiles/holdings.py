@@ -22,8 +22,15 @@ def with_store(scene: Scene, member: Member, pairs: Sequence[kv.Pair]) -> Member
     """A running server with its keys and values. One that is alone has nobody to lead, so its role is left out."""
     if len(scene.moment.servers) == 1:
         member = Member(member.name, "server")
-    data = " ".join(f"{pair.key}={pair.value}" for pair in pairs[:LONGEST])
+    data = " ".join(f"{pair.key}={pair.value}" for pair in requested_first(scene, pairs)[:LONGEST])
     return member._replace(notes=(_brief(data) or "no data",))
+
+
+def requested_first(scene: Scene, pairs: Sequence[kv.Pair]) -> list[kv.Pair]:
+    """Move the keys that a script or the user has written ahead of those that only the workload writes."""
+    requests = (ask.request for ask in scene.session.answers.requests.values() if ask.service == scene.spec.name)
+    written = {request.key for request in requests if isinstance(request, kv.Put | kv.CompareAndSet | kv.Append)}
+    return sorted(pairs, key=lambda pair: pair.key not in written)
 
 
 def with_answer(scene: Scene, client: Member, written: Written) -> Member:

@@ -199,7 +199,8 @@ class LessonCamera:
             events = excerpt_of(run, player.page.focus.events, view.service)
             view.events.shown = without_details(events, run, view.hidden)
 
-        return self._painter.paint(run, view, seconds, self._focus)
+        paint = self._painter.paint_walkthrough if player.lesson.is_walkthrough else self._painter.paint
+        return paint(run, view, seconds, self._focus)
 
 
 def _replay(spec: Spec, seed: int | str) -> Replay:

@@ -33,6 +33,10 @@ PHONE_COLUMNS = 60, 66, 72, 80
 
 The last is the width of the smallest terminal, for which every lesson is written.
 """
+WALKTHROUGH_PHONE_COLUMNS = 52
+"""A walkthrough's captions were not written for one picture, so on a phone it has large text and fewer details."""
+WALKTHROUGH_PHONE_ROWS = 30
+"""Enough for two rows of tiles."""
 
 FRAME = 0.125
 """The seconds between two frames."""
@@ -79,8 +83,7 @@ class FramePainter:
         """Paint the present of a run, with the `tiles` and the pane `below` of `focus`. `seconds` is as in `take`."""
         is_still = seconds is None
         run.paused = is_still  # The painters omit moving messages from a paused run.
-        wide_columns = WALKTHROUGH_COLUMNS if len(focus.tiles) > 1 else COLUMNS
-        wide = _painting(self._wide_board, run, view, wide_columns, seconds, focus)
+        wide = _painting(self._wide_board, run, view, _wide_columns(focus), seconds, focus)
         for columns in PHONE_COLUMNS if is_still else (self._phone_columns,):
             self._phone_columns = columns
             narrow = _painting(self._narrow_board, run, view, columns, seconds, focus)
@@ -88,21 +91,34 @@ class FramePainter:
                 break
         return Frame(self._stored(wide.paper), self._stored(narrow.paper))
 
+    def paint_walkthrough(self, run: LiveRun, view: Viewpoint, seconds: float | None, focus: Focus) -> Frame:
+        """Paint like `paint`, but give a phone a narrower and taller picture."""
+        run.paused = seconds is None
+        wide = _painting(self._wide_board, run, view, _wide_columns(focus), seconds, focus)
+        narrow = _painting(
+            self._narrow_board, run, view, WALKTHROUGH_PHONE_COLUMNS, seconds, focus, WALKTHROUGH_PHONE_ROWS
+        )
+        return Frame(self._stored(wide.paper), self._stored(narrow.paper))
+
     def _stored(self, paper: Paper) -> list[int]:
         return [self._album.number_of(row) for row in paper.rows()]
 
 
+def _wide_columns(focus: Focus) -> int:
+    return WALKTHROUGH_COLUMNS if len(focus.tiles) > 1 else COLUMNS
+
+
 def _painting(
-    board: Board, run: LiveRun, view: Viewpoint, columns: int, seconds: float | None, focus: Focus
+    board: Board, run: LiveRun, view: Viewpoint, columns: int, seconds: float | None, focus: Focus, rows: int = ROWS
 ) -> _Painting:
     """Paint all that the terminal has between its header and its caption."""
-    view.tiles = _tiles(focus.tiles or tuple(run.log.services), view, columns)
+    view.tiles = _tiles(focus.tiles or tuple(run.log.services), view, columns, rows)
     picture = board.take(run, view, seconds)
     pane = focus.below or LowerPane()
     rows_below = pane_rows(pane, run, view, PANE_ROWS)
-    paper = Paper(columns, ROWS + rows_below, ink(DARK.text, DARK.panel))
+    paper = Paper(columns, rows + rows_below, ink(DARK.text, DARK.panel))
     marks: set[Hashable] = set()
-    for name, region in with_strip(columns, _HEADER_ROWS + ROWS, view, rows=0).items():
+    for name, region in with_strip(columns, _HEADER_ROWS + rows, view, rows=0).items():
         if not region.area:
             continue
         canvas = paint_part(name, picture, region.size, _LOOK)
@@ -112,7 +128,7 @@ def _painting(
 
     words = _words(paper)  # The pane shortens its text to fit, which must not make a phone's picture smaller.
     if rows_below:
-        paper.paste(paint_pane(pane, picture, (columns, rows_below), _LOOK).page, 0, ROWS)
+        paper.paste(paint_pane(pane, picture, (columns, rows_below), _LOOK).page, 0, rows)
     return _Painting(paper, marks, words)
 
 
@@ -121,9 +137,9 @@ def _words(paper: Paper) -> Counter[str]:
     return Counter(re.findall(r"[^\W\d]\w*", paper.plain()))
 
 
-def _tiles(services: tuple[str, ...], view: Viewpoint, columns: int) -> tuple[str, ...]:
+def _tiles(services: tuple[str, ...], view: Viewpoint, columns: int, rows: int) -> tuple[str, ...]:
     """Return the services that get a tile or a tab. The selected one displaces the last if necessary."""
     is_overview = not view.zoom
-    most = layout.most_tiles(columns, ROWS) if is_overview else layout.usual_tiles(columns, ROWS, is_scenario=False)
+    most = layout.most_tiles(columns, rows) if is_overview else layout.usual_tiles(columns, rows, is_scenario=False)
     tiles = services[:most]
     return tiles if view.service in tiles else (*tiles[:-1], view.service)

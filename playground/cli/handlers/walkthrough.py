@@ -20,7 +20,7 @@ from playground.io.terminal import confirm
 from playground.runs.scenarios.built_in import SCRIPT_SUFFIX, SCRIPTS, source_of
 from playground.session.plugin.catalogue import system_called
 from playground.teaching.lessons.catalogue import HOME
-from playground.teaching.lessons.check import Proof
+from playground.teaching.lessons.check import Flaw, Proof
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.progress import LessonSession
 
@@ -77,7 +77,10 @@ def check_script(name: str, options: dict[str, Any]) -> Proof:
     walkthrough = _read(name, options, compares=False)
     lesson = walkthrough.lesson
     flaws = list(walkthrough.failures)
-    return Proof(lesson.name, lesson.cover.title, not flaws, [lesson.seed], [], flaws, list(walkthrough.warnings))
+    advice = list(walkthrough.warnings)
+    if walkthrough.has_own_text and not walkthrough.has_expectations:
+        advice.append(Flaw(0, 'the captions are not verified; add an "expect" step for each claim', []))
+    return Proof(lesson.name, lesson.cover.title, not flaws, [lesson.seed], [], flaws, advice)
 
 
 def _read(name: str, options: dict[str, Any], *, compares: bool) -> Walkthrough:

@@ -49,6 +49,7 @@ MOST_EXAMPLES = 3
 CLIENT_WORDS = {r"(?:consumer|reader)(?:\(\w*\))?": "consumer", r"(?:producer|client|app)": "client"}
 """What people write in place of a client's name, and the part of `intents` that has one."""
 CONDITION = re.compile(r"(expect|assert|check|wait) ")
+TITLE = re.compile(r"title(?![\w-])", re.IGNORECASE)
 
 _WITHOUT_ARGUMENTS = [name for name, question in FIGURES.items() if question.least == 0]
 _METRIC_NAMES = {
@@ -89,8 +90,8 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
         return str(mistake)
     if refusal.is_unknown("function"):  # The list of all would fill the screen.
         problem = f'{refusal.place}unknown function "{refusal.word}"'
-    if line.startswith(("//", ";", "--")):
-        return f"{refusal.place}comments start with #"
+    if advice := _comment_meant(line, names):
+        return refusal.place + advice
     if setting := _setting_meant(line, spec):
         name = setting.partition("=")[0]
         header_line = _quoted(f"set {setting}")
@@ -112,6 +113,16 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     if meant := next(filter(works, meanings), None):
         return problem if f'"{meant}"' in problem else _with_hint(problem, f"did you mean: {meant}")
     return _without_suggestion(line, problem, refusal, names, works)
+
+
+def _comment_meant(line: str, names: Names) -> str:
+    """Explain how to write a comment or a title, if the line tries to be one; otherwise return an empty string."""
+    if line.startswith(("//", ";", "--")):
+        return "comments start with #"
+    if TITLE.match(line) and "title" not in names.services:
+        advice = 'for a title, start the script with a comment that ends in "?", as in "# Who gets the seat?"'
+        return f'unknown command "title"; {advice}'
+    return ""
 
 
 def _without_suggestion(line: str, problem: str, refusal: Problem, names: Names, works: Callable[[str], bool]) -> str:

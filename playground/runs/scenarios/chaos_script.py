@@ -166,6 +166,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         first_step_line, _ = step_texts[0]
     else:
         first_step_line = source.count("\n") + 1  # The last line, so that the whole file counts as header.
+    _reject_invalid_lines_in_header(texts, settings, where)
     header = read_header(texts, first_step_line, where)
 
     # Each `compare` setting that the caller has not fixed takes its first value.
@@ -205,6 +206,22 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         ),
         settings=all_settings,
     )
+
+
+def _reject_invalid_lines_in_header(texts: Sequence[NumberedText], settings: Sequence[str], where: str) -> None:
+    """Raise BadInput for invalid steps above a header line. Otherwise that valid line would be blamed."""
+    header_end = max((number for number, text in texts if is_header_line(text)), default=0)
+    early_steps = [(number, text) for number, text in _without_header(texts) if number < header_end]
+    if not early_steps:
+        return
+
+    header = read_header(list(texts), header_end, where)
+    overrides = (*first_design(unfixed_alternatives(header.alternatives, settings)), *without_fault(settings))
+    try:
+        spec, _ = build_cluster(header, overrides, where)
+    except BadInput:
+        return  # Without a cluster, the steps cannot be checked.
+    list(read_steps(early_steps, spec, where))
 
 
 def _no_commands_error(where: str, *, has_header: bool) -> BadInput:

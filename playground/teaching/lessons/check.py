@@ -72,7 +72,8 @@ class Proof(Struct):
         lines += (f"advice: {suggestion}" for suggestion in self.advice)
         if whole and self.ok:
             lines.append(f"all of it is true under seed {', '.join(map(str, self.seeds))}")
-        return "\n  ".join([f"{'✓' if self.ok else '✗'} {self.lesson}: {self.title}", *lines])
+        heading = self.lesson if self.title == self.lesson else f"{self.lesson}: {self.title}"
+        return "\n  ".join([f"{'✓' if self.ok else '✗'} {heading}", *lines])
 
 
 def prove(lesson: Lesson, seeds: int = SEEDS) -> Proof:

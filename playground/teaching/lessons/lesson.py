@@ -243,8 +243,10 @@ class Page(Record, frozen=True):
     """The block `setup`: steps that have run when the page appears."""
     captions: tuple[tuple[Passage, ...], ...] = ()
     """A walkthrough's slides. They replace `text`, because a script's comments are not Markdown."""
+    earlier_results: tuple[Passage, ...] = ()
+    """What a walkthrough's steps have found since the previous page, such as a response. It precedes the captions."""
     results: tuple[Passage, ...] = ()
-    """What a walkthrough's steps have found since the previous page, such as a failed `expect`."""
+    """What the steps directly below the caption find in the same instant, such as a failed `expect`."""
     responses: tuple[Passage, ...] = ()
     """The new responses in the client panel, for a front end that has no picture."""
 
@@ -299,6 +301,11 @@ class Lesson(Record, frozen=True):
     @property
     def name(self) -> str:
         return self.cover.name
+
+    @property
+    def is_walkthrough(self) -> bool:
+        """Whether it was built from a chaos script, and so has no questions, goals or score."""
+        return self.verdict is not None
 
     @property
     def goals(self) -> dict[int, Goal]:

@@ -79,6 +79,7 @@ class _Dialogue:
         self.print = say
         self.player = LessonPlayer(sitting.lesson, sitting.attempt, self._open)
         self.say = self.player.say
+        self.help = self.say("plain-help-walkthrough" if sitting.lesson.is_walkthrough else "plain-help")
         self.visit = 0
         self.in_words = True
         self.told: tuple[Passage, ...] = ()
@@ -106,7 +107,7 @@ class _Dialogue:
         player = self.player
         sitting = self.sitting
         greeting = sitting.greeting(player) or sitting.prerequisites(player)
-        self.print("\n".join(filter(None, (player.lesson.cover.title, greeting, self.say("plain-help")))))
+        self.print("\n".join(filter(None, (player.lesson.cover.title, greeting, self.help))))
         self._tell_page()
         while player.stage is not Stage.OVER and (line := next(lines, "quit").strip()) not in ("quit", "q"):
             log = self.log
@@ -164,7 +165,7 @@ class _Dialogue:
                 self.print("\n".join(f"{term}: {meaning}" for term, meaning in terms.items()) or self.say("no-term"))
             case ["status" | "help"]:
                 self.told = ()
-                self.print(self.say("plain-help"))
+                self.print(self.help)
             case _:
                 self._answer_or_act(line)
 

@@ -84,7 +84,8 @@ def sheet(player: LessonPlayer, in_words: bool = False, keys: Mapping[str, str] 
     has_notice = bool(player.lesson.notice) and player.number == 0
     notice = [Passage("muted", player.lesson.notice)] if has_notice else []
     text = [Passage("prose", player.page.text)] if player.page.text else []
-    body = _join_groups(notice, *verdicts, player.page.responses, text, *player.page.captions, readings(player))
+    results = (*player.page.responses, *player.page.earlier_results)
+    body = _join_groups(notice, *verdicts, results, text, *player.page.captions, readings(player))
     task = _join_groups(what_runs(player, in_words), task_of(player, keys))
     if not body and not task:
         body = (Passage("muted", player.say("look")),)
@@ -468,7 +469,8 @@ def ending(player: LessonPlayer) -> Iterator[Passage]:
 def readings(player: LessonPlayer) -> Iterator[Passage]:
     """Yield the values, operations and checks that the page shows, and any failing check that a bet was about."""
     focus = player.page.focus
-    yield from player.page.results
+    if not player.is_running:
+        yield from player.page.results
     if focus.moment is not None and player.stage is not Stage.RUNNING and not player.is_explaining:
         yield Passage("muted", player.say("moment", duration(moment_of(player))))
     for gauge in focus.gauges:

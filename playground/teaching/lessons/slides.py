@@ -48,10 +48,12 @@ class Slide(NamedTuple):
     """What a verdict answers."""
     additions: tuple[Passage, ...] = ()
     """What stands below the text only while this slide is the present one, such as the page's values."""
+    preface: tuple[Passage, ...] = ()
+    """What stands above the text until the page's run starts: the results of a walkthrough's previous scene."""
 
     @property
     def passages(self) -> tuple[Passage, ...]:
-        return *self.text, *self.additions
+        return *self.preface, *self.text, *self.additions
 
     def followed_by(self, *passages: Passage) -> Slide:
         return self._replace(additions=(*self.additions, *passages))
@@ -69,6 +71,8 @@ def slides_of(player: LessonPlayer, in_words: bool = True, keys: Mapping[str, st
         slides = [Slide("text", (Passage("muted", player.say("look")),))]
     if player.lesson.notice and not player.number:
         slides[0] = slides[0].followed_by(Passage("muted", player.lesson.notice))
+    if player.page.earlier_results and not player.is_running:
+        slides[0] = slides[0]._replace(preface=player.page.earlier_results)
     values = tuple(readings(player))
     if slides:
         slides = [*verdicts, *(slide.followed_by(*values) for slide in slides)]

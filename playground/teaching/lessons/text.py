@@ -127,7 +127,7 @@ def _how_to_hand_in(lesson: Lesson, say: Phrases) -> list[str]:
 def _parts(lesson: Lesson, index: int, say: Phrases) -> Iterator[str]:
     page = lesson.pages[index]
     yield page.text
-    for passages in (*page.captions, page.results):
+    for passages in (page.responses, page.earlier_results, *page.captions, page.results):
         yield "\n".join(f"{passage.label} {passage.text}".strip() for passage in passages)
     if isinstance(page.task, Demonstration):
         yield say("runs-next")

@@ -7,12 +7,14 @@ from functools import lru_cache
 
 from msgspec.structs import replace
 
+from algorithms.units import SECOND
+from playground.io.escaping import visible
 from playground.runs.steps.line import Line
 from playground.session.language import STEPS, Ask, Command, parse, write, write_step
 from playground.session.language.steps import Acting, Expect, ExpectFor, Now, Show, Wait, WaitUntil, commands_in
 from playground.session.language.table import language
 from playground.session.plugin.forms import Form
-from playground.teaching.lessons.lesson import Demonstration
+from playground.teaching.lessons.lesson import Demonstration, RunExcerpt
 
 QUOTED = re.compile(r'"(?:[^"\\]|\\.)*"')
 OPTIONAL = re.compile(r" \[([^\]]*)\]")
@@ -29,6 +31,8 @@ def code(lines: tuple[Line, ...]) -> str:
 
 def preview(run: Demonstration) -> str:
     """What a run does, without what it expects: that would give the answer away."""
+    if run.excerpt is not None:
+        return _timeline(run.excerpt)
     steps = []
     for step in (line.step for line in run.lines if not isinstance(line.step, Expect | Show)):
         if isinstance(step, ExpectFor):
@@ -37,6 +41,13 @@ def preview(run: Demonstration) -> str:
             step = replace(step, actions=tuple(replace(action, refused=False) for action in actions))
         steps.append(write_step(step))
     return "\n".join(steps)
+
+
+def _timeline(excerpt: RunExcerpt) -> str:
+    """List an excerpt's commands and its end by time. A `wait` would not be the script's, as requests take time too."""
+    rows = [(command.at, visible(command.text)) for command in excerpt.commands]
+    rows.append((excerpt.until, "(next stop)"))
+    return "\n".join(f"{at / SECOND:.3f} s  {text}" for at, text in rows)
 
 
 @lru_cache(maxsize=4)

@@ -47,6 +47,7 @@
     const isLong = clips[current].length > FEW_FRAMES;
     const isUnanswered = one("fieldset:not(.answered)", scene) !== null;
     frame = number;
+    scene.classList.toggle("started", frame > 0 || timer !== 0);
     slider.max = clips[current].length - 1;
     slider.value = frame;
     slider.hidden = !isLong || isUnanswered;

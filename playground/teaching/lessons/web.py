@@ -201,13 +201,16 @@ class _Author:
         if index and self.camera.depends_on(slide, slides[index - 1]):
             parts.append(f'<div class="earlier">{_html(slides[index - 1].text)}</div>')
 
+        if slide.preface:
+            parts.append(f'<div class="results">{_html(slide.preface)}</div>')
         if slide.kind == "goal" and player.goal is not None:
             parts += self._goal(player.goal)
         elif slide.kind == "question" and page.question is not None:
             parts += [self._next_run(), self._question(page.question)]
         else:
             parts.append(_html(slide.text))
-        parts.append(_html(slide.additions))
+        additions = _html(slide.additions)
+        parts.append(f'<div class="results">{additions}</div>' if page.results else additions)
 
         slides_left = len(slides) - 1 - index
         if page.focus.press and not slides_left:

@@ -24,6 +24,7 @@ from playground.runs.scenarios.script_comments import MOST_CAPTIONS, Commentary,
 from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
 from playground.runs.steps.line import Line
 from playground.session.language.steps import Wait
+from playground.session.timelines import title_of
 from playground.session.untrusted import check_budget
 from playground.session.variation import as_options, format_for_title, key_of
 from playground.teaching.lessons.check import Flaw
@@ -34,6 +35,7 @@ from playground.teaching.walkthroughs.ending import (
     comparison_slide,
     describe_failure,
     failed_checks,
+    has_expectations,
     result_slides,
     verdict_of,
 )
@@ -54,6 +56,8 @@ class Walkthrough(NamedTuple):
     """The command that prints the run's full report."""
     has_own_text: bool
     """Whether the script's author wrote any of the text, as opposed to all captions being generated."""
+    has_expectations: bool
+    """Whether the script has a step such as `expect`, which can verify what a caption claims."""
 
 
 def walkthrough_of(
@@ -120,6 +124,7 @@ def walkthrough_of(
         failures=tuple(Flaw(0, describe_failure(entry), []) for entry in failed_checks(report)),
         repeat=result.repeat,
         has_own_text=bool(commentary.captions or commentary.introduction or scenario.question),
+        has_expectations=has_expectations(scenario),
     )
 
 
@@ -151,10 +156,8 @@ def _introduction(
     paragraphs = list(commentary.introduction)
     if not paragraphs:
         spec = run.scenario.spec
-        sentence = f"The cluster runs {join_with_and(list(tiles))} on {counted(len(spec.nodes), 'server')}"
-        if hidden := len(spec.services) - len(tiles):
-            sentence += f", and {counted(hidden, 'other service')} without a tile"
-        paragraphs.append(f"{sentence}.")
+        systems = join_with_and([title_of(spec, service) for service in tiles])
+        paragraphs.append(f"The cluster runs {systems} on {counted(len(spec.nodes), 'server')}.")
 
     if settings:
         paragraphs.append(f"This walkthrough plays the run with {format_for_title(settings)}.")

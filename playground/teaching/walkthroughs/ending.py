@@ -29,7 +29,7 @@ def verdict_of(report: RunReport) -> Passage:
     """Return the outcome of the run in one line."""
     result = report.result
     if result.outcome == "pass":
-        return Passage("good", visible(closing_words(result, verbose=True)), "Passed:")
+        return Passage("good", visible(closing_words(result, verbose=True)), "Verdict:")
     failed = [visible(entry.label) for entry in failed_checks(report)]
     return Passage("bad", "; ".join(failed), "Undecided:" if result.is_undecided else "Failed:")
 
@@ -58,14 +58,18 @@ def result_slides(report: RunReport) -> Iterator[tuple[Passage, ...]]:
         yield (Passage("ask", visible(paragraph), "Result:"),)
 
 
+def has_expectations(scenario: Scenario) -> bool:
+    """Return whether any step of the script states a condition that can fail the run."""
+    return any(isinstance(line.step, Expect | ExpectFor | WaitUntil) for line in scenario.lines)
+
+
 def comparison_slide(variants: dict[Design, Scenario], first_seed: int) -> tuple[Passage, ...]:
     """Run each configuration under the same seeds, and return the table that compares them."""
     seeds = range(first_seed, first_seed + COMPARED_SEEDS)
     is_lean = not any(map(needs_invariants, variants.values()))
     columns = [_column(design, replace(variant, is_lean=is_lean), seeds) for design, variant in variants.items()]
 
-    steps = [line.step for line in next(iter(variants.values())).lines]
-    has_goal = any(isinstance(step, Expect | ExpectFor | WaitUntil) for step in steps)
+    has_goal = has_expectations(next(iter(variants.values())))
     table = ComparisonTable(columns, shows_verdicts=has_goal, designs=list(variants), with_impact=True)
     heading = Passage("ask", f"{len(columns)} configurations, with {len(seeds)} seeds each", "Comparison:")
     return heading, Passage("table", "\n".join(map(visible, table.lines(TABLE_WIDTH))))

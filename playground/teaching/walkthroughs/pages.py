@@ -18,7 +18,7 @@ from playground.teaching.walkthroughs.results import StepResult, results_of
 from playground.teaching.walkthroughs.stops import Position
 
 MOST_RESULTS = 6
-"""The most results below one caption. Failures have priority."""
+"""The most results at one stop. Failures have priority."""
 
 
 class PageDraft(NamedTuple):
@@ -39,11 +39,15 @@ def pages_of(drafts: Sequence[PageDraft], run: Run, panes: PaneChooser) -> list[
     pages = []
     for draft, end, found in zip(drafts, [*positions[1:], positions[-1]], results, strict=True):
         in_panel = [result for result in found if result.request_id in panes.panel_requests]
+        listed, omission = _abridged([result for result in found if result not in in_panel])
+        earlier = [result.passage for result in listed if not _is_below(result, draft)]
+        own = [result.passage for result in listed if _is_below(result, draft)]
         pages.append(
             Page(
                 line=draft.line,
                 captions=draft.slides,
-                results=_abridged([result.passage for result in found if result not in in_panel]),
+                earlier_results=(*omission, *earlier),
+                results=tuple(own),
                 responses=tuple(result.passage for result in in_panel),
                 focus=panes.focus_at(draft.position, end),
                 task=_excerpt(run, draft.position, end),
@@ -56,18 +60,24 @@ def _page_of(result: StepResult, drafts: Sequence[PageDraft], positions: Sequenc
     """Return the first page at or after a result. Of several at that position, it is the one just above its step."""
     page = min(bisect_left(positions, result.position), len(drafts) - 1)
     for later in range(page + 1, len(drafts)):
-        if positions[later] != positions[page] or not 0 < drafts[later].line < result.line:
+        if positions[later] != positions[page] or not _is_below(result, drafts[later]):
             break
         page = later
     return page
 
 
-def _abridged(results: list[Passage]) -> tuple[Passage, ...]:
+def _is_below(result: StepResult, draft: PageDraft) -> bool:
+    """Return whether the result's step stands below the draft's caption in the script."""
+    return 0 < draft.line < result.line
+
+
+def _abridged(results: list[StepResult]) -> tuple[list[StepResult], list[Passage]]:
+    """Return the results that fit on a page, and a notice if there are others."""
     if len(results) <= MOST_RESULTS:
-        return tuple(results)
-    by_priority = sorted(range(len(results)), key=lambda index: (results[index].tone != "bad", -index))
+        return results, []
+    by_priority = sorted(range(len(results)), key=lambda index: (results[index].passage.tone != "bad", -index))
     kept = [results[index] for index in sorted(by_priority[: MOST_RESULTS - 1])]
-    return Passage("muted", f"({counted(len(results) - len(kept), 'other result')} not shown)"), *kept
+    return kept, [Passage("muted", f"({counted(len(results) - len(kept), 'other result')} not shown)")]
 
 
 def _excerpt(run: Run, start: Position, end: Position) -> Demonstration | None:

@@ -39,7 +39,7 @@ def _claims(run: Run) -> Iterator[StepResult]:
     commands_before = {line.number: start_of(run, index).commands for index, line in enumerate(run.scenario.lines)}
     for claim in run.script.checked_claims():
         if claim.held:
-            passage = Passage("good", visible(claim.text), "Met:")
+            passage = Passage("good", visible(claim.text), f"Met at {in_tenths(claim.at)}:")
         else:
             passage = Passage("bad", visible(f"{claim.text} ({claim.detail})"), f"Failed at {in_tenths(claim.at)}:")
         yield StepResult(Position(claim.at, commands_before.get(claim.line, 0)), claim.line, passage)
@@ -85,5 +85,5 @@ def _responses(run: Run) -> Iterator[StepResult]:
         command = request.text
         if len(session.spec.services) == 1:
             command = command.removeprefix(f"{ask.service}: ")
-        passage = Passage("muted", f"{brief(command)}: {text}")
+        passage = Passage("muted", f"{brief(command)}: {text}", f"At {in_tenths(ended_at)}:")
         yield StepResult(Position(ended_at, 0), request.line, passage, request.request_id)

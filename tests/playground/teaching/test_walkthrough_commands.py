@@ -2,6 +2,7 @@
 
 import io
 import json
+import re
 import sys
 from pathlib import Path
 
@@ -9,6 +10,7 @@ import pytest
 from helpers.lesson_pages import scenes_in
 
 from playground.cli.main import _main
+from playground.runs.scenarios.chaos_script import read_script
 
 RAFT = 'set services=["raft"]\nset nodes=3\n'
 FAILING = RAFT + "# The leader dies.\nkill leader\n# Too early.\nexpect outage(raft) > 1s\n"
@@ -115,3 +117,57 @@ def test_a_saved_dashboard_run_shows_its_tiles_and_its_responses(shell):
 def test_an_example_opens_by_its_file_name_and_a_lesson_keeps_its_name(shell):
     assert "A walkthrough of" in shell("learn store-a-file.chaos --text")[1]
     assert "A walkthrough of" not in shell("learn virtual-nodes --text")[1]
+
+
+@pytest.mark.parametrize("mode", ["--plain", "--text", "--html"])
+def test_a_response_stands_between_its_own_caption_and_the_next_text(shell, mode):
+    script = RAFT + "# Booking.\nput seat Ada\nwait 500ms\n# Reading.\nget seat\nwait 500ms\n"
+    _, output = shell(f"learn my.chaos {mode}", script)
+    if mode == "--html":
+        output = " ".join(scene.caption for scene in scenes_in(output))
+    parts = ["Booking.", "At 1.0 s: put seat", "Reading.", "At 1.5 s: get seat", "Result:"]
+    assert sorted(parts, key=output.index) == parts
+
+
+def test_the_text_lists_commands_by_time_and_invents_no_wait(shell):
+    _, text = shell("learn my.chaos --text", RAFT + "# Booking.\nput seat Ada\nwait 500ms\n")
+    assert "1.000 s  raft: put seat" in text
+    assert "wait" not in text
+    assert "runs Raft on 3 servers." in text
+
+
+def test_the_check_mentions_unverified_captions_and_names_the_file_once(shell):
+    code, output = shell("learn my.chaos --check", RAFT + "# Nothing happens.\nwait 1s\n")
+    assert (code, output.count("my.chaos"), "not verified" in output) == (0, 1, True)
+    _, output = shell("learn my.chaos --check", RAFT + "# There is a leader.\nwait 1s\nexpect leader(raft)\n")
+    assert "not verified" not in output
+
+
+@pytest.mark.parametrize("line", ["title Seats", "title: Seats", "sett nodes=3", "// Seats"])
+def test_an_invalid_line_above_the_header_is_blamed_itself(shell, line):
+    code, output = shell("run my.chaos", f"{line}\n{RAFT}wait 1s\n")
+    assert (code, "line 1" in output, "line 2" in output) == (2, True, False)
+    assert ('ends in "?"' in output) == line.startswith("title")
+
+
+@pytest.mark.parametrize("header", ["", RAFT, "use production\n"])
+@pytest.mark.parametrize("attempt", ["workload.rate=0", "workload=off"])
+def test_the_advice_on_turning_off_the_workload_works(shell, header, attempt):
+    code, error = shell("run my.chaos", f"{header}set {attempt}\nwait 2s\n")
+    settings = re.findall(r'"([\w.]+=1ms)"', error)
+    assert code == 2
+    assert settings
+
+    spec = read_script(header + "wait 2s\n", "my.chaos", settings).spec
+    workloads = [spec.work(service.name) for service in spec.services]
+    assert {workload.until for workload in workloads if workload is not None} == {1000}
+
+
+@pytest.mark.parametrize(("header", "tiles"), [(RAFT, 1), ("", 3)])
+def test_a_phone_gets_every_tile_in_legible_cells(shell, header, tiles):
+    _, page = shell("learn my.chaos --html", header + "# Crash.\nkill n1\nwait 200ms\n# Done.\n")
+    (scene,) = (scene for scene in scenes_in(page) if scene.caption == "Done.")
+    phone_pixels = 380
+    assert phone_pixels / max(map(len, scene.phone_frames[0].splitlines())) >= 7
+    if tiles > 1:
+        assert all(name in scene.phone_frames[0].lower() for name in ("ring", "raft", "broker"))

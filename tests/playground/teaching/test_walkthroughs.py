@@ -168,7 +168,9 @@ def test_results_stand_where_they_occur():
     steps = "# A\nput x 7\n# B\nexpect value(x, raft) == 8\n# C\nshow value(x, raft)\nwait 1s\n# D\n"
     pages = {caption_of(page): page for page in walkthrough_of(RAFT + steps).lesson.pages}
     tones = {name: [passage.tone for passage in pages[name].results] for name in "ABCD"}
-    assert tones == {"A": [], "B": ["muted", "bad"], "C": ["plain"], "D": []}
+    assert tones == {"A": [], "B": ["bad"], "C": ["plain"], "D": []}
+    earlier_tones = {name: [passage.tone for passage in pages[name].earlier_results] for name in "ABCD"}
+    assert earlier_tones == {"A": [], "B": ["muted"], "C": [], "D": []}
     assert pages["C"].results[0].text.endswith("7")
 
 
