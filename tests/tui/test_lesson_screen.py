@@ -302,7 +302,7 @@ async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None
         await reader.press("1", "enter", "n")
         assert "As you expected: 1" in reader.sees
         await reader.type("kill majority")
-        assert "2 of 5 voters available" in reader.sees
+        assert "2 of 5 servers available" in reader.sees
         await reader.press("enter", "1")
         await reader.type("put y 2")
         await reader.press("enter", "i", "g")

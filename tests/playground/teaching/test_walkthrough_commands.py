@@ -109,7 +109,7 @@ def test_a_saved_dashboard_run_shows_its_tiles_and_its_responses(shell):
     _, page = shell("learn my.chaos --html", script)
     frames = {scene.caption: scene.resting_frame for scene in scenes_in(page)}
     assert frames["One."].count(" like ") == 3
-    assert "impact of" in frames["One."]
+    assert "killed n1" in frames["One."]
     assert "put fruit=apple" in frames["Two."]
     assert "acked" in frames["Two."]
 
