@@ -49,7 +49,20 @@ def test_the_help_shows_the_main_commands_and_says_how_to_see_the_rest(capsys) -
         return re.findall(r"^  (\w+)  ", text, re.MULTILINE), text
 
     few, text = commands("--help")
-    assert few == ["play", "list", "run", "sweep", "learn", "practice", "lab", "test", "serve", "check", "open"]
+    assert few == [
+        "play",
+        "list",
+        "run",
+        "sweep",
+        "learn",
+        "practice",
+        "lab",
+        "test",
+        "serve",
+        "check",
+        "open",
+        "share",
+    ]
     assert "--help-all" in text
     assert commands("--help-all")[0] == [name for names in GROUPS.values() for name in names]
 
