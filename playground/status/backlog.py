@@ -96,6 +96,8 @@ NEVER_READ = "never_read"
 READ_TWICE = "read_twice"
 BEFORE_START = "before_start"
 """A further kind of `DeliveryAnomaly`: the records that precede a group's first offset. It is not owed these."""
+REPLAYED = "replayed"
+"""A further kind of `DeliveryAnomaly`: the records that a member has asked for again by seeking back."""
 
 
 class Misread(Record, frozen=True):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import pairwise
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
@@ -15,7 +16,7 @@ from playground.figures.words.outages import NOTICEABLE, SAME_CAUSE, cause_endin
 from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
 from playground.status.causes import Cause
-from playground.status.phases import Phase
+from playground.status.phases import LEAST_SHARE, SHORTEST, Phase
 from playground.status.unavailability import Unavailability, Work
 from playground.status.words import lasting, listed
 
@@ -194,10 +195,15 @@ def _why(wait: Unread) -> str:
     *earlier, last = wait.phases
     if not earlier:
         return f"{_timed(last, wait.since, wait.until)}."
-    text = ""
-    for phase in earlier:
-        text += cause_ending(phase.cause, f"until {instant(phase.until)}", is_next=bool(text))
-    return f"{text}{cause_ending(last.cause, '', is_next=True)}."
+    text = cause_ending(earlier[0].cause, f"until {instant(earlier[0].until)}")
+    for previous, phase in pairwise(wait.phases):
+        when = []
+        if phase.since - previous.until >= max(SHORTEST, LEAST_SHARE * wait.length):  # A cause has been left out.
+            when.append(f"from {instant(phase.since)}")
+        if phase is not last:
+            when.append(f"until {instant(phase.until)}")
+        text += cause_ending(phase.cause, " ".join(when), is_next=True)
+    return f"{text}."
 
 
 def _is_news(unread: Unread, outage: Outage | None) -> bool:

@@ -15,7 +15,15 @@ from playground.runs.incidents.fault_index import FaultIndex
 from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord
 from playground.runs.incidents.group_triggers import GroupTriggers
 from playground.runs.incidents.trigger import Trigger
-from playground.status.backlog import BEFORE_START, LONG_UNREAD, NEVER_READ, READ_TWICE, DeliveryAnomaly, Unread
+from playground.status.backlog import (
+    BEFORE_START,
+    LONG_UNREAD,
+    NEVER_READ,
+    READ_TWICE,
+    REPLAYED,
+    DeliveryAnomaly,
+    Unread,
+)
 from playground.status.group_history import CommitStall, GroupHistory, MemberEvent, Pause
 
 EPISODE_BREAK = 300 * MS
@@ -26,6 +34,7 @@ _KINDS = {
     READ_TWICE: GroupIncidentKind.DUPLICATES,
     NEVER_READ: GroupIncidentKind.SKIPPED,
     BEFORE_START: GroupIncidentKind.LATE_START,
+    REPLAYED: GroupIncidentKind.REPLAY,
 }
 
 

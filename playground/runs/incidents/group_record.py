@@ -24,6 +24,7 @@ class GroupIncidentKind(StrEnum):
     DUPLICATES = "duplicates"
     SKIPPED = "skipped records"
     LATE_START = "records before its start"
+    REPLAY = "replayed records"
 
 
 class GroupIncident(NamedTuple):
@@ -76,7 +77,7 @@ class GroupIncident(NamedTuple):
                 return Impact(duplicates=self.records)
             case GroupIncidentKind.SKIPPED:
                 return Impact(lost_writes=self.records)
-            case GroupIncidentKind.LATE_START:
+            case GroupIncidentKind.LATE_START | GroupIncidentKind.REPLAY:
                 return Impact()
 
 

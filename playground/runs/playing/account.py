@@ -138,7 +138,7 @@ def _commands(
             moment = Moment(at, Kind.FAULT, span.command, span, verb)
             if is_own:
                 if reply is not None and _is_typed_as(given, verb):  # `add consumer` is recorded as `consume`.
-                    reply = _with_received(reply, session, ids[given.place])
+                    reply = _with_received(reply, session, ids[given.place], end)
                 moment = moment._replace(reply=reply, further_failures=_first_failures(replies)[1:])
             yield given.place, moment
         elif is_random and ids.get(given.place) not in typed:
@@ -149,7 +149,7 @@ def _commands(
             if (row := request_of(type(ask.request))) and row.read_in:  # The recording adds the file's hash.
                 text = given.recorded.typed or text
             if reply is not None:
-                reply = _with_received(reply, session, ids[given.place])
+                reply = _with_received(reply, session, ids[given.place], end)
             sender = ask.client, ask.service
             yield given.place, Moment(at, Kind.REQUEST, text, verb=verb_of(ask.request), sender=sender, reply=reply)
         else:
@@ -160,12 +160,14 @@ def _is_typed_as(given: GivenCommand, verb: str) -> bool:
     return verb in words_in(given.recorded.typed or given.recorded.text)
 
 
-def _with_received(reply: Reply, session: Session, request_id: int) -> Reply:
-    """Replace the caption of a successful subscription by what it has received."""
+def _with_received(reply: Reply, session: Session, request_id: int, end: int) -> Reply:
+    """Replace the caption of a successful subscription by what it has received, even after the last step (`end`)."""
     received = received_by(session, request_id) if reply.is_success else None
     if received is None:
         return reply
-    return reply._replace(caption=AnswerCaption(f"received {received.text}"), lists_records=True)
+    when = "by the end of the final healing, " if received.latest_at > end else ""
+    caption = AnswerCaption(f"{when}received {received.text}")
+    return reply._replace(caption=caption, took=0, is_late=False, lists_records=True)
 
 
 def _first_failures(replies: Sequence[Reply]) -> list[Reply]:

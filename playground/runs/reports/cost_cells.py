@@ -350,6 +350,8 @@ def _of_group(incidents: Sequence[GroupIncident]) -> Iterator[Fact]:
         yield Fact(Weight.DELAY, wordings, duplicates)
     if missed := records[GroupIncidentKind.LATE_START]:
         yield Fact(Weight.DELAY, (f"{counted(missed, 'earlier record')} missed", f"{missed:,} missed"), missed)
+    if replayed := records[GroupIncidentKind.REPLAY]:
+        yield Fact(Weight.CHANGE, (f"{counted(replayed, 'record')} replayed", f"{replayed:,} replayed"), replayed)
 
 
 def _backlog(unread: Unread) -> Fact:

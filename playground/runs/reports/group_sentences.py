@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import accumulate
 
 from algorithms.machine import counted
 from playground.figures.measure.intervals import joined
@@ -11,6 +12,7 @@ from playground.figures.words.outages import instant
 from playground.figures.words.sentences import behind_words, held_back_words
 from playground.io.escaping import visible
 from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord, unread_times
+from playground.status.backlog import LONG_UNREAD
 from playground.status.group_history import Change, LaneState, MemberEvent, Pause
 from playground.status.words import at_least, lasting, listed, with_capital_article
 
@@ -46,15 +48,25 @@ def unread_phrases(pauses: Sequence[Pause], total: int, verb: str = "", *, with_
     short = {partition: time for partition, time in times.items() if partition not in long}
     unended = {pause.partition for pause in pauses if not pause.successor}
 
-    subject = f"all {total:,}" if 1 < total == len(long) else f"{len(long):,} of {total:,}"
+    subject = f"{len(long):,} of {total:,}"
+    if 1 < total == len(long):
+        subject = "both" if total == 2 else f"all {total:,}"
     if with_noun:
         subject += " partition" if total == 1 else " partitions"
     if verb:
         subject += f" {_singular(verb) if len(long) == 1 else verb}"
-    phrases = [f"{subject} unread {_duration(long, unended)}"]
+    at_once = _most_at_once([pause for pause in pauses if pause.partition in long])
+    in_turn = f" ({at_once:,} at a time)" if at_once < len(long) else ""
+    phrases = [f"{subject} unread {_duration(long, unended)}{in_turn}"]
     if short:
         phrases.append(f"{len(short):,} more {_duration(short, unended)}")
     return phrases
+
+
+def _most_at_once(pauses: Sequence[Pause]) -> int:
+    """Count the most pauses that overlap."""
+    changes = sorted(change for pause in pauses for change in ((pause.since, 1), (pause.until, -1)))
+    return max(accumulate(step for _, step in changes))
 
 
 def _singular(verb: str) -> str:
@@ -134,14 +146,17 @@ def _effects(incident: GroupIncident) -> Iterator[tuple[int, str]]:
             text += f" ({listed(absent)} {keeps} partitions{' until the session timeout' if has_expired else ''})"
         yield min(pause.since for pause in incident.pauses if pause.length), text
 
-    if reassigned := incident.reassigned:
-        verb = "is" if len(reassigned) == 1 else "are"
-        what = "reassigned" if any(pause.member for pause in incident.pauses) else "assigned"
-        text = f"{len(reassigned):,} of {counted(incident.partition_count, 'partition')} {verb} {what}"
-        if len(reassigned) <= FEW:
-            owners = [f"{partition} to {member}" for partition, member in sorted(reassigned.items())]
+    read_before = {pause.partition for pause in incident.pauses if pause.member}
+    for what, was_read in (("reassigned", True), ("assigned", False)):
+        moved = {name: member for name, member in incident.reassigned.items() if (name in read_before) == was_read}
+        if not moved:
+            continue
+        verb = "is" if len(moved) == 1 else "are"
+        text = f"{len(moved):,} of {counted(incident.partition_count, 'partition')} {verb} {what}"
+        if len(moved) <= FEW:
+            owners = [f"{partition} to {member}" for partition, member in sorted(moved.items())]
             text += f" ({visible(', '.join(owners))})"
-        yield max(pause.until for pause in incident.pauses if pause.partition in reassigned), text
+        yield max(pause.until for pause in incident.pauses if pause.partition in moved), text
 
 
 def _clause(incident: GroupIncident) -> str:
@@ -158,24 +173,32 @@ def _clause(incident: GroupIncident) -> str:
         GroupIncidentKind.DUPLICATES: f"receives {records} again",
         GroupIncidentKind.SKIPPED: f"skips {records}",
         GroupIncidentKind.LATE_START: f"misses {counted(incident.records, 'earlier record')}",
+        GroupIncidentKind.REPLAY: f"replays {records}",
     }[incident.kind]
     cause = f": {visible(incident.cause)}" if incident.cause else ""
     return f"{group} {what}{cause}"
 
 
 def group_headline(record: GroupRecord) -> Iterator[str]:
-    """Describe a group's worst interruption, its stalled commits and the records that precede its start."""
+    """Describe a group's worst interruption, its evictions and stalled commits, and the records that it got late."""
     group = group_title(record.name)
+    yield from _late_partitions(record)
     pauses = [pause for pause in record.pauses if pause.length]
     times = joined((range(pause.since, pause.until) for pause in pauses), pause=1)
     if times:
         # Overlapping pauses count as one interruption here, whichever actions they are charged to.
         by_time = [[pause for pause in pauses if pause.since in time] for time in times]
         worst = max(by_time, key=lambda own: unread_times(own).total())
-        phrase = ", and ".join(unread_phrases(worst, len(record.history.lanes), "were"))
+        longest_pauses, *shorter = unread_phrases(worst, len(record.history.lanes), "were")
         since = min(pause.since for pause in worst)
         others = f" (the worst of {len(times):,} interruptions)" if len(times) > 1 else ""
-        yield f"In {group}, {phrase}, starting at {instant(since)}{others}."
+        phrases = ", and ".join([f"{longest_pauses}, starting at {instant(since)}", *shorter])
+        yield f"In {group}, {phrases}{others}."
+
+    if evictions := [event for event in record.history.member_events if event.change is Change.EVICTED]:
+        members = listed(sorted({event.member for event in evictions}), 3)
+        count = f" {len(evictions):,} times" if len(evictions) > 1 else ""
+        yield f"{members} left {group}{count}, as a batch exceeded max.poll.interval.ms (try a lower max.poll.records)."
 
     if stalls := record.of_kind(GroupIncidentKind.STALLED_COMMITS):
         longest = max(stalls, key=lambda incident: incident.length)
@@ -184,3 +207,20 @@ def group_headline(record: GroupRecord) -> Iterator[str]:
     if missed := record.count_records(GroupIncidentKind.LATE_START):
         records = counted(missed, "earlier record")
         yield with_capital_article(f"{group} started at the end of the log, and so missed {records}.")
+    if replayed := record.count_records(GroupIncidentKind.REPLAY):
+        records = counted(replayed, "record")
+        yield with_capital_article(f"{group} was rewound by {records}, which do not count as duplicates.")
+
+
+def _late_partitions(record: GroupRecord) -> Iterator[str]:
+    """Describe the new partitions that had records long before a group with other partitions started to read them."""
+    starts = {partition: lane[0].since for partition, lane in record.history.lanes.items()}
+    delays: dict[str, int] = {}
+    for wait in record.waits:
+        start = starts.get(wait.shard, record.until)
+        if min(starts.values(), default=record.until) < wait.since <= start - LONG_UNREAD:
+            delays[wait.shard] = max(delays.get(wait.shard, 0), start - wait.since)
+    if delays:
+        subject = f"{counted(len(delays), 'new partition')} had no consumer"
+        unread = {partition for partition in delays if partition not in starts}
+        yield f"In {group_title(record.name)}, {subject} {_duration(delays, unread)}."

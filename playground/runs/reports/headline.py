@@ -24,7 +24,7 @@ from playground.io.wording import join_with_and
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.weaknesses import HANGING, HARMS
-from playground.runs.reports.group_sentences import group_headline
+from playground.runs.reports.group_sentences import group_headline, group_title
 from playground.runs.reports.impact import ServiceImpact, unaffected_sentences
 from playground.runs.reports.outcomes import leader_outcome, outcome_sentences
 from playground.runs.reports.results import Results, results_of
@@ -170,7 +170,12 @@ def _consumers(services: Sequence[ServiceFigures]) -> str:
         lag = service.unread_for or 0
         if lag - (service.longest_outage or 0) >= LONG_UNREAD:
             records = counted(service.peak_lag or 0, "record")
-            sentences.append(f"Consumer lag in {service.title} reached {lasting(lag)} ({records}).")
+            place = service.title
+            if len(service.groups) > 1:
+                group = max(service.groups, key=lambda name: service.groups[name].unread_for)
+                place = group_title(group)
+                records = counted(service.groups[group].peak_lag, "record")
+            sentences.append(f"Consumer lag in {place} reached {lasting(lag)} ({records}).")
         sentences.append(_duplicates(service))
     return " ".join(filter(None, sentences))
 
@@ -279,7 +284,7 @@ def _losses(services: Sequence[ServiceFigures]) -> Iterator[str]:
     if lost := _total(services, lambda service: service.lost_writes, "acknowledged write"):
         yield f"data was lost: {lost}"
     if missed := _total(services, lambda service: service.never_read, "record"):
-        yield f"consumers never get {missed}"
+        yield f"consumers skipped {missed}"
 
 
 def _stuck_consumers(result: RunResult) -> Iterator[str]:

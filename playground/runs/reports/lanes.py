@@ -386,8 +386,8 @@ def _pause_caption(panel: Panel, width: int) -> Iterator[Span]:
         phrases = unread_phrases(panel.pauses, total, with_noun=False) or phrases
     text = ", ".join(phrases)
     for phrase in [text] if len(text) <= width else phrases:
-        with_whole_times = re.sub(r" (?=m?s\b)", NO_BREAK, phrase)
-        yield from (Span(line.replace(NO_BREAK, " "), Ink.TITLE) for line in wrap(with_whole_times, width))
+        unbroken = re.sub(r" (?=m?s\b|(at )?(a )?time\))", NO_BREAK, phrase)
+        yield from (Span(line.replace(NO_BREAK, " "), Ink.TITLE) for line in wrap(unbroken, width))
 
 
 def _record_caption(panel: Panel, width: int) -> Iterator[Span]:
@@ -395,7 +395,9 @@ def _record_caption(panel: Panel, width: int) -> Iterator[Span]:
     record = panel.record
     repeats = [it for it in record.of_kind(GroupIncidentKind.DUPLICATES) if it.since in panel.time]
     duplicates = counted(sum(incident.records for incident in repeats), "duplicate")
-    peak = f"peak lag {record.history.lag.peak(panel.time):,}"
+    lag = record.history.lag.peak(panel.time)
+    is_higher_elsewhere = record.history.lag.peak(range(record.until + 1)) > max(lag, LEAST_LAG_SCALE)
+    peak = f"peak lag {lag:,}{' here' if is_higher_elsewhere else ''}"
     lines = [f"{peak}, {duplicates}"] if len(peak) + len(duplicates) + 2 <= width else [peak, duplicates]
     yield from (Span(_cut(line, width)) for line in lines)
 

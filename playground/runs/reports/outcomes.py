@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
 from playground.figures.record import ServiceFigures
+from playground.figures.words.moves import idle_words
 from playground.figures.words.outages import instant
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
@@ -15,11 +16,12 @@ from playground.status.words import they
 
 
 def outcome_sentences(services: Sequence[ServiceFigures]) -> Iterator[str]:
-    """Yield when data had moved and was fully replicated again, and which voters and locks changed."""
+    """Yield when data had moved and was fully replicated again, which voters and locks changed, and who is idle."""
     yield from _data_outcome(services)
     for figures in services:
         yield from _voter_outcome(figures)
         yield from _lock_outcome(figures)
+        yield from _idle_consumers(figures)
 
 
 def leader_outcome(overview: Overview) -> Iterator[str]:
@@ -44,6 +46,12 @@ def _data_outcome(services: Sequence[ServiceFigures]) -> Iterator[str]:
     under_replicated = [figures.title for figures in services if any(period.is_open for period in figures.shortages)]
     if under_replicated:
         yield f"Some data in {join_with_and(under_replicated)} was still under-replicated at the end."
+
+
+def _idle_consumers(figures: ServiceFigures) -> Iterator[str]:
+    for group in figures.holdings:
+        if group.kind is Held.PARTITIONS and group.idle and not group.unheld and group.total:
+            yield visible(f'In the group "{group.group}", {idle_words(group)}.')
 
 
 def _voter_outcome(figures: ServiceFigures) -> Iterator[str]:

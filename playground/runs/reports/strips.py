@@ -10,6 +10,7 @@ from rich.text import Text
 
 from algorithms.units import MS
 from playground.figures.measure.history import Quality, RequestHistory
+from playground.figures.measure.intervals import Interval
 from playground.figures.measure.load import FULL, LoadLog
 from playground.figures.words.labels import SIGNS, legend_of
 from playground.io.amounts import time_ticks
@@ -17,6 +18,7 @@ from playground.io.escaping import visible
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.incidents.group_record import GroupIncidentKind, GroupRecord
 from playground.runs.playing.overview import Overview
+from playground.status.state import WHOLE
 from playground.status.words import fitted
 
 STYLES = {
@@ -28,7 +30,7 @@ STYLES = {
     Quality.OUTAGE: "bold red",
     Quality.NOT_ASKED: "dim",
 }
-GROUP_MEANINGS = {Quality.PARTLY_DOWN: "some partitions unread", Quality.OUTAGE: "all unread"}
+GROUP_MEANINGS = {Quality.PARTLY_DOWN: "some partitions unread or down", Quality.OUTAGE: "all of them"}
 """The signs that mean something else in the strip of a consumer group."""
 LONG_LABEL = 48
 SHORT_LABEL = 12
@@ -47,6 +49,11 @@ class Strips:
     def __init__(self, overview: Overview, width: int, most_lanes: int = MOST_LANES) -> None:
         self._overview = overview
         self._groups = {overview.label_of(name): _groups_with_strips(overview, name) for name in overview.experiences}
+        self._outages = {
+            group.name: _outages_of(group, experience.log.counted)
+            for name, experience in overview.experiences.items()
+            for group in self._groups[overview.label_of(name)]
+        }
         names = [*names_of_strips(overview), *(_name_of(group) for own in self._groups.values() for group in own)]
         self.margin = min(LONGEST_NAME, max(map(len, ("faults", *names)))) + 2
         self._cells = width - self.margin
@@ -164,6 +171,9 @@ class Strips:
         for pause in group.pauses:
             for cell in self._covered(pause.since, pause.until) if pause.length else ():
                 paused.setdefault(cell, set()).add(pause.partition)
+        for outage in self._outages[group.name]:
+            for cell in self._covered(outage.since, outage.until):
+                paused.setdefault(cell, set()).update(group.history.lanes if outage.shard == WHOLE else [outage.shard])
         for cell, partitions in paused.items():
             is_whole = len(partitions) == len(group.history.lanes)
             signs[cell] = SIGNS[Quality.OUTAGE if is_whole else Quality.PARTLY_DOWN][0]
@@ -206,6 +216,11 @@ def names_of_strips(overview: Overview) -> list[str]:
         names.append(overview.label_of(service))
         names += [f" {client}" for client in experience.client_outages]
     return names
+
+
+def _outages_of(group: GroupRecord, intervals: Sequence[Interval]) -> list[Interval]:
+    """Return the outages of a group's partitions, which bring it no new records."""
+    return [interval for interval in intervals if interval.shard == WHOLE or interval.shard in group.history.lanes]
 
 
 def _groups_with_strips(overview: Overview, service: str) -> Sequence[GroupRecord]:

@@ -38,6 +38,8 @@ class Received(NamedTuple):
     """The new items, as in `2 records: ...`."""
     is_from_command: bool = False
     """Whether a command, and not only a workload, wrote any of the new items."""
+    latest_at: int = 0
+    """When the last item was received (us)."""
 
 
 class Request(NamedTuple):

@@ -194,6 +194,12 @@ ASSUMPTIONS = (
         "does not show that the setting is safe",
         _risks_duplicates,
     ),
+    Assumption(
+        "key-order",
+        "Assumes that the order of a key's records does not matter. New partitions move keys, so a consumer can get a "
+        "key's new records before its older ones",
+        lambda run: any(isinstance(request, AlterTopic) and request.partitions for request in run.requests),
+    ),
     NO_BATCHING,
     data_size(lambda run: run.of_kind("disk wipe", "reassign")),
     Assumption(

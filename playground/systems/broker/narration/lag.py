@@ -21,6 +21,7 @@ CLAUSES = {
     LagReason.ASSIGNMENT_UNREPLICATED: "{so}the group is waiting for its new assignment to be replicated",
     LagReason.INITIAL_DELAY: "the group is delaying its initial rebalance so that more members can join",
     LagReason.REBALANCE: "the group is rebalancing",
+    LagReason.REBALANCE_AWAITS_BATCH: "the rebalance is waiting for a member to finish its batch",
     LagReason.UNKNOWN_PARTITION: "consumers discover a new partition only when they refresh their metadata",
     LagReason.UNKNOWN_PARTITION_SKIPPED: (
         "consumers will skip the records in a new partition (auto.offset.reset: latest) until a metadata refresh "
@@ -36,7 +37,7 @@ CLAUSES = {
     LagReason.FETCH_TIMEOUT: "{client}'s fetch times out{request_timeout} before an idle broker responds",
     LagReason.FETCH_MIN_BYTES: "{client}'s fetch is waiting for fetch.min.bytes",
     LagReason.FETCH: "{client} is waiting for a fetch response",
-    LagReason.POLL_TOO_LONG: "processing a full batch exceeds max_poll_interval, so the consumer leaves the group",
+    LagReason.POLL_TOO_LONG: "a batch takes too long to process, so its consumer leaves the group",
     LagReason.BUSY: "{client} is still processing earlier records",
     LagReason.BUSY_WITH_REPEATS: "{client} is processing redelivered records",
     LagReason.HIGH_WATERMARK: "the high watermark cannot advance until the in-sync replicas catch up",

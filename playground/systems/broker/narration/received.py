@@ -8,10 +8,11 @@ from __future__ import annotations
 
 from collections import deque
 
-from algorithms.broker.commands import Consume, Consumed, Poll, Polled, ProduceRecord, StopConsuming
-from algorithms.machine import Answer, Asked, Invoke, counted
+from algorithms.broker.commands import Consume, Consumed, ProduceRecord, StopConsuming
+from algorithms.machine import Asked, counted
 from nodes.observation import Turn
 from playground.session.language.requests import Received
+from playground.systems.broker.state.batches import polled_in
 
 MOST_LISTED = 10
 """The most records of `produce` commands that one description lists."""
@@ -31,6 +32,7 @@ class _Subscription:
 
     def __init__(self) -> None:
         self.total = 0
+        self.latest_at = 0
         self.of_commands: deque[tuple[int, Consumed]] = deque(maxlen=MOST_LISTED)
         self.of_workload: deque[tuple[int, Consumed]] = deque(maxlen=MOST_SAMPLES)
 
@@ -51,16 +53,9 @@ class ReceivedRecords:
         if type(turn.event) is Asked:
             self._record_command(turn.node, turn.event)
         subscription = self._active.get(turn.node)
-        if subscription is None:
-            return
-
-        # A read of a single partition also ends with `Polled`, but its records do not go to the consumer.
-        poll_id = None
-        for effect in turn.effects:
-            if type(effect) is Invoke and type(effect.command) is Poll:
-                poll_id = effect.request_id
-            elif type(effect) is Answer and effect.request_id == poll_id and type(effect.result) is Polled:
-                self._add(subscription, effect.result.records)
+        if subscription is not None and (records := polled_in(turn)):
+            subscription.latest_at = turn.at
+            self._add(subscription, records)
 
     def _record_command(self, client: str, asked: Asked) -> None:
         command = asked.command
@@ -90,4 +85,4 @@ class ReceivedRecords:
         text = f"{counted(count, 'record')}: {', '.join(map(format_record, listed))}"
         if count > len(listed):
             text += f" and {count - len(listed):,} more"
-        return Received(subscription.total, text, is_from_command=bool(of_commands))
+        return Received(subscription.total, text, is_from_command=bool(of_commands), latest_at=subscription.latest_at)

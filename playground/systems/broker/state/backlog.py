@@ -1,7 +1,8 @@
 """Measures consumer lag: how many records each simulated consumer group has yet to read, and for how long.
 
-A record *waits* from when its leader would hand it out until a member of the group has delivered it to its application.
-A record that is delivered again after a rebalance has been read already. Times are microseconds of true time.
+A record *waits* from when its leader would hand it out until the application of a member starts to process it.
+A record that is delivered again after a rebalance has been read already, but a seek makes it unread again. Times are
+microseconds of true time.
 
 `GroupBacklog.observe` samples the logs and the consumers' positions. For each group and partition, a `_Reader` notes
 when the log grew beyond the group's position. When the position passes that offset, the wait is over.
@@ -13,16 +14,16 @@ imported once a group falls behind.
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
 from algorithms.broker.client.machine import BrokerClient
-from algorithms.broker.commands import Polled
+from algorithms.broker.commands import Consumed, Seek
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Answer
+from algorithms.machine import Answer, Asked
 from nodes.observation import Turn
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.causes import Cause
@@ -32,6 +33,7 @@ from playground.status.slow_threshold import LONG
 from playground.status.state import Past
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of, leading_replica
+from playground.systems.broker.state.batches import Batch, polled_in
 from playground.systems.broker.state.held_back import HeldBack
 from playground.systems.broker.state.service import BrokerState
 
@@ -73,6 +75,8 @@ class _Reader:
         self.phases: Phases[Cause | LagCause] = Phases()
         """The same causes in the order of time."""
         self.first_seen: dict[Cause | LagCause, int] = {}
+        self.remembered_until = 0
+        """The end of the last long wait that was remembered."""
 
     @property
     def lag(self) -> int:
@@ -99,6 +103,20 @@ class _Reader:
                 readable_since = self.marks.pop().at
             self.marks.append(_Mark(replica.last_stable_offset, readable_since))
 
+    def is_redundant(self, wait: Unread) -> bool:
+        """Return whether the last remembered wait is recent, and overlaps that of the next record by a long time.
+
+        In a backlog every record waits long, and remembering them all would push the backlog's start out of memory.
+        """
+        is_recent = wait.until - self.remembered_until < max(LONG_UNREAD, wait.length // 10)
+        return is_recent and bool(self.marks) and self.marks[0].at + LONG_UNREAD <= self.remembered_until
+
+    def rewind(self, offset: int, now: int) -> None:
+        """Make the records from `offset` on wait again."""
+        if offset < self.position:
+            self.marks.appendleft(_Mark(self.position, now))
+            self.position = offset
+
 
 class GroupBacklog:
     """Follows the lag of a broker's consumer groups. It implements `status.backlog.Backlog`.
@@ -119,6 +137,8 @@ class GroupBacklog:
         self._readers: dict[_GroupPartition, _Reader] = {}
         self._rereading: set[str] = set()
         """The members whose last poll had mostly records that their group had read already."""
+        self._batches: dict[str, Batch] = {}
+        """By member whose application has records waiting."""
 
         self._peak_lags: dict[str, int] = {}
         self._lag_recorders: dict[str, LagRecorder] = {}
@@ -196,15 +216,19 @@ class GroupBacklog:
         for name, client in consumers.items():
             self._note_subscriptions(name, client)
 
+        if turn.node in consumers and type(turn.event) is Asked and type(turn.event.command) is Seek:
+            self._note_seek(turn.node, consumers[turn.node], turn.event.command, now)
         needs_all_positions = self._follow_logs(now)
         if needs_all_positions:
             consumers = self._consumers(self._servers.clients)
         self._held_back.observe(turn.node, now)
 
         # Rereads are found by comparing with the old positions, so this comes before those advance.
-        if turn.node in consumers:
-            self._note_rereads(turn, consumers[turn.node].consumer.group)
-        self._advance_positions(consumers.values())
+        if self._batches:
+            self._advance_batches(now)
+        if turn.node in consumers and (records := polled_in(turn)):
+            self._note_poll(turn.node, consumers[turn.node], records, now)
+        self._advance_positions(consumers)
         self._update_lags(now)
 
         if now >= self._next_cause_search:
@@ -264,30 +288,51 @@ class GroupBacklog:
                     reader.follow_log(replica, now)
         return needs_all_positions
 
-    def _note_rereads(self, turn: Turn, group: str) -> None:
-        """Note whether this member's poll has mostly returned records that its group had read already."""
-        for effect in turn.effects:
-            if type(effect) is not Answer or type(effect.result) is not Polled:
+    def _note_seek(self, name: str, client: BrokerClient, seek: Seek, now: int) -> None:
+        reader = self._readers.get((client.consumer.group, seek.partition))
+        if reader is None or seek.partition not in client.consumer.reading():
+            return
+        reader.rewind(seek.offset, now)
+        if name in self._batches:
+            self._batches[name].disregard(seek.partition)
+
+    def _note_poll(self, name: str, client: BrokerClient, records: Sequence[Consumed], now: int) -> None:
+        """Note whether a poll has mostly returned records that the group had read, and follow its processing."""
+        rereads = 0
+        for record in records:
+            reader = self._readers.get((client.consumer.group, record.partition))
+            if reader is not None and record.offset < reader.position:
+                rereads += 1
+        if 2 * rereads > len(records):
+            self._rereading.add(name)
+        else:
+            self._rereading.discard(name)
+
+        if len(records) > 1 and client.session.settings.process_time:
+            self._batches[name] = Batch(records, client, self._servers.world.node(name).life, now)
+            self._advance_batches(now)
+
+    def _advance_batches(self, now: int) -> None:
+        """Move each reader past the records on which an application has started."""
+        for name, batch in list(self._batches.items()):
+            node = self._servers.world.node(name)
+            if not node.up or node.life != batch.life:
+                del self._batches[name]
                 continue
-            records = effect.result.records
-            rereads = 0
-            for record in records:
-                reader = self._readers.get((group, record.partition))
-                if reader is not None and record.offset < reader.position:
-                    rereads += 1
+            for record in () if node.paused else batch.take_started(now):
+                if reader := self._readers.get((batch.group, record.partition)):
+                    reader.position = max(reader.position, record.offset + 1)
+            if batch.is_done:
+                del self._batches[name]
 
-            if 2 * rereads > len(records):
-                self._rereading.add(turn.node)
-            else:
-                self._rereading.discard(turn.node)
-
-    def _advance_positions(self, consumers: Iterable[BrokerClient]) -> None:
-        """Move each reader to the furthest position that any of these members has consumed."""
-        for client in consumers:
+    def _advance_positions(self, consumers: Mapping[str, BrokerClient]) -> None:
+        """Move each reader to the furthest position of any of these members, unless that lies in a waiting batch."""
+        for name, client in consumers.items():
             group = client.consumer.group
+            batch = self._batches.get(name)
             for consumed in client.consumer.consumed_view():
                 reader = self._readers.get((group, consumed.partition))
-                if reader is None:
+                if reader is None or (batch is not None and batch.holds(consumed.partition)):
                     continue
                 if reader.awaits_start and consumed.position >= 0:
                     reader.awaits_start = False
@@ -317,11 +362,12 @@ class GroupBacklog:
         longest = self._longest_waits.get(wait.group)
         if longest is None or wait.length > longest.length:
             self._longest_waits[wait.group] = wait
-        if wait.length >= LONG_UNREAD:
-            self._long_waits.append(wait)
 
         while reader.marks and reader.marks[0].offset <= reader.position:
             reader.marks.popleft()
+        if wait.length >= LONG_UNREAD and not reader.is_redundant(wait):
+            self._long_waits.append(wait)
+            reader.remembered_until = now
         if not self._is_behind(reader, now):
             reader.causes.clear()
             reader.first_seen.clear()
@@ -343,9 +389,10 @@ class GroupBacklog:
         self._next_cause_search = now + LOOK
         state = BrokerState(self._timeline)
         consumers = self._consumers(self._servers.clients)
+        overrunning = {name for name, batch in self._batches.items() if batch.is_too_long}
         for (group, partition), reader in behind.items():
             present = {name: client for name, client in consumers.items() if client.consumer.group == group}
-            members = Members(group, present, self._members[group], self._rereading)
+            members = Members(group, present, self._members[group], self._rereading, overrunning)
             cause = why_unread(state, members, partition)
             reader.causes[cause] += 1
             reader.first_seen.setdefault(cause, now)

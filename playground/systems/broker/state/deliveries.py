@@ -21,7 +21,7 @@ from algorithms.broker.view import ConsumedPartition
 from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unknown
 from nodes.observation import Observation, Turn, Watch
 from playground.io.amounts import write_bytes
-from playground.status.backlog import BEFORE_START, NEVER_READ, READ_TWICE, DeliveryAnomaly, Misread
+from playground.status.backlog import BEFORE_START, NEVER_READ, READ_TWICE, REPLAYED, DeliveryAnomaly, Misread
 from playground.status.words import lasting
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import brokers, client_of, leading_replica
@@ -90,6 +90,7 @@ class Progress:
     """How often a member has started at a position."""
     redeliveries: dict[tuple[int, str], DeliveryAnomaly] = field(default_factory=dict)
     """The `repeats` with their times, by the number of the jump and the cause."""
+    replays: list[DeliveryAnomaly] = field(default_factory=list)
     before_start: Gap | None = None
     """The offsets before `first`, if the group had no committed offset and started at the end of the log."""
 
@@ -228,6 +229,11 @@ class GroupDeliveries:
     def _seek(self, name: str, client: BrokerClient, view: ConsumedPartition) -> None:
         """An application that seeks back asks for these records anew, so getting them is no harm."""
         progress = self._progress_in(client, view.partition, view.position)
+        if (count := progress.next - max(view.position, self._start_of(view.partition))) > 0:
+            partition = write_partition(view.partition)
+            cause = f"{name} seeks to an earlier offset"
+            replay = DeliveryAnomaly(client.consumer.group, partition, REPLAYED, self._world.now, count, cause)
+            progress.replays.append(replay)
         progress.got_before_seek.update(entry for entry in progress.got.items() if entry[0] >= view.position)
         progress.got = {offset: value for offset, value in progress.got.items() if offset < view.position}
         progress.next = min(progress.next, view.position)
@@ -307,7 +313,7 @@ class GroupDeliveries:
 
     def _what_became_of(self, reader: Reader | None) -> str:
         if reader is None:
-            return "a partition was assigned to a new consumer"
+            return "a partition got its first consumer"
         node = self._world.node(reader.name)
         if not node.up or node.life != reader.life:
             return f"{reader.name} went down"
@@ -340,6 +346,7 @@ class GroupDeliveries:
     def anomalies(self) -> list[DeliveryAnomaly]:
         """Return the records that each jump of a position has skipped or repeated, in the order of time."""
         repeated = [anomaly for *_, progress in self._present() for anomaly in progress.redeliveries.values()]
+        repeated += [replay for *_, progress in self._present() for replay in progress.replays]
         gaps = [gap for *_, progress in self._present() for gap in (*progress.gaps, progress.before_start) if gap]
         if gaps:
             # Counting reads all acknowledged records, which is too slow for every frame of the dashboard.

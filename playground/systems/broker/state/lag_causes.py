@@ -37,6 +37,7 @@ class LagReason(Enum):
     ASSIGNMENT_UNREPLICATED = auto()
     INITIAL_DELAY = auto()
     REBALANCE = auto()
+    REBALANCE_AWAITS_BATCH = auto()
     UNKNOWN_PARTITION = auto()
     UNKNOWN_PARTITION_SKIPPED = auto()
     UNOWNED = auto()
@@ -80,6 +81,8 @@ class Members(NamedTuple):
     """All that have been in it. A client that is killed no longer knows its group."""
     repeating: set[str]
     """The clients whose last poll had mostly records that their group had read already."""
+    overrunning: set[str]
+    """The clients whose present batch takes longer than the maximum poll interval."""
 
 
 _CauseT = TypeVar("_CauseT", bound=Cause | Unavailability | LagCause)
@@ -150,7 +153,8 @@ def _why_unowned(state: BrokerState, members: Members, running: Sequence[str], p
     clients = [members.present[name] for name in running]
     if _is_rebalancing(known, clients):
         setting, member = _awaited_application(members, running) or (_pace_of_rebalance(clients[0]), running[0])
-        return LagCause(LagReason.REBALANCE, timeout=timeout(setting, member))
+        reason = LagReason.REBALANCE_AWAITS_BATCH if setting == "client.process_time" else LagReason.REBALANCE
+        return LagCause(reason, timeout=timeout(setting, member))
     if _awaits_metadata(clients, partition):
         skips = clients[0].session.settings.auto_offset_reset == "latest"
         reason = LagReason.UNKNOWN_PARTITION_SKIPPED if skips else LagReason.UNKNOWN_PARTITION
@@ -237,9 +241,8 @@ def _why_slow(state: BrokerState, members: Members, name: str, partition: TopicP
         return _why_misdirected(state, name, asked, leader)
     if not client.consumer.is_busy:
         return _why_unfetched(state, name)
-    settings = client.session.settings
-    if settings.process_time * settings.max_poll_records > settings.max_poll_interval:
-        return LagCause(LagReason.POLL_TOO_LONG)
+    if name in members.overrunning:
+        return LagCause(LagReason.POLL_TOO_LONG, timeout=state.timeline.timeout("client.max_poll_interval", name))
     reason = LagReason.BUSY_WITH_REPEATS if name in members.repeating else LagReason.BUSY
     return LagCause(reason, client=name, timeout=state.timeline.timeout("client.process_time", name))
 
