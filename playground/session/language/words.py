@@ -73,6 +73,8 @@ class Words(Transformer[Token, Any]):
         self._shared: list[Names | None] = [names] if sharing is None else sharing._shared
         self.meta: Any = None
         """The position of the rule that is being built."""
+        self._consumers_token: Token | None = None
+        """The last selector `consumers`, for the position of an error."""
 
     @property
     def _names(self) -> Names | None:
@@ -166,6 +168,7 @@ class Words(Transformer[Token, Any]):
         if self._names is not None and name == values.CONSUMERS and name not in self._names.nodes:
             if self._names.refusal(values.PlaceSelector("coordinator", "", 1)):
                 raise GrammarError(name, '"consumers" requires a broker service, but this cluster has none')
+            self._consumers_token = name
             return values.Named(str(name))
         can_stand_alone = name in (*language().places_of_services, *language().places_of_groups)
         if self._names is not None and can_stand_alone and name not in self._names.nodes:
@@ -223,21 +226,19 @@ class Words(Transformer[Token, Any]):
     def everyone(self) -> values.Group:
         return (values.Some(values.Choice.EVERYONE),)
 
-    @v_args(meta=True)
-    def nodes(self, meta: Any, children: list[values.Who]) -> values.Group:
-        who = tuple(children)
+    def nodes(self, *who: values.Who) -> values.Group:
         if self._names is not None and values.CONSUMERS not in self._names.nodes:
-            who = self._without_quantifier(meta, who)
+            who = self._without_quantifier(who)
         return values.without_zones(who) if self._names is None or values.ZONE in self._names.nodes else who
 
-    def _without_quantifier(self, meta: Any, group: values.Group) -> values.Group:
+    def _without_quantifier(self, group: values.Group) -> values.Group:
         """Read `all consumers` as one selector. As two, it would also select all servers."""
         kept: list[values.Who] = []
         for who in group:
             if who == values.Named(values.CONSUMERS) and kept and isinstance(kept[-1], values.Some):
                 quantifier = kept.pop()
-                if quantifier != values.Some(values.Choice.ALL):
-                    raise GrammarError(meta, 'to choose among the consumers, use "any 1 of consumers"')
+                if quantifier != values.Some(values.Choice.ALL) and self._consumers_token is not None:
+                    raise GrammarError(self._consumers_token, 'to choose among the consumers, use "any 1 of consumers"')
             kept.append(who)
         return tuple(kept)
 

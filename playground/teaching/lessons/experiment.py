@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from types import MappingProxyType
 from typing import NamedTuple
 
 from algorithms.machine import Failed, Unknown
@@ -35,17 +36,17 @@ class Snapshot(NamedTuple):
     """One service at one instant. The moves and the counts are those of the whole run."""
 
     status: Status
-    sentence: str
-    """The status as the caption states it."""
     leader: str
     """The leader that works; empty if there is none."""
-    office: tuple[str, int]
-    """The newest server that acts as the leader, and its term, even if it has no majority."""
-    values: Values
     moves: Sequence[Move]
     lost_writes: int
     stale_reads: int
     has_failed: bool
+    sentence: str = ""
+    """The status as the caption states it."""
+    office: tuple[str, int] = ("", 0)
+    """The newest server that acts as the leader, and its term, even if it has no majority."""
+    values: Values = MappingProxyType({})
 
 
 class Baseline(NamedTuple):

@@ -258,7 +258,8 @@ class Truth:
             return
         partitions = self.partitions()
         for each in partitions:
-            row = re.search(rf"\bp{each.partition.partition} +[-✕‖]?{each.leader}\b[^\n]*", text)
+            no_lane = r"(?!c\d[─~▒░╳┊])"
+            row = re.search(rf"\bp{each.partition.partition} +{no_lane}[-✕‖]?{each.leader}\b[^\n]*", text)
             reached = self.reach(each.leader, each.in_sync_replicas) if each.leader else ()
             if row and len(reached) < len(each.in_sync_replicas):
                 self.claim("stuck", re.search("wait|needs|leader|no controller|in sync|disk", row[0]), row[0])

@@ -26,6 +26,7 @@ from tui.dashboard.board import Board
 from tui.drawing.canvas import Canvas
 from tui.drawing.style import Look
 from tui.drawing.theme import OWN
+from tui.systems.broker.group_news import JUST_AFTER
 from tui.systems.raft.tile import REASONS
 from tui.tiles.arrangement import arrange
 from tui.tiles.election import _refusal
@@ -244,7 +245,7 @@ def test_the_lag_is_that_of_the_state_even_without_a_consumer(board):
     text = text_of(board, "broker", TILE)
     assert lag > 50
     assert f"0 consumers, lag {lag}" in text
-    assert sum(map(int, re.findall(r"(\d+) unread", text))) == lag
+    assert sum(map(int, re.findall(r"▮ +(\d+) unread", text))) == lag
 
 
 @pytest.mark.slow
@@ -270,7 +271,7 @@ def test_a_topic_is_still_shown_while_the_brokers_restart(board):
 @pytest.mark.slow
 @only("broker")
 def test_a_seventh_consumer_stands_idle(board):
-    board.do(*["add consumer"] * 5, then=2_000 * MS)
+    board.do(*["add consumer"] * 5, then=2_000 * MS + JUST_AFTER)  # Until then, lanes can fill a large tile.
     for size in SIZES:
         assert re.search(r"c\d idle", text_of(board, "broker", size)), size
 

@@ -123,7 +123,8 @@ def _facts(group: GroupNews) -> Iterator[tuple[str, str, str]]:
 
     if stall := group.stall:
         time = f"at least {at_least(stall.length)}" if stall.lasts else lasting(stall.length)
-        yield f"offset commits stalled for {time}", f"commits stalled for {time}", "commits stalled"
+        terse_stall = "commits are stalled" if stall.lasts else "commits have resumed"
+        yield f"offset commits stalled for {time}", f"commits stalled for {time}", terse_stall
     if not (group.skipped or long or stall):
         yield "no pauses", "no pauses", "no pauses"
 

@@ -16,7 +16,7 @@ from algorithms.machine import Answer, Invoke
 from nodes.observation import Turn
 
 
-def polled_in(turn: Turn) -> Sequence[Consumed]:
+def polled_in(turn: Turn) -> tuple[Consumed, ...]:
     """Return the records of the consumer's own poll in this turn. A plain read of a partition is no such poll."""
     poll_id = None
     for effect in turn.effects:

@@ -165,6 +165,8 @@ class GroupDeliveries:
                 is_own_poll = type(effect.command) is Poll
                 if type(effect.command) is CommitOffsets:
                     self._commits[seen.node] = effect.request_id
+                elif self._commits.get(seen.node) == effect.request_id:  # A restarted client uses its ids again.
+                    del self._commits[seen.node]
             elif type(effect) is Note and effect.rule == rules.POLL_LIMIT.id:
                 cause = f"{seen.node} exceeded the maximum poll interval"
                 cause = self._timeline.decided_by(cause, "client.max_poll_interval", seen.node)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from enum import Enum, auto
 from typing import NamedTuple, TypeVar
 
@@ -81,7 +81,7 @@ class Members(NamedTuple):
     """All that have been in it. A client that is killed no longer knows its group."""
     repeating: set[str]
     """The clients whose last poll had mostly records that their group had read already."""
-    overrunning: set[str]
+    overrunning: Container[str] = ()
     """The clients whose present batch takes longer than the maximum poll interval."""
 
 

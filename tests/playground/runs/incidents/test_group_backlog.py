@@ -63,9 +63,11 @@ def test_pauses_that_follow_each_other_do_not_read_as_a_full_stop(starts, in_tur
     assert phrase.partition("(")[2].rstrip(")") == in_turn
 
 
+@pytest.mark.slow
 def test_the_headline_has_new_partitions_that_had_no_consumer():
-    refreshes = ("metadata.max.age.ms=1000", "broker.client.c1.metadata_max_age=6s")
-    _, (group,) = run("wait 1s\nadd 2 partitions\nwait 8s", "consumers=1", *refreshes)
+    header = 'use production\nset services=["broker"]\nset nodes=3\nset metadata.max.age.ms=15000\n'
+    _, result = script(f"{header}wait 5s\nadd 2 partitions\nwait 20s\n")
+    (group,) = result.overview.incidents["broker"].groups
     assert any("2 new partitions" in sentence for sentence in group_headline(group))
     _, (group,) = run("wait 1s\nkill c1\nwait 3s", "rebalance_protocol=eager")
     assert not any("new partition" in sentence for sentence in group_headline(group))

@@ -103,7 +103,7 @@ def watched(seed):
     return group, diaries
 
 
-DRAWN = cases(quick=[1], slow=range(2, 13), long=range(13, 120))
+DRAWN = cases(quick=[1], slow=[*range(2, 13), 59], long=[*range(13, 59), *range(60, 120)])
 
 
 @pytest.mark.parametrize("seed", DRAWN)
