@@ -103,7 +103,7 @@ def objections(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     tree = tmp_path_factory.mktemp("planted")
     for package in PACKAGES:
         shutil.copytree(ROOT / package, tree / package, ignore=shutil.ignore_patterns("__pycache__"))
-    shutil.copy(ROOT / "pyproject.toml", tree)
+    shutil.copy(ROOT / ".importlinter", tree)
     for plant, (module, imported, _) in PLANTS.items():
         guard = "from typing import TYPE_CHECKING\nif TYPE_CHECKING:\n    " if "for its type" in plant else ""
         with (tree / f"{module.replace('.', '/')}.py").open("a", encoding="utf-8") as file:

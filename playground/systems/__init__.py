@@ -21,7 +21,7 @@ A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-i
    `INTRODUCTIONS`. A system with `language/forms.py` also joins `LANGUAGE_PACKAGES`.
 5. Add a row to `HEADINGS` in `tui/systems/registry.py`. For a picture of its own, create `tui/systems/NAME`, whose
    `display.py` exports `DISPLAY`.
-6. Add the new packages to the import contracts in `pyproject.toml`, and to the first table of
+6. Add the new packages to the import contracts in `.importlinter`, and to the first table of
    `docs/design/architecture.md`. Tests name any that are missing.
 7. Write `docs/systems/NAME.md`: what is implemented, what is left out, and each setting that turns a rule off, with the
    scenario that then fails. Differences from a real product go into `docs/reference/compared.md`. Run `make tables`.
