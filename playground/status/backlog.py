@@ -36,6 +36,8 @@ class Unread(Record, frozen=True):
     """The first cause that named unavailable nodes or links and was not just a passing state, if there was one."""
     why_at: int = 0
     """When that cause was first seen."""
+    hot_share: int = 0
+    """If the shard is hot and its consumer cannot keep up: the percentage of its topic's records that it received."""
 
     @property
     def length(self) -> int:

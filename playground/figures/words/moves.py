@@ -324,8 +324,18 @@ def _left_uneven(last: Move, figures: ServiceFigures, product: str, *, is_reassi
     elif shares.kind is Held.PARTITIONS and shares.unheld and shares.counts:
         count = len(shares.unheld)
         yield f"{counted(count, 'partition')} {'is' if count == 1 else 'are'} not being consumed."
-    elif shares.kind is Held.PARTITIONS and shares.idle:
+    elif has_spare_consumers(shares):
         yield f"{idle_words(shares)}."
+    elif shares.kind is Held.PARTITIONS and shares.idle:
+        yield f"{they(shares.idle, 'has', 'have')} not been assigned any partitions."
+
+
+def has_spare_consumers(group: Shares) -> bool:
+    """Return whether no partition is left for some consumers, as opposed to their waiting for a rebalance."""
+    if group.kind is not Held.PARTITIONS or group.unheld or not group.total or not group.idle:
+        return False
+    reading = len(group.counts) - len(group.down) - len(group.idle)
+    return reading >= (group.widest_topic or group.total)
 
 
 def idle_words(group: Shares) -> str:

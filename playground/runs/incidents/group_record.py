@@ -114,6 +114,14 @@ class GroupRecord(NamedTuple):
         """The most time that any one partition had no reader."""
         return max(unread_times(self.pauses).values(), default=0)
 
+    @property
+    def rebalancing_since(self) -> int | None:
+        """The start of the rebalance that is still in progress; None if there is none, or the group is forming."""
+        rebalances = self.history.rebalances
+        if self.history.formed_at is None or not rebalances or rebalances[-1].until is not None:
+            return None
+        return rebalances[-1].since
+
     def of_kind(self, kind: GroupIncidentKind) -> list[GroupIncident]:
         """Return the incidents of one kind."""
         return [incident for incident in self.incidents if incident.kind is kind]

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
 from itertools import accumulate
 
 from algorithms.machine import counted
@@ -11,13 +12,16 @@ from playground.figures.words.moves import FEW, Dated
 from playground.figures.words.outages import instant
 from playground.figures.words.sentences import behind_words, held_back_words
 from playground.io.escaping import visible
+from playground.runs.incidents.group_building import EPISODE_BREAK
 from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord, unread_times
 from playground.status.backlog import LONG_UNREAD
-from playground.status.group_history import Change, LaneState, MemberEvent, Pause
-from playground.status.words import at_least, lasting, listed, with_capital_article
+from playground.status.group_history import Change, GroupHistory, LaneState, MemberEvent, Pause
+from playground.status.words import at_least, lasting, listed, they, with_capital_article
 
 SIMILAR = 0.9
 """Pauses share one duration if the shortest is at least this fraction of the longest."""
+FAR_LONGER = 10
+"""The headline omits brief pauses if a fault has caused a lag that is this many times as long."""
 MOST_TOLD = 4
 """The most member events of one interruption, and interruptions of one step, that get a sentence of their own."""
 _CHANGES = {
@@ -29,11 +33,13 @@ _CHANGES = {
 }
 
 
-def unread_phrases(pauses: Sequence[Pause], total: int, verb: str = "", *, with_noun: bool = True) -> list[str]:
+def unread_phrases(
+    pauses: Sequence[Pause], total: int, verb: str = "", *, with_noun: bool = True, marks_sums: bool = False
+) -> list[str]:
     """Describe the pauses of `total` partitions, as in "all 6 partitions unread for 772 ms"; empty without any.
 
     Partitions that paused less than half as long, or only briefly for their owner's listener, get a second phrase.
-    `verb` is "are" or "were", if one is wanted.
+    `verb` is "are" or "were", if one is wanted. With `marks_sums`, a time that adds up several pauses is "in total".
     """
     times = unread_times(pauses)
     if not times:
@@ -57,10 +63,16 @@ def unread_phrases(pauses: Sequence[Pause], total: int, verb: str = "", *, with_
         subject += f" {_singular(verb) if len(long) == 1 else verb}"
     at_once = _most_at_once([pause for pause in pauses if pause.partition in long])
     in_turn = f" ({at_once:,} at a time)" if at_once < len(long) else ""
-    phrases = [f"{subject} unread {_duration(long, unended)}{in_turn}"]
+    summed = _paused_repeatedly(pauses) if marks_sums else set()
+    phrases = [f"{subject} unread {_duration(long, unended, summed)}{in_turn}"]
     if short:
-        phrases.append(f"{len(short):,} more {_duration(short, unended)}")
+        phrases.append(f"{len(short):,} more {_duration(short, unended, summed)}")
     return phrases
+
+
+def _paused_repeatedly(pauses: Sequence[Pause]) -> set[str]:
+    counts = Counter(pause.partition for pause in pauses if pause.length)
+    return {partition for partition, count in counts.items() if count > 1}
 
 
 def _most_at_once(pauses: Sequence[Pause]) -> int:
@@ -73,13 +85,14 @@ def _singular(verb: str) -> str:
     return "is" if verb == "are" else "was"
 
 
-def _duration(times: dict[str, int], unended: set[str]) -> str:
+def _duration(times: dict[str, int], unended: set[str], summed: Collection[str] = ()) -> str:
     longest = max(times.values())
+    in_total = " in total" if any(partition in summed for partition in times) else ""
     if min(times.values()) < SIMILAR * longest:
-        return f"for up to {lasting(longest)}{' so far' if unended.intersection(times) else ''}"
+        return f"for up to {lasting(longest)}{in_total}{' so far' if unended.intersection(times) else ''}"
     if unended.intersection(times):
-        return f"for at least {at_least(min(times.values()))}"
-    return f"for {lasting(longest)}"
+        return f"for at least {at_least(min(times.values()))}{in_total}"
+    return f"for {lasting(longest)}{in_total}"
 
 
 def group_title(group: str) -> str:
@@ -180,36 +193,88 @@ def _clause(incident: GroupIncident) -> str:
 
 
 def group_headline(record: GroupRecord) -> Iterator[str]:
-    """Describe a group's worst interruption, its evictions and stalled commits, and the records that it got late."""
+    """Describe a group's worst interruption, its evictions, coordinator and commits, and the records that it missed."""
     group = group_title(record.name)
     yield from _late_partitions(record)
-    pauses = [pause for pause in record.pauses if pause.length]
-    times = joined((range(pause.since, pause.until) for pause in pauses), pause=1)
-    if times:
-        # Overlapping pauses count as one interruption here, whichever actions they are charged to.
-        by_time = [[pause for pause in pauses if pause.since in time] for time in times]
-        worst = max(by_time, key=lambda own: unread_times(own).total())
-        longest_pauses, *shorter = unread_phrases(worst, len(record.history.lanes), "were")
-        since = min(pause.since for pause in worst)
-        others = f" (the worst of {len(times):,} interruptions)" if len(times) > 1 else ""
-        phrases = ", and ".join([f"{longest_pauses}, starting at {instant(since)}", *shorter])
-        yield f"In {group}, {phrases}{others}."
+    interruption = "" if _is_dwarfed_by_lag(record) else _worst_interruption(record)
+    if interruption:
+        yield interruption
 
+    yield from _expired_sessions(record.history)
     if evictions := [event for event in record.history.member_events if event.change is Change.EVICTED]:
         members = listed(sorted({event.member for event in evictions}), 3)
         count = f" {len(evictions):,} times" if len(evictions) > 1 else ""
         yield f"{members} left {group}{count}, as a batch exceeded max.poll.interval.ms (try a lower max.poll.records)."
 
+    if (since := record.rebalancing_since) is not None:
+        yield f"A rebalance of {group} started at {instant(since)}, and had not finished when the run ended."
+    yield from _coordinator_moves(record.history)
     if stalls := record.of_kind(GroupIncidentKind.STALLED_COMMITS):
         longest = max(stalls, key=lambda incident: incident.length)
         time = f"at least {at_least(longest.length)}" if longest.lasts else lasting(longest.length)
-        yield f"Offset commits {'' if times else f'in {group} '}stalled for {time}."
+        is_named = bool(interruption or record.history.takeovers)
+        yield f"Offset commits {'' if is_named else f'in {group} '}stalled for {time}."
     if missed := record.count_records(GroupIncidentKind.LATE_START):
         records = counted(missed, "earlier record")
         yield with_capital_article(f"{group} started at the end of the log, and so missed {records}.")
     if replayed := record.count_records(GroupIncidentKind.REPLAY):
         records = counted(replayed, "record")
         yield with_capital_article(f"{group} was rewound by {records}, which do not count as duplicates.")
+
+
+def _worst_interruption(record: GroupRecord) -> str:
+    """Describe the interruption with the most unread time; empty if there was none.
+
+    Adjoining interruptions count as one here, whichever actions they are charged to.
+    """
+    with_pauses = [incident for incident in record.incidents if unread_times(incident.pauses)]
+    times = joined((range(incident.since, incident.until + 1) for incident in with_pauses), pause=EPISODE_BREAK)
+    if not times:
+        return ""
+    pauses = [pause for pause in record.pauses if pause.length]
+    by_time = [[pause for pause in pauses if pause.since in time] for time in times]
+    worst = max(by_time, key=lambda own: unread_times(own).total())
+    longest_pauses, *shorter = unread_phrases(worst, len(record.history.lanes), "were", marks_sums=True)
+    since = min(pause.since for pause in worst)
+    others = f" (the worst of {len(times):,} interruptions)" if len(times) > 1 else ""
+    phrases = ", and ".join([f"{longest_pauses}, starting at {instant(since)}", *shorter])
+    return f"In {group_title(record.name)}, {phrases}{others}."
+
+
+def _is_dwarfed_by_lag(record: GroupRecord) -> bool:
+    """Return whether brief pauses would understate a fault, as when an isolated member keeps its partitions."""
+    unread = record.longest_unread
+    of_faults = [wait.length for wait in record.waits if wait.why is not None]
+    return unread < LONG_UNREAD and max(of_faults, default=0) > FAR_LONGER * unread
+
+
+def _expired_sessions(history: GroupHistory) -> Iterator[str]:
+    expiries = [event for event in history.member_events if event.change is Change.EXPIRED and not event.is_former]
+    if not expiries:
+        return
+    members = they(sorted({event.member for event in expiries}), "was", "were", 3)
+    when = f"{'first ' if len(expiries) > 1 else ''}at {instant(expiries[0].at)}"
+    yield f"{members} removed from {group_title(history.group)} by the session timeout, {when}."
+
+
+def _coordinator_moves(history: GroupHistory) -> Iterator[str]:
+    """State that a group's coordinator moved, and whether the group has rebalanced since."""
+    takeovers = history.takeovers
+    if not takeovers:
+        return
+    first = takeovers[0]
+    move = f"from {first.old} to {first.new} at {instant(first.at)}"
+    if len(takeovers) > 1:
+        move = f"{len(takeovers):,} times, first {move}"
+
+    later = [since for since, until in history.rebalances if until is None or until >= first.at]
+    if not later:
+        outcome = "without a rebalance"
+    elif later[0] < first.at:
+        outcome = "during a rebalance"
+    else:
+        outcome = f"and the next rebalance started at {instant(later[0])}"
+    yield f"The coordinator of {group_title(history.group)} moved {move}, {outcome}."
 
 
 def _late_partitions(record: GroupRecord) -> Iterator[str]:

@@ -29,9 +29,9 @@ from playground.runs.reports.impact import ServiceImpact, unaffected_sentences
 from playground.runs.reports.outcomes import leader_outcome, outcome_sentences
 from playground.runs.reports.results import Results, results_of
 from playground.runs.reports.sentences import tally, verdict_line
-from playground.status.backlog import LONG_UNREAD
+from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.faults import together
-from playground.status.words import as_sentence, lasting, they
+from playground.status.words import as_sentence, at_least, lasting, they
 from playground.status.words import listed as few_listed
 
 
@@ -175,9 +175,17 @@ def _consumers(services: Sequence[ServiceFigures]) -> str:
                 group = max(service.groups, key=lambda name: service.groups[name].unread_for)
                 place = group_title(group)
                 records = counted(service.groups[group].peak_lag, "record")
-            sentences.append(f"Consumer lag in {place} reached {lasting(lag)} ({records}).")
+            time = f"at least {at_least(lag)}" if service.is_lower_bound("unread_for") else lasting(lag)
+            sentences += [f"Consumer lag in {place} reached {time} ({records}).", _hot_partition(service.unread)]
         sentences.append(_duplicates(service))
     return " ".join(filter(None, sentences))
+
+
+def _hot_partition(longest: Unread | None) -> str:
+    if longest is None or not longest.hot_share:
+        return ""
+    traffic = f"{visible(longest.shard)}, which received {longest.hot_share}% of its topic's records"
+    return f"The longest lag was in {traffic}. Only one consumer of a group can read a partition."
 
 
 def _duplicates(service: ServiceFigures) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from playground.figures.record import ServiceFigures
-from playground.figures.words.moves import idle_words
+from playground.figures.words.moves import has_spare_consumers, idle_words
 from playground.io.escaping import visible
 from playground.status.holdings import Held, Move, Shares
 
@@ -51,8 +51,8 @@ class HoldingHistory(NamedTuple):
 
     @property
     def has_idle_consumers(self) -> bool:
-        """A group with unread partitions has not finished its rebalance, so it is too early to tell."""
-        return self.after.kind is Held.PARTITIONS and bool(self.after.idle) and not self.after.unheld
+        """Whether it is a consumer group with members for which no partition is left."""
+        return has_spare_consumers(self.after)
 
 
 def developments(services: Mapping[str, ServiceFigures], only_changed: bool = True) -> list[HoldingHistory]:

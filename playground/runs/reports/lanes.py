@@ -124,6 +124,8 @@ def window_of(records: Sequence[GroupRecord], since: int = 0) -> range | None:
         lags = [it for it in record.of_kind(GroupIncidentKind.LAG) if it.trigger in triggers and it.until >= since]
         instants += [at for incident in (*interruptions, *lags) for at in (incident.since, incident.until)]
         instants += [trigger.at for trigger in triggers if trigger is not None]
+        if interruptions and record.rebalancing_since is not None:
+            instants.append(record.until)
     if not instants:
         return None
     first = max(since, min(instants))
@@ -381,9 +383,9 @@ def _action_marks(panel: Panel, width: int) -> str:
 def _pause_caption(panel: Panel, width: int) -> Iterator[Span]:
     """Yield the lines that state how long a panel's partitions were unread."""
     total = len(panel.record.history.lanes)
-    phrases = unread_phrases(panel.pauses, total) or ["no pauses"]
+    phrases = unread_phrases(panel.pauses, total, marks_sums=True) or ["no pauses"]
     if len(phrases[0]) > width:
-        phrases = unread_phrases(panel.pauses, total, with_noun=False) or phrases
+        phrases = unread_phrases(panel.pauses, total, with_noun=False, marks_sums=True) or phrases
     text = ", ".join(phrases)
     for phrase in [text] if len(text) <= width else phrases:
         unbroken = re.sub(r" (?=m?s\b|(at )?(a )?time\))", NO_BREAK, phrase)

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
 from playground.figures.record import ServiceFigures
-from playground.figures.words.moves import idle_words
+from playground.figures.words.moves import has_spare_consumers, idle_words
 from playground.figures.words.outages import instant
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
@@ -50,7 +50,7 @@ def _data_outcome(services: Sequence[ServiceFigures]) -> Iterator[str]:
 
 def _idle_consumers(figures: ServiceFigures) -> Iterator[str]:
     for group in figures.holdings:
-        if group.kind is Held.PARTITIONS and group.idle and not group.unheld and group.total:
+        if has_spare_consumers(group):
             yield visible(f'In the group "{group.group}", {idle_words(group)}.')
 
 

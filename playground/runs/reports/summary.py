@@ -25,7 +25,7 @@ from playground.figures.words.labels import adds_nothing, has_load_row, measure_
 from playground.figures.words.outages import instant
 from playground.figures.words.topics import outage_length
 from playground.io.escaping import visible
-from playground.runs.incidents.group_record import GroupIncidentKind, GroupRecord, unread_times
+from playground.runs.incidents.group_record import GroupIncidentKind, GroupRecord
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.client_recovery import ClientRecovery, RecoveryState
 from playground.runs.reports.group_sentences import unread_phrases
@@ -445,9 +445,7 @@ def _one_group(group: GroupRecord, figures: ServiceFigures) -> SummaryValue:
 
 def _unread_phrase(group: GroupRecord) -> list[str]:
     """Describe the time for which the group's partitions were unread in the whole run; empty if they never were."""
-    phrases = unread_phrases(group.pauses, len(group.history.lanes))[:1]
-    is_sum = sum(pause.length > 0 for pause in group.pauses) > len(unread_times(group.pauses))
-    return [f"{phrase} in total" for phrase in phrases] if is_sum else phrases
+    return unread_phrases(group.pauses, len(group.history.lanes), marks_sums=True)[:1]
 
 
 def _skipped_records(service: _Service) -> SummaryValue:

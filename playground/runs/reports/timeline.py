@@ -93,6 +93,8 @@ class _PlacedEntry(NamedTuple):
     at: int
     moment_index: int
     entry: Entry
+    is_event: bool = False
+    """Whether it follows the moment with that index, and is not the moment's own entry."""
 
 
 class _WordedStep(NamedTuple):
@@ -129,14 +131,19 @@ class Course(NamedTuple):
         return self._timeline(placed, covered)
 
     def _event_entries(self) -> Iterator[_PlacedEntry]:
+        last_requests = {moment.at: index for index, moment in enumerate(self.moments) if moment.kind is Kind.REQUEST}
         for worded in self.steps:
-            # An event follows the commands of its own step, and precedes later commands of the same instant.
+            # An event follows the commands of its own step, and precedes later faults of the same instant.
             index = max(worded.moment_indices, default=-1)
             for at, service, text in worded.events:
                 if service and len(self.overview.experiences) > 1:
                     text = f"{self.overview.label_of(service)}: {text}"
                 time = AT_THE_END if at is None else instant(at)
-                yield _PlacedEntry(_LAST if at is None else at, index, Entry(time, text, (), is_aside=True))
+                entry = Entry(time, text, (), is_aside=True)
+                if at is None:
+                    yield _PlacedEntry(_LAST, index, entry)
+                else:  # A request of the same instant may be its cause.
+                    yield _PlacedEntry(at, max(index, last_requests.get(at, -1)), entry, is_event=True)
 
     def by_step(self) -> Timeline:
         """Return an entry for each step, with its incidents and events below it, and the asides between them."""
@@ -158,7 +165,7 @@ class Course(NamedTuple):
             others = counted(self.omitted_faults, "fault")
             left_out = f"Showing the {len(self.steps)} worst periods; use -v to see the other {others}."
         everything = [*placed, *_aside_entries(moments, covered, verbose=self.verbose)]
-        everything.sort(key=lambda item: (item.at, item.moment_index))
+        everything.sort(key=lambda item: (item.at, item.moment_index, item.is_event))
         entries = [item.entry for item in everything]
         return Timeline(entries, left_out, self.omitted_faults, len(self.overview.experiences) == 1)
 

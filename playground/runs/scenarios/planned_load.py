@@ -10,7 +10,7 @@ from playground.session.language.steps import After, At, Every, ExpectFor, Now, 
 from playground.session.language.values import OnLinks, OnNodes, SetLoad
 from playground.session.load import NO_CAPACITY, usual_rate, why_too_heavy
 from playground.session.plugin.registry import system_of
-from playground.session.spec import SERVICE_TIME, Spec
+from playground.session.spec import SERVICE_TIME, ServiceSpec, Spec
 
 HEAVY_RATE = 100
 """Whoever sets a workload to more requests a second probably asks about load."""
@@ -34,8 +34,18 @@ def capacity_hint(spec: Spec, lines: Sequence[Line]) -> Iterator[str]:
     if factors and spec.production:
         return  # Its assumptions say the same.
     is_heavy = any(usual_rate(spec, service) > HEAVY_RATE for service in unlimited)
-    if spec.load.traffic or is_heavy or max(factors, default=1) > 1:
-        yield 'Load has almost no effect because the servers have no capacity limit. To add one, use "set capacity=100"'
+    peak = max([1.0, *factors])
+    if spec.load.traffic or is_heavy or peak > 1:
+        effect = "has almost no effect"
+        if any(_can_saturate_consumer(spec, service, peak) for service in spec.services):
+            effect = "affects only the consumers,"
+        yield f'Load {effect} because the servers have no capacity limit. To add one, use "set capacity=100"'
+
+
+def _can_saturate_consumer(spec: Spec, service: ServiceSpec, factor: float) -> bool:
+    """Return whether the load is more than the slowest consumer could process. A hot key sends it all to one."""
+    times = [getattr(service.client_settings(client), "process_time", 0) for client in spec.clients]
+    return any(times) and usual_rate(spec, service.name) * factor * max(times) >= SECOND
 
 
 def why_impossible(step: Step, spec: Spec) -> str:

@@ -5,13 +5,14 @@ Kafka's defaults are from `ReplicationConfigs`, `ServerLogConfigs` and `GroupCoo
 
 from __future__ import annotations
 
-from algorithms.broker.commands import AlterTopic, CreateTopic
+from algorithms.broker.commands import AlterTopic, CreateTopic, DeleteTopic
 from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from playground.figures.words.moves import REASSIGNMENT
 from playground.session.language.faults import LOSSY
 from playground.session.plugin.assumptions import CUTS, NO_BATCHING, STARTS, STOPS, Assumption, ServiceFacts, data_size
 from playground.session.plugin.faults import write_list
 from playground.status.unavailability import MissingResource
+from playground.status.words import lasting
 
 
 def _topic_commands(run: ServiceFacts) -> list[CreateTopic | AlterTopic]:
@@ -97,6 +98,37 @@ def _risks_duplicates(run: ServiceFacts) -> bool:
     can_retry = run.client.retries != 0 and run.client.acks != "0"
     loses_responses = _loses_broker(run) or bool(run.of_kind(*CUTS, *LOSSY))
     return not run.client.enable_idempotence and can_retry and loses_responses and not run.has_duplicates
+
+
+def _adds_partitions(run: ServiceFacts) -> bool:
+    return any(isinstance(request, AlterTopic) and request.partitions for request in run.requests)
+
+
+def _discovery(run: ServiceFacts) -> dict[str, str]:
+    """Describe when clients learn of new partitions. Under KIP-848, consumers get them from their coordinator."""
+    refresh = f"at their next metadata refresh (metadata.max.age.ms: {lasting(run.client.metadata_max_age)})"
+    if run.client.group_protocol == "consumer":
+        return {"others": f"Other producers discover them {refresh}, and consumers at their next heartbeat"}
+    return {"others": f"Other clients discover them {refresh}"}
+
+
+def _recreates_topic(run: ServiceFacts) -> bool:
+    """Return whether the script deletes the topic under load, and its producers are allowed to create it again."""
+    deleted = {request.topic for request in run.requests if isinstance(request, DeleteTopic)}
+    return run.settings.auto_create_topics_enable and run.workload is not None and run.workload.topic in deleted
+
+
+def _limits_retention(run: ServiceFacts) -> bool:
+    """Return whether the script sets a retention, for the brokers or for any topic."""
+    configs = (request.config for request in run.requests if isinstance(request, CreateTopic | AlterTopic))
+    is_per_topic = any(config.retention_time or config.retention_bytes for config in configs)
+    return is_per_topic or not run.stated.keys().isdisjoint(("retention_time", "retention_bytes"))
+
+
+def _keeps_active_segment(run: ServiceFacts) -> bool:
+    """Return whether the script sets a retention, but no topic has a segment limit of its own."""
+    configs = (request.config for request in run.requests if isinstance(request, CreateTopic | AlterTopic))
+    return _limits_retention(run) and not any(config.segment_time or config.segment_bytes for config in configs)
 
 
 LATENCIES = ("network.latency", "network.between_zones")
@@ -195,10 +227,55 @@ ASSUMPTIONS = (
         _risks_duplicates,
     ),
     Assumption(
+        "partition-discovery",
+        "Assumes that the client that adds the partitions uses them immediately. {others}. With "
+        "auto.offset.reset=latest, the number of skipped records depends on how much earlier a producer discovers "
+        "them than the consumers do",
+        lambda run: _adds_partitions(run) and run.client.auto_offset_reset == "latest",
+        purpose="skip none",
+        settings=("auto.offset.reset=earliest",),
+        values=_discovery,
+    ),
+    Assumption(
         "key-order",
-        "Assumes that the order of a key's records does not matter. New partitions move keys, so a consumer can get a "
-        "key's new records before its older ones",
-        lambda run: any(isinstance(request, AlterTopic) and request.partitions for request in run.requests),
+        "Adding partitions moves keys to other partitions, so a consumer can receive a key's new records before its "
+        "older ones",
+        _adds_partitions,
+    ),
+    Assumption(
+        "retention-check",
+        "Assumes that brokers check retention every 15 s. Kafka's default is 5 min, so it can delete records up to "
+        "that much later",
+        _limits_retention,
+        unless_stated=("log_retention_check_interval",),
+        purpose="use the default",
+        settings=("log.retention.check.interval.ms=300000",),
+    ),
+    Assumption(
+        "segment-size",
+        "Assumes Kafka's segment limits of 1 GiB and 7 days. Retention deletes only whole segments, so a partition "
+        "that keeps receiving records can keep them far beyond its retention",
+        _keeps_active_segment,
+        unless_stated=("segment_time", "segment_bytes"),
+        purpose="roll segments sooner",
+        settings=("segment.ms=5000",),
+    ),
+    Assumption(
+        "auto-create",
+        "Assumes auto.create.topics.enable=true (Kafka's default), so clients create a deleted topic again, empty and "
+        "with the default settings",
+        _recreates_topic,
+        unless_stated=("auto_create_topics_enable",),
+        purpose="keep it deleted",
+        settings=("auto.create.topics.enable=false",),
+    ),
+    Assumption(
+        "manual-commits",
+        "With enable.auto.commit=false, simulated consumers commit offsets only on a command. A real "
+        "application usually commits after each batch",
+        lambda run: not run.client.enable_auto_commit and not (run.workload and run.workload.poll),
+        purpose="commit",
+        command="group billing commit on c1",
     ),
     NO_BATCHING,
     data_size(lambda run: run.of_kind("disk wipe", "reassign")),

@@ -21,32 +21,37 @@ CLAUSES = {
     LagReason.ASSIGNMENT_UNREPLICATED: "{so}the group is waiting for its new assignment to be replicated",
     LagReason.INITIAL_DELAY: "the group is delaying its initial rebalance so that more members can join",
     LagReason.REBALANCE: "the group is rebalancing",
-    LagReason.REBALANCE_AWAITS_BATCH: "the rebalance is waiting for a member to finish its batch",
+    LagReason.REBALANCE_AWAITS_BATCH: (
+        "the group is rebalancing, and a consumer must finish its batch before it can rejoin"
+    ),
     LagReason.UNKNOWN_PARTITION: "consumers discover a new partition only when they refresh their metadata",
     LagReason.UNKNOWN_PARTITION_SKIPPED: (
-        "consumers will skip the records in a new partition (auto.offset.reset: latest) until a metadata refresh "
-        "reveals it"
+        "consumers will skip a new partition's first records (auto.offset.reset: latest), because they discover it "
+        "only when they refresh their metadata"
     ),
     LagReason.UNOWNED: "no consumer is reading the partition",
     LagReason.LEADER_OUT_OF_REACH: "{faults}, the leader",
     LagReason.OLD_LEADER: "{faults_and}{client} still treats {awaited} as the leader",
     LagReason.OLD_LEADER_GONE: "{faults_and}{client} still treats it as the leader",
     LagReason.OLD_LEADER_ANSWERS: (
-        "{faults_and}{client} still treats it as the leader until it fetches metadata from another broker"
+        "{faults_and}{client} still treats it as the leader, and has not yet fetched metadata from another broker"
     ),
     LagReason.FETCH_TIMEOUT: "{client}'s fetch times out{request_timeout} before an idle broker responds",
     LagReason.FETCH_MIN_BYTES: "{client}'s fetch is waiting for fetch.min.bytes",
     LagReason.FETCH: "{client} is waiting for a fetch response",
     LagReason.POLL_TOO_LONG: "a batch takes too long to process, so its consumer leaves the group",
-    LagReason.BUSY: "{client} is still processing earlier records",
+    LagReason.BUSY: "{client} is still processing earlier records{of_hot}",
     LagReason.BUSY_WITH_REPEATS: "{client} is processing redelivered records",
-    LagReason.HIGH_WATERMARK: "the high watermark cannot advance until the in-sync replicas catch up",
+    LagReason.HIGH_WATERMARK: "the high watermark is waiting for the in-sync replicas to catch up",
     LagReason.OPEN_TRANSACTION: "{so}read_committed consumers are blocked by {whose} open transaction",
 }
 
 
-def lag_in_words(cause: Cause | Unavailability | LagCause) -> str:
-    """The cause as a clause. That of an outage or an unavailability reads as it does there."""
+def lag_in_words(cause: Cause | Unavailability | LagCause, hot_partition: str = "") -> str:
+    """Format a cause as a clause. That of an outage or an unavailability reads as it does there.
+
+    `hot_partition` is the lagging partition, if it receives far more than its share of the records.
+    """
     if isinstance(cause, Cause):
         return in_words(cause)
     if isinstance(cause, Unavailability):
@@ -58,6 +63,7 @@ def lag_in_words(cause: Cause | Unavailability | LagCause) -> str:
         so=so(clauses, ""),
         faults_and=f"{faults}, and " if faults else "",
         client=cause.client,
+        of_hot=f" of the hot partition {hot_partition}" if hot_partition else "",
         whose=f"{cause.client}'s" if cause.client else "an",
         awaited=listed(cause.awaited, 3),
         awaited_have=they(cause.awaited, "has", "have", 3),

@@ -15,6 +15,7 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
@@ -48,6 +49,10 @@ MOST_MARKS = 2_000
 """How many marks are kept for one group in one partition. Further records extend the newest mark."""
 MOST_WAITS = 1_000
 """How many long waits are remembered. The oldest are dropped first."""
+HOT_FACTOR = 2
+"""A partition is hot if it receives at least this many times an even share of its topic's records."""
+LEAST_HOT_RECORDS = 20
+"""Fewer records than this can end up in one partition by chance."""
 
 _GroupPartition = tuple[str, TopicPartition]
 
@@ -77,6 +82,8 @@ class _Reader:
         self.first_seen: dict[Cause | LagCause, int] = {}
         self.remembered_until = 0
         """The end of the last long wait that was remembered."""
+        self.arrivals = 0
+        """How many records have become readable since the topic last gained a partition."""
 
     @property
     def lag(self) -> int:
@@ -86,7 +93,10 @@ class _Reader:
         return self.marks[-1].offset - self.position
 
     def follow_log(self, replica: Replica, now: int) -> None:
-        """Adjust to the log of the partition's leader, which may have grown, or lost records at either end."""
+        """Adjust to the log of the partition's leader, which may have grown, or lost its newest records.
+
+        As in Kafka, records that retention has deleted remain part of the lag until a member resets its position.
+        """
         log = replica.log
         if self.awaits_start:
             self.position = replica.last_stable_offset
@@ -94,10 +104,10 @@ class _Reader:
         while self.marks and self.marks[-1].offset > log.end_offset:  # A new leader lacks these records.
             self.marks.pop()
         self.position = min(self.position, log.end_offset)
-        self.position = max(self.position, log.start_offset)
 
-        has_grown = replica.last_stable_offset > self.position + self.lag
-        if has_grown:
+        growth = replica.last_stable_offset - (self.position + self.lag)
+        if growth > 0:
+            self.arrivals += growth
             readable_since = now
             if len(self.marks) >= MOST_MARKS:
                 readable_since = self.marks.pop().at
@@ -183,19 +193,42 @@ class GroupBacklog:
         if not reader.causes:
             return wait
         from playground.systems.broker.narration.lag import lag_in_words
-        from playground.systems.broker.state.lag_causes import first_fault
+        from playground.systems.broker.state.lag_causes import busy_consumer, first_fault
 
         why, why_at = first_fault(reader.causes, reader.first_seen)
         main_cause = max(reader.causes, key=reader.causes.__getitem__)
         first_cause = next(iter(reader.causes))
+        consumer = busy_consumer(main_cause)
+        hot_share = self._hot_share(key) if consumer and self._saturates(reader, consumer, wait) else 0
+        words = partial(lag_in_words, hot_partition=wait.shard if hot_share else "")
         return replace(
             wait,
-            cause=lag_in_words(main_cause),
-            first_cause=lag_in_words(first_cause),
-            phases=reader.phases.told(main_cause, with_first=True, words=lag_in_words),
+            cause=words(main_cause),
+            first_cause=words(first_cause),
+            phases=reader.phases.told(main_cause, with_first=True, words=words),
             why=why,
             why_at=why_at,
+            hot_share=hot_share,
         )
+
+    def _saturates(self, reader: _Reader, consumer: str, wait: Unread) -> bool:
+        """Return whether the records that arrived during a wait would keep a consumer busy without any others."""
+        process_time: int = self._timeline.spec.client_settings(consumer).process_time
+        return reader.lag * process_time >= wait.length
+
+    def _hot_share(self, key: _GroupPartition) -> int:
+        """Return the percentage of its topic's records that a hot partition has received; 0 if it is not hot."""
+        own = self._readers[key].arrivals
+        arrivals = [reader.arrivals for reader in self._readers_of_topic(key)]
+        if own < LEAST_HOT_RECORDS or own * len(arrivals) < HOT_FACTOR * sum(arrivals):
+            return 0
+        return 100 * own // sum(arrivals)
+
+    def _readers_of_topic(self, key: _GroupPartition) -> list[_Reader]:
+        """Return the readers of the same group in all partitions of the same topic."""
+        group, partition = key
+        readers = self._readers.items()
+        return [reader for (name, other), reader in readers if name == group and other.topic == partition.topic]
 
     # ------------------------------------------------------------ sampling
 
@@ -277,11 +310,13 @@ class GroupBacklog:
 
                 reader = self._readers.get((group, partition))
                 if reader is None:
-                    position = 0 if is_from_start else replica.last_stable_offset
+                    position = replica.log.start_offset if is_from_start else replica.last_stable_offset
                     reader = _Reader(replica.topic_id, position)
                     reader.awaits_start = not is_from_start and (group, topic) not in self._started
                     self._readers[group, partition] = reader
                     needs_all_positions = True
+                    for sibling in self._readers_of_topic((group, partition)):
+                        sibling.arrivals = 0
 
                 if reader.marks or reader.position != replica.log.end_offset:  # Most partitions have nothing new.
                     needs_all_positions |= reader.position > replica.log.end_offset
@@ -292,7 +327,9 @@ class GroupBacklog:
         reader = self._readers.get((client.consumer.group, seek.partition))
         if reader is None or seek.partition not in client.consumer.reading():
             return
-        reader.rewind(seek.offset, now)
+        replica = leading_replica(self._servers.world, self._servers.service, seek.partition, self._timeline.memory)
+        first_offset = replica.log.start_offset if replica else 0
+        reader.rewind(max(seek.offset, first_offset), now)
         if name in self._batches:
             self._batches[name].disregard(seek.partition)
 

@@ -98,6 +98,11 @@ def first_fault(samples: Mapping[_CauseT, int], first_seen: Mapping[_CauseT, int
     return None, 0
 
 
+def busy_consumer(cause: Cause | LagCause) -> str:
+    """Return the consumer whose processing time is the cause of a lag; empty for any other cause."""
+    return cause.client if isinstance(cause, LagCause) and cause.reason is LagReason.BUSY else ""
+
+
 def _as_cause(cause: Cause | Unavailability | LagCause) -> Cause | None:
     if isinstance(cause, Cause):
         return cause
