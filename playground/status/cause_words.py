@@ -47,7 +47,7 @@ CLAUSES = {
     Reason.CLIENT_TIMEOUT: "clients are still waiting for the old {leaders} {awaited}",
     Reason.NOT_RECONNECTED: "{missing}",
     Reason.TCP_BACKOFF: "the fault has ended, but TCP has not yet retransmitted{on_links} (exponential backoff)",
-    Reason.NO_TOPIC: "the topic does not exist yet",
+    Reason.NO_TOPIC: "the topic does not exist",
     Reason.LEADER_UNKNOWN: "clients have not yet discovered the new leader",
     Reason.BEHIND_STUCK_WRITE: "writes are queued behind a blocked write to the same broker",
     Reason.OWN_SERVER_LOST: "clients are still trying to use {awaited}",

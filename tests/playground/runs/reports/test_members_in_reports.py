@@ -117,7 +117,8 @@ def test_new_partitions_lie_unread_until_the_metadata_are_refreshed():
 def test_the_first_reader_of_a_new_partition_counts():
     _, result = script(f"{KAFKA}set metadata.max.age.ms=2s\n{MORE_PARTITIONS}wait 7s")
     # The range assignor turns 0 1 | 2 into 0 1 2 | 3 4 5.
-    assert "4 of 6 partitions are reassigned" in flowing(result)
+    assert "1 of 6 partitions is reassigned (orders/2 to c1)" in flowing(result)
+    assert "3 of 6 partitions are assigned" in flowing(result)
     assert "not being consumed" not in flowing(result)
 
 
