@@ -9,6 +9,7 @@ from typing import Any
 import click
 
 from playground.io.errors import BadInput
+from playground.io.escaping import brief
 
 NODE_SECTION = {"Your own servers": "--node --with --real-time --lockstep"}
 """The help section for `node_options`."""
@@ -51,6 +52,8 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
         if node == "" or (lockstep and node is None):
             raise BadInput('specify your program with --node, as in --node "python3 my_node.py"')
+        if node is not None and node.isdecimal():
+            raise BadInput(_number_for_a_program(node))
         before = OPTIONS.set(NodeOptions(node or "", lockstep, ",".join(varied), real_time))
         try:
             return command(*arguments, **others)
@@ -58,3 +61,12 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
             OPTIONS.reset(before)
 
     return with_options
+
+
+def _number_for_a_program(number: str) -> str:
+    """Explain that `--node` takes no number, and suggest `--nodes` if the current command has that option."""
+    problem = f"--node expects a program, not the number {brief(number)}"
+    parameters = click.get_current_context().command.params
+    if any("--nodes" in parameter.opts for parameter in parameters):
+        return f"{problem}; did you mean: --nodes {brief(number)}"
+    return problem

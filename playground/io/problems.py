@@ -7,8 +7,9 @@ from typing import Literal
 
 from playground.io.errors import BadInput, did_you_mean
 
-Kind = Literal["unknown", "unsupported", "syntax", "unreadable", "comma", "other"]
-"""A name that does not exist, something that one service lacks, a misplaced or missing word, or a stray character."""
+Kind = Literal["unknown", "unsupported", "syntax", "unreadable", "comma", "unscheduled", "other"]
+"""A name that does not exist, something that one service lacks, a misplaced or missing word, a stray character, an
+ambiguous comma, or a step that `at` cannot schedule."""
 
 
 @dataclass(frozen=True)
@@ -33,6 +34,11 @@ class Problem:
 
     def is_unknown(self, noun: str) -> bool:
         return self.kind == "unknown" and self.noun == noun
+
+    @property
+    def rules_out_guesses(self) -> bool:
+        """Whether any similar line that works would mean something else, as `wait 2s` does for `wait 2 days`."""
+        return self.kind in ("comma", "unscheduled") or self.is_unknown("unit")
 
     @property
     def message(self) -> str:

@@ -57,11 +57,14 @@ _METRIC_NAMES = {
     # The longest comes first, or `full outage` would match within `longest full outage`.
     for spelling in sorted(QUESTION_BY_SPELLING, key=lambda spelling: (-len(spelling), spelling))
 }
+_COMPARED_WITH_COUNT = r"(?=(?:\([\w-]*\))? ?[<>=!]+ ?[1-9][\d,]*(?:$| (?:records?|and|or|for|within)\b))"
 BARE_WORDS = {
     r"\b(?:an? |one |the )?(?:new )?(?:leader|election)(?: exists| elected)?(?![\w(])": "leader(raft)",
     r"\bno leader\(": "not leader(",
     r"\b(?:healthy|stable|recovery|rebalanced?)(?![\w(])": "health() == ok",
     r"\bbalanced(?![\w(])": "imbalance(ring) < 120%",
+    # The report's row "consumer lag" is a time, but a limit without a unit counts records.
+    rf"\bconsumer[ _-]lag{_COMPARED_WITH_COUNT}": "peak-lag",
     **_METRIC_NAMES,
     r"\bserved[ _-](?:with)?in[ _-](\d+)[ _-]?(m?s)\((\w+)\)": r"served-within(\3, \1\2)",
     r"\bserved(?![\w(-])": "availability",
@@ -101,7 +104,7 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     usual_load, load = about_load(line, spec)
     if usual_load:
         return f"{refusal.place}{usual_load}" + (f"; did you mean: {load}" if works(load) else "")
-    if refusal.kind == "comma":
+    if refusal.rules_out_guesses:
         return str(mistake)
     situation = Situation(Session(spec, 1), names.services[0], (*spec.nodes, *spec.clients), names.services)
     if (ways := ways_to_stop(tidied(situation, line))) and all(map(works, ways)):

@@ -53,7 +53,7 @@ def _advice(situation: Situation, typed: str, told: Problem) -> Advice:
     verb = typed.partition(" ")[0]
     as_told = Advice(sentence(str(told)))
     is_setting = can_replay(situation) and settings_in(typed, situation.session.spec)
-    if len(typed) > LONGEST or verb == "help" or told.kind == "comma" or is_setting:
+    if len(typed) > LONGEST or verb == "help" or told.rules_out_guesses or is_setting:
         return as_told
     usual_load, load = about_load(typed, situation.session.spec)
     if usual_load and situation.accepts(load):

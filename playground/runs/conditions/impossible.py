@@ -82,6 +82,16 @@ def asks_nothing(step: Step, names: Names) -> bool:
     return False
 
 
+def uncalled_function(step: Step) -> str:
+    """Return the function that a step's condition starts with if it has no parentheses, as in `expect outage < 1s`."""
+    if not isinstance(step, Expect | ExpectFor | WaitUntil):
+        return ""
+    match step.condition:
+        case Word(name) | Negation(Word(name)) | ValueComparison(_, Word(name), _) if language().has_function(name):
+            return name
+    return ""
+
+
 class _Kinds:
     """Finds values of the wrong kind, such as a word in a sum. Its methods yield a clause for each mistake."""
 

@@ -29,7 +29,7 @@ from playground.io.full_width import ascii_setting, to_ascii
 from playground.io.ranges import NODES, STEPS
 from playground.runs.commands.add_and_remove_nodes import adds_node
 from playground.runs.conditions.evaluation import asks_for_figures
-from playground.runs.conditions.impossible import asks_nothing, wrong_kinds
+from playground.runs.conditions.impossible import asks_nothing, uncalled_function, wrong_kinds
 from playground.runs.conditions.unit_mistakes import unit_errors
 from playground.runs.conditions.unknown_names import unknown_names, words_of_requests
 from playground.runs.conditions.wrong_arguments import wrong_arguments
@@ -323,6 +323,8 @@ def _parse_line(text: str, spec: Spec, where: str, number: int, names: Names) ->
         return steps, names
 
     if spec.script_rules and asks_nothing(step, names):
+        if function := uncalled_function(step):
+            raise BadInput(f'{where}, line {number}: the function "{function}" needs parentheses')
         raise BadInput(f"{where}, line {number}: this condition is constant because it does not query the cluster")
     return [step], names_after(step, names, spec)
 

@@ -135,7 +135,7 @@ def _parse(text: str, start: str, where: str, line: int, names: Names | None) ->
     if amount and amount.start() < column <= amount.end():
         column = amount.start() + 1
         problem = _explain_comma(amount)
-    elif guess := _respell(text, start, names, goal="guess"):
+    elif not problem.rules_out_guesses and (guess := _respell(text, start, names, goal="guess")):
         problem = _with_suggestion(problem, guess)
     raise BadInput(replace(problem, place=f"{where}, line {line}, column {column}: ").message)
 

@@ -20,6 +20,7 @@ from typing import NamedTuple
 from lark import Token
 from lark.exceptions import UnexpectedToken
 
+from playground.io.amounts import DURATION_UNITS
 from playground.io.errors import closest, did_you_mean, nearest, valid_values
 from playground.io.escaping import brief
 from playground.io.problems import Problem, problem_of
@@ -57,6 +58,11 @@ UNITS = {
 }
 """For each terminal that is an amount, a template that suggests units for a plain number."""
 
+_UNSUPPORTED_DURATION = re.compile(
+    r"[+-]?\d[\d.]*\s*(d|days?|weeks?|months?|years?|ns|nanos|nanoseconds?)(?!\S)", re.IGNORECASE
+)
+"""A time in a unit that the language does not have. Any other word after a number may be the next argument."""
+
 MIN_VERBS_TO_ABBREVIATE = 5
 """If at least this many verbs are valid at some point, an error message says "a command" instead of listing them."""
 
@@ -88,6 +94,8 @@ class RejectedLine(NamedTuple):
 
 def explain_unreadable(rest: str) -> Problem:
     """Explain a lexer error. `rest` is the line from the first character that does not start a token."""
+    if problem := _explain_unsupported_unit(rest):
+        return problem
     quantity = re.match(r"[+-]?\d[\w.%]*", rest)
     if quantity:
         return Problem(
@@ -112,7 +120,11 @@ def explain_unexpected_token(error: UnexpectedToken, line: RejectedLine) -> tupl
     if previous is None and is_at_end:
         return 1, Problem("the command is empty; expected a command such as kill or cut")
     if previous is not None and previous.type == "NAME" and expected == {"COLON"}:
-        return previous.column or 1, _explain_unknown_command(previous)
+        return previous.column or 1, _explain_unknown_command(previous, line)
+
+    is_time_expected = not expected.isdisjoint({"DURATION", "SIGNED_DURATION"})
+    if is_time_expected and not is_at_end and (problem := _explain_unsupported_unit(line.text[token.start_pos :])):
+        return token.column or 1, problem
 
     explanation = _explain_missing_unit(token, expected) or _explain_invalid_flag(token, previous, expected, line.text)
     if explanation:
@@ -164,6 +176,16 @@ def _literals_of(terminals: set[str], line: RejectedLine) -> list[str]:
 def _unexpected_word(token: Token, detail: str, hint: str) -> Problem:
     """Return the syntax problem `unexpected "WORD"`, followed by `detail` and `hint`."""
     return Problem(f'unexpected "{brief(token)}"{detail}', hint=hint, kind="syntax", word=brief(token))
+
+
+def _explain_unsupported_unit(rest: str) -> Problem | None:
+    """Explain a time such as `2 days` at the start of `rest`. Return None for any other text."""
+    duration = _UNSUPPORTED_DURATION.match(rest)
+    if duration is None:
+        return None
+    unit = duration[1]
+    fact = f'unknown time unit "{unit}"; valid units: {", ".join(DURATION_UNITS)}'
+    return Problem(fact, kind="unknown", noun="unit", word=unit)
 
 
 def _explain_missing_unit(token: Token, expected: set[str]) -> str:
@@ -240,7 +262,19 @@ def _is_misspelled_keyword(token: Token, expected_words: list[str]) -> bool:
     return bool(nearest(token, expected_words))
 
 
-def _explain_unknown_command(token: Token) -> Problem:
+def _explain_step_as_command(verb: Token, line: RejectedLine) -> Problem:
+    """Explain the verb of a scenario step in a place where only a command is valid."""
+    accepted = line.tokenized.tokens[: line.tokenized.fitting]
+    if len(accepted) == 3 and accepted[0] in ("at", "after"):
+        keyword, time, _ = accepted
+        step = brief(line.text[verb.start_pos :].partition(" #")[0].strip())
+        advice = f'replace "{keyword} {brief(time)}" with a "wait" step on the line before'
+        fact = f'"{keyword}" cannot schedule the step "{step}"; {advice}'
+        return Problem(fact, kind="unscheduled", word=str(verb))
+    return Problem(f'"{verb}" is a scenario step, not a command', kind="unknown", noun="command", word=str(verb))
+
+
+def _explain_unknown_command(token: Token, line: RejectedLine) -> Problem:
     """Explain a name at the start of a command. Only a service name is valid there, and no colon follows this one."""
     for form in language().commands:
         if form.form.startswith(f"SERVICE: {token} "):
@@ -248,7 +282,7 @@ def _explain_unknown_command(token: Token) -> Problem:
 
     verbs = sorted({form.verb for form in (*language().commands, *STEPS)})
     if token in verbs:
-        return Problem(f'"{token}" is a scenario step, not a command', kind="unknown", noun="command", word=str(token))
+        return _explain_step_as_command(token, line)
 
     word = brief(token)
     similar_verb = typo_of(token, verbs)
