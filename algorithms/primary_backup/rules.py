@@ -7,10 +7,10 @@ from algorithms.machine import Rule
 TAKE_OVER = Rule(
     "primary_backup.take_over",
     "Alsberg and Day 1976",
-    "@ take[s] over as primary in epoch {epoch}, after a timeout of {milliseconds} ms in waiting for {primary}.",
+    "@ take[s] over as primary in epoch {epoch} after waiting {milliseconds} ms for {primary}.",
 )
 TAKE_OVER_FROM_NOBODY = TAKE_OVER.worded(
-    "@ take[s] over as primary in epoch {epoch}, after a timeout of {milliseconds} ms in waiting for any primary."
+    "@ take[s] over as primary in epoch {epoch} after waiting {milliseconds} ms for a primary."
 )
 GIVE_WAY = Rule(
     "primary_backup.give_way",
@@ -21,5 +21,5 @@ GIVE_WAY = Rule(
 GIVE_UP = Rule(
     "primary_backup.give_up",
     "",
-    "The backup {backup} does not answer, so @ give[s] up on it: no request waits for it.",
+    "The backup {backup} does not respond, so @ stop[s] waiting for its acknowledgements.",
 )

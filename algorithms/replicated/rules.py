@@ -42,7 +42,7 @@ HAND_OVER_FIRST = SHUT_DOWN.worded("@ [tries|try] to transfer leadership to {tar
 LOCAL_READ = Rule(
     "replicated.6.4.local",
     "dissertation 6.4",
-    "@ answer[s] a read of {key} from [its|their] local state, which may be stale.",
+    "@ serve[s] a read of {key} from [its|their] local state, which may be stale.",
 )
 """A server answers from its own store, which may be stale."""
 HELD_READ = Rule(
@@ -56,7 +56,7 @@ READ_INDEX = Rule(
 )
 """A leader asks a quorum whether it still leads before it answers a read."""
 LEASE_READ = Rule(
-    "replicated.6.4.1", "dissertation 6.4.1", "@ answer[s] a read of {key} under [its|their] leader lease."
+    "replicated.6.4.1", "dissertation 6.4.1", "@ serve[s] a read of {key} under [its|their] leader lease."
 )
 """Under a lease it need not ask, as no other leader can have been elected."""
 
@@ -79,11 +79,11 @@ HOLD_REQUEST = FORWARD_REQUEST.worded("@ hold[s] a request for {key} until a lea
 FIND_LEADER = Rule(
     "replicated.6.2",
     "dissertation 6.2",
-    "@ get[s] no answer from {server} in {milliseconds:g} ms and [retries|retry] [its|their] {request} on {target}.",
+    "@ get[s] no response from {server} in {milliseconds:g} ms and [retries|retry] [its|their] {request} on {target}.",
 )
 """A client tries one server after the other, and follows their hints, until it finds the leader."""
 TRY_THE_SAME = FIND_LEADER.worded(
-    "@ get[s] no answer from {server} in {milliseconds:g} ms and [retries|retry] [its|their] {request} on the "
+    "@ get[s] no response from {server} in {milliseconds:g} ms and [retries|retry] [its|their] {request} on the "
     "same server."
 )
 RETRY_AT_BUSY = FIND_LEADER.worded("@ [retries|retry] [its|their] {request} on {server}, which is busy with others.")

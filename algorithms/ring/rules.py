@@ -10,21 +10,21 @@ from algorithms.machine import Rule
 
 # ---------------------------------------------------------------- Dynamo: requests and replicas
 
-READ = Rule("ring.4.5.read", "Dynamo 4.5", "@ complete[s] a read of {key}, answered by {owners}.")
+READ = Rule("ring.4.5.read", "Dynamo 4.5", "@ complete[s] a read of {key} with responses from {owners}.")
 """R replicas have answered a read."""
 READ_SIBLINGS = READ.worded(
-    "@ complete[s] a read of {key}, answered by {owners}, and find[s] {count} conflicting versions."
+    "@ complete[s] a read of {key} with responses from {owners}, and find[s] {count} conflicting versions."
 )
 WRITE = Rule("ring.4.5.write", "Dynamo 4.5", "@ complete[s] a write of {key}, acknowledged by {owners}.")
 """W replicas have a write on disk."""
 RETRY = Rule(
     "ring.4.5.retry",
     "Dynamo 4.5",
-    "@ get[s] no answer from {server} and [retries|retry] [its|their] {request} on {target}.",
+    "@ get[s] no response from {server} and [retries|retry] [its|their] {request} on {target}.",
 )
 """A client turns to another coordinator."""
 RETRY_THE_SAME = RETRY.worded(
-    "@ get[s] no answer from {server} and [retries|retry] [its|their] {request} on the same node."
+    "@ get[s] no response from {server} and [retries|retry] [its|their] {request} on the same node."
 )
 RETRY_LATER = RETRY.worded('@ will retry [its|their] {request}, because {server} answered "{answer}".')
 RETRY_AT_ONCE = RETRY.worded(

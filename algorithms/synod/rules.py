@@ -8,7 +8,7 @@ from __future__ import annotations
 from algorithms.machine import Rule
 
 NEXT_SERVER = Rule(
-    "synod.2.1", "Paxos Made Simple 2.1", "@ get[s] no answer from {silent} and [retries|retry] on {server}."
+    "synod.2.1", "Paxos Made Simple 2.1", "@ get[s] no response from {silent} and [retries|retry] on {server}."
 )
 """A client that gets no answer asks the next server."""
 PHASE_1A = Rule(
@@ -24,12 +24,12 @@ P1A = Rule(
 P2C = Rule(
     "synod.2.2.p2c",
     "Paxos Made Simple 2.2, phase 2 (a)",
-    "@ must propose {value} in ballot {ballot}: the replies from {acceptors} show that {value} was already "
+    "@ must propose {value} in ballot {ballot}: the responses from {acceptors} show that {value} was already "
     "accepted in ballot {accepted}.",
 )
 """A proposer must take the value of the highest proposal that was reported to it."""
 FREE_CHOICE = P2C.worded(
-    "@ [is|are] free to propose {value} in ballot {ballot}: the replies from {acceptors} report no earlier value."
+    "@ [is|are] free to propose {value} in ballot {ballot}: the responses from {acceptors} report no earlier value."
 )
 CHOSEN = Rule(
     "synod.2.3.chosen",

@@ -31,6 +31,9 @@ SEEN_LABELS = {
 MOST_REMARKS = 5
 """Of one sum. A program can make up new ones without end."""
 
+MOST_UNUSED_FAULTS = 3
+"""A brief report names at most this many kinds of fault that were never injected."""
+
 
 class Remark(Record, frozen=True):
     """A fact for the reader, and what to do about it. Both are clauses without a full stop.
@@ -156,19 +159,25 @@ class Evidence(Record, frozen=True):
     def never(self) -> list[str]:
         return [kind for kind, times in self.faults if not times]
 
-    def fault_lines(self) -> list[str]:
+    def fault_lines(self, is_brief: bool = False) -> list[str]:
+        """Report the kinds of fault that were injected, and the others. A brief report only counts many others."""
         if not self.injected:
             return ["faults injected: none"]
         counts = ", ".join(f"{kind} ({times:,})" for kind, times in self.injected.items())
-        return [f"faults injected: {counts}", *([f"never injected: {', '.join(self.never)}"] if self.never else [])]
+        lines = [f"faults injected: {counts}"]
+        if is_brief and len(self.never) > MOST_UNUSED_FAULTS:
+            lines.append(f"never injected: {len(self.never)} other fault types (use -v to list them)")
+        elif self.never:
+            lines.append(f"never injected: {', '.join(self.never)}")
+        return lines
 
-    def lines(self) -> list[str]:
+    def lines(self, is_brief: bool = False) -> list[str]:
         """For a report."""
-        lines = [*self.fault_lines(), *self.work_lines(), *self.seen_lines()]
+        lines = [*self.fault_lines(is_brief), *self.work_lines(), *self.seen_lines()]
         return [*lines, *(remark.sentence for remark in self.remarks)]
 
     def work_lines(self) -> list[str]:
-        work = f"work done: {self.succeeded:,} of {counted(self.requests, 'request')}{self.which} succeeded"
+        work = f"workload: {self.succeeded:,} of {counted(self.requests, 'request')}{self.which} succeeded"
         return [work] if self.requests or self.wants_work else []
 
     def seen_lines(self) -> list[str]:

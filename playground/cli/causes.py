@@ -5,12 +5,14 @@ from __future__ import annotations
 import os
 
 import click
+from click.core import ParameterSource
 
 from playground.cli.commands import PLANT, RUN, a_seed, plantable, profile_of
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, TakesRepeatLine, run_options
 from playground.cli.sections import Sectioned
-from playground.io.escaping import brief
+from playground.io.errors import NothingFails
+from playground.io.escaping import as_argument, brief
 from playground.io.notices import warn
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import say, say_file, say_json
@@ -65,14 +67,32 @@ def why(
     at = at and at.replace(" ", "")  # Reports write "1.465 s".
     found = opened(run, seed, at, settings=settings).varied(profile_of(profile, unfair), given, settings)
     with found.playing():
-        answer = explain(found.run, subject, at, found.expect)
+        try:
+            answer = explain(found.run, subject, at, found.expect)
+        except NothingFails as nothing:
+            if not nothing.allowed:
+                raise
+            raise NothingFails(f"{nothing}. {_how_to_explain(run, nothing.allowed[0])}") from None
     if json:
         say_json(as_json(answer, found.notice))
     else:
-        heading = f"In today's run, which is not the saved one: {answer.heading}" if found.notice else answer.heading
+        heading = (
+            f"In the current run, which differs from the saved one: {answer.heading}"
+            if found.notice
+            else answer.heading
+        )
         lines = map(str, answer.reasons) if verbose else (reason.line for reason in answer.story)
         say("\n".join(map(visible, (heading, *lines))))
     return found.code
+
+
+def _how_to_explain(run: str, check: str) -> str:
+    """Return the advice to repeat the current `why` command with the name of a check."""
+    context = click.get_current_context()
+    options = (parameter for parameter in context.command.params if isinstance(parameter, click.Option))
+    sources = {context.get_parameter_source(option.name or "") for option in options}
+    same_options = " with the same options" if ParameterSource.COMMANDLINE in sources else ""
+    return f"To explain an allowed failure, run this{same_options}: playground why {as_argument(run)} {check}"
 
 
 BLAME_SECTIONS = {

@@ -37,7 +37,7 @@ SWEEP_SECTIONS = {
     "Common options": "--seeds --time --until-failure --profile --set --shrink",
     "Cluster": "--use --nodes",
     "Search": "--from --unfair --known --jobs --dask",
-    "Output": "--json --junit --html --force --store --no-store",
+    "Output": "--verbose --json --junit --html --force --store --no-store",
     **NODE_SECTION,
 }
 
@@ -58,6 +58,7 @@ SWEEP_SECTIONS = {
 @click.option("--until-failure", is_flag=True, help="Stop at the first failure.")
 @click.option("--known", multiple=True, metavar="TEXT", help=KNOWN)
 @click.option("--time", metavar="TIME", help="Wall-clock time limit, such as 10min (default: none).")
+@click.option("--verbose", "-v", is_flag=True, help="List the fault types that were never injected.")
 @json_option("every run's result")
 @click.option("--junit", metavar="FILE", help="Write a JUnit XML report with one test case per seed.")
 @click.option(

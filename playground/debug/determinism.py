@@ -114,7 +114,11 @@ def first_difference(first: Iterator[Observation], second: Iterator[Observation]
     earlier = tuple[str, ...]()
     for one, other in zip_longest(first, second):
         if one != other and _encoded(one) != _encoded(other):
-            return (f"The first difference comes after {counted(turns, 'equal turn')}:", *_both(one, other), *earlier)
+            return (
+                f"The first difference comes after {counted(turns, 'identical event')}:",
+                *_both(one, other),
+                *earlier,
+            )
         if not earlier and one != other and _notes(one) != _notes(other):
             earlier = ("Before that, the runs differ only in what was printed, first here:", *_both(one, other))
         turns += type(one) is Turn

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput, NothingFails
 from playground.io.escaping import brief
+from playground.io.wording import join_with_and
 from playground.runs.playing.result import STEPS
 from playground.runs.playing.run import Run, allowed_to_fail, played
 from playground.runs.scenarios.scenario import Expectations, Scenario
@@ -58,23 +59,27 @@ def choose(failed: Sequence[CheckResult], name: str, expect: Expectations, anywa
         wanted = [check for check in checks if check.name == name]
         if not wanted:
             names = ", ".join(check.name for check in checks)
-            raise BadInput(f'"{brief(name)}" does not fail in this run; these do: {names}')
+            raise BadInput(f'the check "{brief(name)}" did not fail in this run; failed checks: {names}')
         return wanted[0]
     wanted = [check for check in checks if check.name not in (*expect.fails, *expect.may_fail)]
     if not wanted and steps is None:
         wanted = [check for check in checks if check.name in expect.fails]
     if not wanted:
-        raise NothingFails(_why_none(checks, steps))
+        raise NothingFails(_why_none(checks, steps), allowed=[check.name for check in checks])
     return min(
         wanted, key=lambda check: (check.name in anyway, check.violations[0].at is None, check.violations[0].at or 0)
     )
 
 
 def _why_none(allowed: Sequence[CheckResult], steps: CheckResult | None) -> str:
-    names = ", ".join(check.name for check in allowed)
-    but = f" but {names}, which the scenario allows (name it if you want it all the same)" if allowed else ""
-    unmet = f"; unmet steps do not count: {brief(steps.violations[0].sentence, 200)}" if steps else ""
-    return f"no check fails in this run{but}{unmet}"
+    """Explain why none of a run's failures is chosen."""
+    message = "no check failed in this run"
+    if allowed:
+        names = join_with_and([f'"{check.name}"' for check in allowed])
+        message = f"no check failed unexpectedly; the scenario allows {names} to fail"
+    if steps:
+        message += f". Failed steps do not count as checks ({brief(steps.violations[0].sentence, 200)})"
+    return message
 
 
 def fatal_moment(

@@ -30,6 +30,11 @@ class BadInput(Exception):
 class NothingFails(BadInput):
     """Raised when a violation is asked for, and the run has none."""
 
+    def __init__(self, *args: object, allowed: Iterable[str] = ()) -> None:
+        super().__init__(*args)
+        self.allowed = tuple(allowed)
+        """The checks that have failed as the scenario allows. They are chosen only by name."""
+
 
 class Recoverable(BadInput):
     """Raised when a run shows that a default was the wrong choice. The command line then begins its command again."""

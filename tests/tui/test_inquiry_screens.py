@@ -153,7 +153,7 @@ async def test_a_setting_mends_a_stale_read_and_the_comparison_shows_it() -> Non
         await pilot.press("escape")
         typed(main, "setting clients=9", "setting raft.reads=read_index")
         await pilot.press("exclamation_mark")
-        assert "no check fails" in main.status.plain
+        assert "no check failed" in main.status.plain
         await pilot.press("V", "d", "right", "minus", "left")
         shown = " ".join(pilot.app.screen.canvas.plain.split())
         assert "check: linearizable fails passes" in shown
@@ -299,7 +299,7 @@ async def test_why_on_a_stopped_or_unchanged_server_explains_the_new_leader(faul
             main.selection.select(node)
             await pilot.press("w")
             assert f"{new} wins the election" in pilot.app.screen.answer.heading
-            assert f"receives nothing more from {old}" in pilot.app.screen.canvas.plain
+            assert f"stops receiving messages from {old}" in pilot.app.screen.canvas.plain
             await pilot.press("escape")
         typed(main, f"{fault} {follower}", "go 2500ms")
         await pilot.press("w")

@@ -32,11 +32,12 @@ from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.search.sweeps.progress import SweepProgress
 from playground.session.language import read_duration, write_duration
 from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.production import product_names
 from playground.session.recording import Recording
 
 FORMATS = {"svg": as_svg, "shiviz": as_shiviz, "perfetto": as_perfetto}
 SEQUENCE_FORMATS = {"text": as_text, "mermaid": as_mermaid}
-FUTURES = ("other random choices and the same commands", "other random choices and other faults")
+FUTURES = ("different random choices and the same commands", "different random choices and different faults")
 MOST_EVENTS = 8
 """The most events of an interval that is blamed."""
 
@@ -147,7 +148,10 @@ def blamed(
                 raise
             running = running if isinstance(run, Scenario) else ended(running)
             if not groups_of(running):
-                raise NothingFails(f"{nothing}; it also has no faults to remove") from None
+                message = f"{nothing}. The run has no faults to remove either."
+                if nothing.allowed:
+                    message += f" To analyze an allowed failure, add --check {nothing.allowed[0]}."
+                raise NothingFails(message) from None
             yield from _blamed_for_harm(running, jobs)
             return
         points = Graph.of(running.recording).points
@@ -159,9 +163,10 @@ def blamed(
     ]
     case = Case(recording, running.scenario.expect.settle, check.name, plant)
     play = partial(spread, fails, jobs=jobs)
-    yield f"{check.name}: {finding}"
+    yield f"{check.name}: {finding.in_words}"
     for other_faults, title in enumerate(FUTURES):
-        yield f"\nFutures with {title}:\n       from s    turn   failed   95% interval"
+        yield f"\nFailure rate when the run continues with {title}:"
+        yield "     from (s)   event    failed  95% interval"
         found = odds(case, [point.at for point in points], bool(other_faults), futures // 2, play)
         for estimate in found:
             interval = " to ".join(f"{bound:4.0%}" for bound in estimate.interval)
@@ -170,10 +175,13 @@ def blamed(
             )
             yield f"{row}  {'#' * estimate.failed}".rstrip()
         yield from _conclusion(found, points)
-    yield f"\nThe same run without each of its {counted(len(recording.interventions), 'command')} in turn:"
+    yield f"\nRerunning without one command at a time ({counted(len(recording.interventions), 'command')} in total):"
     needed = causes(case, play)
     yield from (f"{intervention.at / 1e6:13.6f}  {intervention.text}" for intervention in needed)
-    yield "Removing any one of these commands makes the check pass." if needed else "No single command is a cause."
+    if needed:
+        yield "Removing any one of these commands makes the check pass."
+    else:
+        yield "Removing a single command never makes the check pass."
 
 
 def _blamed_for_harm(run: Run, jobs: int) -> Iterator[str]:
@@ -184,9 +192,10 @@ def _blamed_for_harm(run: Run, jobs: int) -> Iterator[str]:
     yield from _indented(fault_lines(groups, run.recording_before_settling.until, width))
     actual = Trial.of(run)
     others = _trials(run, groups, jobs)
-    table = HarmTable(groups, actual, others)
+    products = product_names(run.session.spec)
+    table = HarmTable(groups, actual, others, products)
     if table.has_unexplained_harm:
-        table = HarmTable(groups, actual, others + _trials(run, [run.fault_spans()], jobs))
+        table = HarmTable(groups, actual, others + _trials(run, [run.fault_spans()], jobs), products)
     yield ""
     yield from _indented(table.lines(width))
 
@@ -212,16 +221,16 @@ def _conclusion(found: list[FailureRate], points: list[Point]) -> Iterator[str]:
     if rise is None:
         is_likely = found[0].share >= 0.5
         yield (
-            "The failure was likely from the start."
+            "The failure rate is at least 50% from the start of the run."
             if is_likely
-            else "No jump stands out; the failure is too rare for this number of futures."
+            else "The failure is too rare to locate with this number of reruns; increase --futures."
         )
         return
     before, after = rise
     if not any(estimate.failed for estimate in found[:-1]):
-        yield "No future from an earlier moment failed. Before the last turns, the failure is too rare to measure."
-    turns = counted(after.turns - before.turns, "turn")
-    yield f"The failure rate jumps from {before.share:.0%} to {after.share:.0%} within {turns}:"
+        yield "No rerun from an earlier point failed, so the failure is too rare to measure before the last events."
+    events = counted(after.turns - before.turns, "event")
+    yield f"The failure rate jumps from {before.share:.0%} to {after.share:.0%} within {events}:"
     within = points[before.turns : after.turns]
     telling = [point for point in within if point.turn is None or point.actions] or within
     telling = sorted(telling, key=lambda point: point.turn is not None)[:MOST_EVENTS]

@@ -50,7 +50,7 @@ class EachFault(Comparison):
         self._spec = edited(scenario, (*settings, NO_FAULT.setting)).spec
         if not any(parts_of(self._spec)):
             systems = "broker (Kafka), raft (etcd), ring (Cassandra) or keeper (ZooKeeper)"
-            raise BadInput(f"--each-fault needs a service of the kind {systems}, and {scenario.name} has none")
+            raise BadInput(f"--each-fault requires a {systems} service, and {scenario.name} has none")
         if not is_simulated(self._spec):
             raise BadInput('--each-fault measures only simulated clients; for programs, use "playground test"')
         faults = [NO_FAULT, *single_faults(self._spec)]
@@ -138,7 +138,12 @@ class EachFault(Comparison):
             "cure": self._cure and self._cure.facts(),
             "watch": report.watch,
         }
-        notes = [*map(str, report.assumptions()), *report.notes(), f"To watch a run: {report.watch}", *self._assumed()]
+        notes = [
+            *map(str, report.assumptions()),
+            *report.notes(),
+            f"To watch the worst run: {report.watch}",
+            *self._assumed(),
+        ]
         headline = f"{opening} {survey.answer()}."
         findings = self._findings(headline, survey, table.verbose)
         lines = [*findings, *self._advice(report, table.verbose)]
@@ -154,7 +159,7 @@ class EachFault(Comparison):
         legend = [
             f"Each fault was injected in a separate run, for {lasting(fault_duration(self._spec))}.",
             "Faults with similar effects share a row. A range covers all faults in its row.",
-            '"Stay down" means unavailable for as long as the fault lasts.',
+            '"Remain unavailable" means for as long as the fault lasts.',
             '"Lost writes" counts acknowledged writes that were lost; "-" means not measured.',
         ]
         assumptions = [f"{warning.text}." for warning in report.assumptions()]

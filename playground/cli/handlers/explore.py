@@ -159,4 +159,4 @@ def _save(search: Search, output: Output, planting: str) -> None:
     else:
         output.write(save(search.recording, origin_of(search.recording)))
         planting = ""  # A recording plants its bug itself.
-    tell(f"To see it in a cluster: playground open {as_argument(output.path)}{planting}")
+    tell(f"To open the counterexample on the dashboard: playground open {as_argument(output.path)}{planting}")

@@ -95,7 +95,7 @@ class OpenRun(NamedTuple):
                 if self.stored is not None and isinstance(error, NothingFails) and not self.plant:
                     raise with_advice(error, self.stored) from None
                 raise
-            tell(f"playground: in today's run, which is not the saved one: {error}")
+            tell(f"playground: in the current run, which differs from the saved one: {error}")
             raise click.exceptions.Exit(ANOTHER_RUN) from None
 
 

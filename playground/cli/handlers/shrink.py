@@ -79,7 +79,7 @@ def _shrink(shrinker: Shrinker, used: Callable[[], float], show: Callable[[str],
         if gain:
             show(visible(f"  {gain + ':':<24} {shrinker.summary}"))
         if used() > LAST:
-            show("stopped early; this is the best so far")
+            show("Stopped early. The result is the smallest failing run found so far.")
             break
     return [shrinker.fails_under(seed) for seed in OTHER_SEEDS if used() < 1]
 
@@ -130,12 +130,18 @@ def shrink_run(
                 raise
             return code
         handler.recording = lambda: shrinker.best
-        tell(f"The check `{shrinker.violation.name}` fails with {shrinker.summary}")
+        tell(f"Shrinking a run that fails the check `{shrinker.violation.name}` ({shrinker.summary}).")
         with interrupts_noted() as interrupted:
             tried = _shrink(shrinker, lambda: 1 if interrupted() else (time.monotonic() - began) / seconds, tell)
-            others = f"and under {sum(tried)} of {counted(len(tried), 'other')}" if tried else "and no other was tried"
-            _write(shrinker, f"It fails under its own seed, {others}.", output, plant)
+            _write(shrinker, _describe_seeds(tried), output, plant)
             return 130 if interrupted() else 0
+
+
+def _describe_seeds(tried: list[bool]) -> str:
+    """Report how reliably the result fails. `tried` has whether it failed with each other seed."""
+    if not tried:
+        return "The shrunk scenario fails with its own seed. No other seeds were tried."
+    return f"The shrunk scenario fails with its own seed and with {sum(tried)} of {counted(len(tried), 'other seed')}."
 
 
 def _shrink_script(run: Recording | Scenario, end: float, output: Output | None) -> int | None:
@@ -146,8 +152,17 @@ def _shrink_script(run: Recording | Scenario, end: float, output: Output | None)
     if not header or (failing := first_failed_line(run)) is None:
         return None
     with interrupts_noted() as interrupted:
-        lines = fewest_lines(run, failing, lambda: interrupted() or time.monotonic() > end)
-        tell(f"Line {failing} still fails with {len(lines)} of the {counted(len(run.lines), 'step')}.")
+
+        def must_stop() -> bool:
+            return interrupted() or time.monotonic() > end
+
+        lines = fewest_lines(run, failing, must_stop)
+        if removed := len(run.lines) - len(lines):
+            tell(f"Removed {removed} of {counted(len(run.lines), 'step')}. The step from line {failing} still fails.")
+        elif must_stop():
+            tell(f"Stopped before any step was removed. The step in line {failing} fails.")
+        else:
+            tell(f"No step could be removed without losing the failure in line {failing}.")
         text = header + "".join(f"{write_step(line.step)}\n" for line in lines)
         if output is None:
             say_file(text.rstrip())
@@ -159,10 +174,10 @@ def _shrink_script(run: Recording | Scenario, end: float, output: Output | None)
 def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | None) -> None:
     check = shrinker.violation
     planting = f" --plant {plant}" if plant else ""
-    paragraphs = (str(check.violations[0]), seeds + (f" It needs{planting}." if plant else ""))
+    paragraphs = (str(check.violations[0]), seeds + (f" It requires{planting}." if plant else ""))
     story = "".join(f"{textwrap.fill(paragraph, 116, break_on_hyphens=False)}\n" for paragraph in paragraphs)
-    what = "ends in an exception" if check.name == EXCEPTION else f"breaks {check.name}"
-    text = tidied(as_scenario(shrinker.best, f"A small run that {what}", shrinker.settle, story))
+    what = "ends in an exception" if check.name == EXCEPTION else f"fails the check {check.name}"
+    text = tidied(as_scenario(shrinker.best, f"A shrunk run that {what}", shrinker.settle, story))
     if lines := _expectations(shrinker):
         text += lines if "\n[expect]\n" in text else f"\n[expect]\n{lines}"  # It is the last table.
     if output is None:
@@ -176,7 +191,7 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
         node = node_of(spec)
         # The screen cannot be opened with a user's class, and a scenario may not run one by itself.
         command = f"why {file} {check.name} --node {as_argument(node)}" if node else f"open {file} --check {check.name}"
-        tell(f"To see why: playground {command}{planting}")
+        tell(f"To investigate the failure: playground {command}{planting}")
 
 
 def _expectations(shrinker: Shrinker) -> str:
@@ -184,7 +199,7 @@ def _expectations(shrinker: Shrinker) -> str:
     kept = shrinker.may_fail
     has_requests = bool(REQUESTS.of(shrinker.best))
     names = [*dict.fromkeys((*kept, *([STEPS] if has_requests else [])))]
-    remark = "  # Once the bug is gone, other requests may be refused." if has_requests else ""
+    remark = "  # After the bug is fixed, other requests may be rejected." if has_requests else ""
     because = tomli_w.dumps({"because": shrinker.expect.because}) if kept and shrinker.expect.because else ""
     return f"may_fail = {json.dumps(names)}{remark}\n{because}" if names else ""
 

@@ -36,10 +36,11 @@ from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.history import show_command, totals_text
 from playground.search.sweeps.outcomes import Outcomes
 from playground.search.sweeps.progress import SweepProgress
-from playground.search.sweeps.store import Store, Summary, open_store, usual_path
+from playground.search.sweeps.store import BROKEN_OFF, Store, Summary, open_store, usual_path
 from playground.search.sweeps.sweep import Sweep
 from playground.search.sweeps.unmeasured import without_unused_meters
 from playground.session.own_code import SECRET, NodeOptions, node_options
+from playground.session.production import product_names
 
 USUAL_SEEDS = 100
 MOST_ANNOTATIONS = 10
@@ -59,6 +60,7 @@ class Options(NamedTuple):
     time: str | None
     known: tuple[str, ...] = ()
     settings: tuple[str, ...] = ()
+    verbose: bool = False
 
     @property
     def is_default(self) -> bool:
@@ -134,15 +136,15 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
             try:
                 state = follower.follow(sweep, workers, options.until_failure)
             except BadInput as error:
-                state = "broken off"
+                state = BROKEN_OFF
                 trouble = error
             summary = store.end(state, follower.outcomes)
         if failing is None:  # The story has told that run, whose single messages no total of faults describes.
-            files.speak(totals_text(summary))
+            files.speak(totals_text(summary if options.verbose else _abridged(summary, follower.outcomes)))
         if store.path is not None:
-            files.speak(f"see the stored results: {show_command(summary, store.path)}")
+            files.speak(f"To see the stored results: {show_command(summary, store.path)}")
         if follower.first_failure is not None and failing is None:
-            files.speak(f"next: {follower.first_failure.repeat}")
+            files.speak(f"To reproduce the first failure: {follower.first_failure.repeat}")
         files.write(store, summary, scenarios)
     if trouble is not None:
         raise trouble
@@ -160,7 +162,7 @@ def _prepared(
     for place, scenario in enumerate(scenarios):
         refuse_unknown_checks(scenario)
         if scenario.source and scenario.source.alternatives:
-            speak(f"sweeping only one configuration: {scenario.title} (use --set to choose another)")
+            speak(f"Sweeping only one configuration: {scenario.title} (use --set to choose another)")
             scenarios[place] = edited(scenario, first_design(scenario.source.alternatives))
     return experiments, scenarios
 
@@ -245,6 +247,15 @@ def _exit_code(summary: Summary, outcomes: Iterable[Outcomes]) -> int:
     return decide(verdicts if summary.totals else ["unknown"]).exit_code
 
 
+def _abridged(summary: Summary, outcomes: dict[str, Outcomes]) -> Summary:
+    """Return the summary with brief notes. The database keeps the full ones, for `playground history show`."""
+    totals = []
+    for total in summary.totals:
+        notes = "\n".join(outcomes[total.scenario].lines(is_brief=True))
+        totals.append(total._replace(notes=tuple(notes.splitlines())))
+    return summary._replace(totals=tuple(totals))
+
+
 class Follower:
     """Stores results as they come, and prints those that fail."""
 
@@ -260,7 +271,7 @@ class Follower:
         self._store = store
         self._progress = progress
         self._speak = speak
-        self.outcomes = {scenario.typed: Outcomes(known) for scenario in scenarios}
+        self.outcomes = {scenario.typed: Outcomes(known, product_names(scenario.spec)) for scenario in scenarios}
         self._printed = 0
         self.first_failure: SeedResult | None = None
 

@@ -104,7 +104,7 @@ def _compare(one: Recording | Scenario, other: Recording | Scenario, asked: _Ask
     theirs, b = recorded_and_measured(other)
     found = divergence(ours, theirs)
     if not asked.prints_json:  # The other seeds take a while, so this comes first.
-        _say_where(found, f"The runs of seed {one.seed}" if pairs > 1 else "The runs")
+        _say_where(found, f"The runs with seed {one.seed}" if pairs > 1 else "The runs")
     of_a, of_b = _under_seeds(one, other, pairs, asked.jobs) if pairs > 1 else ([a], [b])
     heading = f"B: {heading_of(asked.settings)}" if asked.settings else "B"
     # Two single runs mostly differ in who wins which election, so their number is the first thing that one asks.
@@ -115,7 +115,7 @@ def _compare(one: Recording | Scenario, other: Recording | Scenario, asked: _Ask
     else:
         say("\n  ".join(("", *table.lines(width_of_tables()))))
         if asked.settings and pairs == 1:
-            say(f"  This is seed {one.seed} only; the differences may be chance.")
+            say(f"  Only seed {one.seed} was compared, so the differences may be noise.")
         for line in table.lane_lines(width_of_tables()):
             say(f"  {line}".rstrip())
     return int(found is not None)
@@ -125,7 +125,7 @@ def _say_where(found: Divergence | None, runs: str) -> None:
     if found is None:
         say(f"{runs} are identical.")
     else:
-        say(f"{runs} diverge at {found.at / 1e6:.3f} s, after {counted(found.turns, 'equal turn')}:")
+        say(f"{runs} diverge at {found.at / 1e6:.3f} s, after {counted(found.turns, 'identical event')}:")
         say(f"  A  {found.one}\n  B  {found.other}")
 
 

@@ -183,13 +183,13 @@ def _silence(
     for since, until, state in graph.bands(peer, point.service):
         if state in (DOWN, PAUSED) and since <= point.at and until > last.at and not is_late:
             fault = stopped_by(graph, peer, since, state, point.service)
-            text = f"{peer} sent {f'no further {kind}' if kind else 'nothing more'}: it was {state}"
+            text = f"{peer} sent no further {kind or 'messages'} because it was {state}"
             is_stopped = fault is not None and any(type(action) is faults.StopService for action in fault.faults)
             be = "is" if until >= point.at else "was"
             how = f"where {point.service} {be} stopped" if is_stopped else f"which {be} {state}"
-            said = f"{point.node} receives nothing more from {peer}, {how}."
+            said = f"{point.node} stops receiving messages from {peer}, {how}."
             if fault is None:  # It is older than the graph, so the line's time is not when the silence began.
-                said = f"{point.node} still receives nothing from {peer}, where {point.service} {be} {state}."
+                said = f"{point.node} still receives no messages from {peer}, where {point.service} {be} {state}."
             found.append(MissingMessages(text, fault or last, fault, said=said, nodes=(point.node, peer)))
             break
     going = [flight for flight in missing if (flight.sender.node, flight.target) == (point.node, peer)]
@@ -210,7 +210,7 @@ def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[MissingMess
     for flight in flights:
         groups.setdefault(flight.loss if flight.lost_at <= now else "", []).append(flight)
     for loss, group in groups.items():
-        fate = f"lost ({loss})" if loss else "still under way"
+        fate = f"lost ({loss})" if loss else "still in flight"
         first = group[0]
         numbers = " ".join(f"#{flight.number}" for flight in group[:3]) + (
             f" and {len(group) - 3} more" if len(group) > 3 else ""
@@ -218,7 +218,7 @@ def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[MissingMess
         kinds = ", ".join(dict.fromkeys(flight.kind for flight in group))
         fault = lost_by(graph, first) if loss else delayed_by(graph, first, now)
         text = f"{kinds} {numbers} from {first.sender.node} to {first.target}: {fate}"
-        ending = f"lost: {first.loss}" if loss else "held up"
+        ending = f"lost: {first.loss}" if loss else "delayed"
         # The line has the time of the first message, at which a count of all would be false.
         noun, verb = ("messages", "are") if group[1:] else ("message", "is")
         said = f"{first.sender.node}'s {noun} to {first.target} ({kinds}) {verb} {ending}."

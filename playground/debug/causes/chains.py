@@ -132,11 +132,11 @@ class _ChainBuilder:
 
             fields = all_fields[:_MAX_FIELDS]
             field_names = join_with_and([str(field) for field in fields])
-            text = f"it relied on {field_names}, set by: {writer}"
+            text = f"depends on {field_names}, set by {writer}"
             reason = note_aside(self._graph, writer, text, decisive_notes(writer, about=peer), weight)
             if not reason.said and is_response and not _is_from_a_client(self._graph, writer):
                 readable_names = join_with_and([_format_field(field) for field in fields])
-                reason = reason._replace(said=f"{trigger_words(writer)}, and records {readable_names}.")
+                reason = reason._replace(said=f"{trigger_words(writer)} and updates {readable_names}.")
             self._reasons.append(reason)
 
             if writer.timer and writer.notes:
@@ -148,7 +148,7 @@ class _ChainBuilder:
         if origin is None or not origin.notes:
             return
         notes = [] if is_about_others(self._graph, timeout, origin) else decisive_notes(origin)
-        self._reasons.append(note_aside(self._graph, origin, f"that timer was set by: {origin}", notes, weight))
+        self._reasons.append(note_aside(self._graph, origin, f"that timer was set by {origin}", notes, weight))
 
         missed = [absence for absence in absences(self._graph, timeout) if absence.fault]
         for absence in missed:
@@ -249,8 +249,8 @@ def _turn_reasons(graph: Graph, point: Point, is_subject: bool) -> Iterator[Reas
 
     for receipts in evidence(point):
         flights = tuple(receipt.received for receipt in receipts if receipt.received)
-        alternative = ", or a later one" if len(flights) > 1 else ""
-        yield Reason(receipts[0], f"it also needed {flights[0]}{alternative}", aside=True, flights=flights)
+        alternative = ", or on a later one" if len(flights) > 1 else ""
+        yield Reason(receipts[0], f"also depends on {flights[0]}{alternative}", aside=True, flights=flights)
 
 
 def _begins_operation(point: Point) -> bool:
@@ -298,11 +298,11 @@ def _format_field(field: Field) -> str:
 
 def _describe_timer(timeout: Point, origin: Point, repeats: int) -> str:
     """Describe when `origin` set the timer, and how often it expired before `timeout`."""
-    text = f"it was set {duration(timeout.at - origin.at)} before"
+    text = f"the timer was set {duration(timeout.at - origin.at)} earlier"
     if origin.received:
-        text += f", on {origin.received}"
+        text += f", on receipt of {origin.received}"
     if repeats:
-        text += f", and had run out {counted(repeats, 'time')} since"
+        text += f", and had already expired {'once' if repeats == 1 else counted(repeats, 'time')}"
     return text
 
 

@@ -35,7 +35,7 @@ from nodes.faults import Fault, Kill, LinkFault, PowerLoss, Restart, StopService
 from nodes.losses import SENT_AGAIN
 from nodes.observation import Crashed, Injected, Observation, Turn, Watch
 from playground.debug.causes.roles import Roles
-from playground.debug.causes.sentences import contents_words, outcome_words, request_words
+from playground.debug.causes.sentences import completion_words, contents_words, request_words
 from playground.debug.travel.keyframes import Keyframe, Snapshot
 from playground.io.job import checkpoint
 from playground.runs.commands.no_effect import changes_nothing
@@ -110,9 +110,9 @@ class Point:
                 contents = self.received.contents if self.received else ""
                 return f"receives {what} from {source}{contents}"
             case TimerFired(name):
-                return f'timer "{name}" runs out'
+                return f'timer "{name}" expires'
             case Asked(_, command):
-                return f"is asked: {self.command or request_words(command)}"
+                return f"receives the command: {self.command or request_words(command)}"
             case Started():
                 return "starts"
             case _:
@@ -126,9 +126,9 @@ class Point:
             if type(effect) is Note:
                 found.append(effect.text)
             elif type(effect) is Invoke:
-                found.append(f"begins {request_words(effect.command)}")
+                found.append(f"starts {request_words(effect.command)}")
             elif type(effect) is Answer:
-                found.append(f"the request ends: {outcome_words(effect.result)}")
+                found.append(f"the request {completion_words(effect.result)}")
         return found
 
     def __str__(self) -> str:
@@ -184,9 +184,9 @@ class Flight:
         return words and f" ({words})"
 
     def __str__(self) -> str:
-        fate = f", lost: {self.loss}" if self.loss else "" if self.receiver else ", under way"
+        fate = f", lost: {self.loss}" if self.loss else "" if self.receiver else ", in flight"
         if self.setbacks and not self.loss:
-            fate += f", held up by {counted(len(self.setbacks), 'lost packet')}"
+            fate += f", delayed by {counted(len(self.setbacks), 'lost packet')}"
         return f"{self.kind} #{self.number} from {self.sender.node} to {self.target}{self.contents}{fate}"
 
 

@@ -33,5 +33,5 @@ def _latest(graph: Graph, turns: list[Point], wanted: EarlierNote, later: Words)
         for note in turn.notes:
             if note.words is not None and wanted.fits(note.words, later):
                 clause = note_clause(turn.system, turn.node, note)
-                return note_aside(graph, turn, f"it waited for: {clause}", [note], Weight.RELIED_ON)
+                return note_aside(graph, turn, f"waited for this event: {clause}", [note], Weight.RELIED_ON)
     return None

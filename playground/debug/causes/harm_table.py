@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from string import ascii_uppercase
 from textwrap import shorten, wrap
 
@@ -27,7 +27,7 @@ from playground.runs.reports.layout import wrapped
 from playground.status.words import lasting
 
 LETTERS = ascii_uppercase[:MOST_GROUPS]
-LABELS = {UNSERVED: "failed or waiting", SLOW: "slow requests", "unread_for": "consumer lag"}
+LABELS = {UNSERVED: "failed or pending", SLOW: "slow requests", "unread_for": "consumer lag"}
 SHARED = "shared"
 NO_FAULT = "no fault"
 UNCLEAR = "unclear"
@@ -38,7 +38,7 @@ def fault_lines(groups: Sequence[Group], end: int, width: int) -> Iterator[str]:
     """The faults of a run that ends at `end` (us), with the letters that stand for them in the table."""
     count = sum(map(len, groups))
     if count > len(groups):
-        yield f"Its {count:,} faults are more than {MOST_GROUPS}, so they are left out in groups."
+        yield f"The run has {count:,} faults (more than {MOST_GROUPS}), so they are removed in groups."
     digits = len(instant(groups[-1][0].since))
     for letter, group in zip(LETTERS, groups, strict=False):
         first = group[0]
@@ -56,9 +56,19 @@ def fault_lines(groups: Sequence[Group], end: int, width: int) -> Iterator[str]:
 
 
 class HarmTable:
-    """`others` has a run without each of the `groups`, and then perhaps one without any fault."""
+    """`others` has a run without each of the `groups`, and then perhaps one without any fault.
 
-    def __init__(self, groups: Sequence[Group], actual: Trial, others: Sequence[Trial]) -> None:
+    `products` has the real system that a service imitates, which is shown in place of its name.
+    """
+
+    def __init__(
+        self,
+        groups: Sequence[Group],
+        actual: Trial,
+        others: Sequence[Trial],
+        products: Mapping[str, str] | None = None,
+    ) -> None:
+        self._products = products or {}
         self._groups = groups
         self._actual = actual
         self._others = others
@@ -79,16 +89,19 @@ class HarmTable:
             yield from wrapped(sentence, width)
 
     def _grid(self) -> list[tuple[str, ...]]:
-        grid = [("", "", "with all", *("without" for _ in self._names)), ("", "needs", "faults", *self._names)]
-        width = max(len(harm.service) for harm in self._harms)
+        grid = [("", "", "with all", *("without" for _ in self._names)), ("", "caused by", "faults", *self._names)]
+        width = max(len(self._name_of(harm.service)) for harm in self._harms)
         last = ""
         for harm in self._harms:
             is_first = harm.service != last
-            label = f"{harm.service if is_first else '':<{width}}  {_label(harm, is_first)}"
+            label = f"{self._name_of(harm.service) if is_first else '':<{width}}  {_label(harm, is_first)}"
             cells = (written(harm.figure, *amount) for amount in (harm.actual, *harm.others))
             grid.append((label, self._needs(harm), *cells))
             last = harm.service
         return grid
+
+    def _name_of(self, service: str) -> str:
+        return self._products.get(service, service)
 
     def _of_single(self, places: Sequence[int]) -> list[int]:
         return [place for place in places if place < len(self._groups)]
@@ -124,45 +137,49 @@ class HarmTable:
     def _conclusions(self) -> Iterator[str]:
         """The outages and the lost data that no one fault explains."""
         if not any(harm.actual.value for harm in self._harms):
-            yield "The run had no outage, no failed or slow request, and no lost data."
+            yield "The run had no outages, no failed or slow requests, and no data loss."
         for harm in (harm for harm in self._harms if harm.since is not None or harm.figure in LOST_DATA):
-            what = "the loss of data" if harm.since is None else f"the outage from {instant(harm.since)}"
+            service = self._name_of(harm.service)
+            what = "data loss" if harm.since is None else f"outage at {instant(harm.since)}"
             gone, _ = self._needed(harm)
             if len(gone) > 1:
-                yield f"{harm.service}: {what} needs {join_with_and([LETTERS[place] for place in gone])} together."
+                letters = join_with_and([LETTERS[place] for place in gone])
+                yield f"The {what} in {service} was caused by the combination of {letters}."
             elif self._needs_no_single_fault(harm):
-                yield f"{harm.service}: no single {self._noun} explains {what}."
+                yield f"No single {self._noun} explains the {what} in {service}."
 
     def _surprises(self) -> Iterator[str]:
         for name, trial in zip(self._names, self._others, strict=True):
             if trial.impossible:
                 first, *later = trial.impossible
                 more = f" and {counted(len(later), 'later command')}" if later else ""
-                yield f'Without {name}, "{shorten(first.text, 60)}"{more} could not be carried out.'
+                yield f'Without {name}, "{shorten(first.text, 60)}"{more} could not be executed.'
             if failed := [check for check in trial.failed_checks if check not in self._actual.failed_checks]:
-                yield f"Without {name}, {join_with_and(failed)} {'fail' if failed[1:] else 'fails'}."
+                noun = "checks" if failed[1:] else "check"
+                yield f"Without {name}, the {noun} {join_with_and([f'`{check}`' for check in failed])} failed."
 
     def _legend(self) -> Iterator[str]:
         needs = [self._needed(harm) for harm in self._harms]
         if any(gone for gone, _ in needs):
-            yield f'"needs": without that {self._noun}, at least {1 - NEARLY_NONE:.0%} of the harm goes away.'
+            yield f'"caused by": removing this {self._noun} reduces the impact by at least {1 - NEARLY_NONE:.0%}.'
         if any(halved and not gone for gone, halved in needs):
-            yield f'"{PARTLY}": without that {self._noun}, more than half of the harm goes away.'
+            yield f'"{PARTLY}": removing this {self._noun} reduces the impact by more than half.'
         if self.has_unexplained_harm:
-            yield f'"{SHARED}": whichever one {self._noun} is left out, half or more of the harm stays.'
+            yield f'"{SHARED}": at least half of the impact remains after removing any one {self._noun}.'
         if any(map(self._is_unclear, self._harms)):
-            yield f'"{UNCLEAR}": so few requests come and go by chance.'
+            yield f'"{UNCLEAR}": too few requests were affected to rule out chance.'
         if any(harm.figure == OUTAGE for harm in self._harms):
-            yield '"down" includes the times when only a part of the service was down.'
-        caveat = " The other faults keep their nodes and times, so they may now hit or miss a leader."
-        yield f"One seed only; the differences may be chance.{caveat if self._groups[1:] else ''}"
+            yield "Outages include periods in which only part of the service was unavailable."
+        yield "Only one seed was run, so the differences may be noise."
+        if self._groups[1:]:
+            yield "Each rerun injects the remaining faults at the same nodes and times, even if the leader differs."
 
 
 def _label(harm: Harm, is_first: bool) -> str:
     if harm.figure != OUTAGE:
         return LABELS.get(harm.figure) or measure_of(harm.figure).label
     if harm.client:
-        return f"down for {harm.client} only"
+        return f"outage for {harm.client} only"
     if harm.since is None:
-        return "down" if is_first else "down, other times"
-    return f"down from {instant(harm.since)}"
+        return "outages" if is_first else "other outages"
+    return f"outage at {instant(harm.since)}"

@@ -145,15 +145,13 @@ def _way(graph: Graph, write: Operation, begun: Point, acknowledged: Point, answ
         yield from _after_receiving(graph, holders[server], answer)
         return
     reached = join_with_and(sorted(holders))
-    said = f"The write of {_written(write)} reaches only {reached} before {server} answers the read."
-    yield MissingMessages(f"it had reached only {reached} when {server} answered", taken[-1], said=said)
+    said = f"The write of {_written(write)} reaches only {reached} before {server} responds to the read."
+    yield MissingMessages(f"the write had reached only {reached} when {server} responded", taken[-1], said=said)
     coming = [flight for flight in passed_on if flight.target == server]
     yield from fates(graph, coming, answer.at)
     if not coming:
         sender = next((flight.sender for flight in passed_on if flight.sender.node == acknowledged.node), taken[-1])
-        yield MissingMessages(
-            f"no server sent its value to {server}; {sender.node} could have done so in this turn:", sender
-        )
+        yield MissingMessages(f"no server sent the value to {server}; {sender.node} could have sent it here:", sender)
         yield MissingMessages(str(sender), sender)
         later = (
             flight
@@ -169,17 +167,22 @@ def _after_receiving(graph: Graph, receipt: Point, answer: Point) -> Iterator[Mi
     starts = (point for point in graph.points[receipt.number : answer.number] if point.node == server and point.is_boot)
     boot = next(starts, None)
     if boot is None:
-        said = f"{server} gets the write, but will answer without it."
+        said = f"{server} receives the write, but its response to the read will not include it."
         yield MissingMessages(
-            f"{server} had received it in {receipt.received}, and answered without it", receipt, said=said
+            f"{server} had received the write in {receipt.received}, but its response did not include it",
+            receipt,
+            said=said,
         )
     else:
         yield MissingMessages(
-            f"{server} had received it in {receipt.received}", receipt, said=f"{server} gets the write."
+            f"{server} had received the write in {receipt.received}", receipt, said=f"{server} receives the write."
         )
         fault = stopped_by(graph, server, boot.at - 1, DOWN, boot.service)
         yield MissingMessages(
-            f"{server} has restarted since then", boot, fault, said=f"{server} restarts from its disk."
+            f"{server} has restarted since then",
+            boot,
+            fault,
+            said=f"{server} restarts and recovers its state from disk.",
         )
 
 

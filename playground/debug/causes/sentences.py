@@ -36,6 +36,22 @@ def outcome_words(outcome: Record) -> str:
     return brief(words, LONGEST)
 
 
+def completion_words(outcome: Record) -> str:
+    """Describe how a request ends, as a predicate such as `succeeds`, `returns 5` or `fails: no leader`."""
+    match outcome:
+        case Ok(None):
+            return "succeeds"
+        case Ok(value):
+            return f"returns {brief(format_value(value), LONGEST)}"
+        case Failed(reason):
+            return f"fails: {brief(reason, LONGEST)}"
+        case Unknown(reason):
+            return f"ends with an unknown outcome: {brief(reason, LONGEST)}"
+    if text := json_text(outcome):
+        return f"returns {brief(text, LONGEST)}"
+    return f"completes ({outcome_words(outcome)})"
+
+
 def contents_words(message: Record) -> str:
     """What a message says. Of a packet with bytes only those are shown, and not its header."""
     payloads = [format_value(value) for value in stated_fields(message).values() if isinstance(value, bytes)]

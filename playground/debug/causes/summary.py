@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Answer, Asked, Note, Received, TimerFired
 from playground.debug.causes.graph import Flight, Graph, Point
-from playground.debug.causes.sentences import outcome_words
+from playground.debug.causes.sentences import completion_words
 from playground.io.wording import join_with_and
 from playground.runs.narration.captions.commands import caption
 from playground.runs.narration.story.actions import action_lines
@@ -137,14 +137,14 @@ def note_aside(graph: Graph, point: Point, text: str, notes: Sequence[Note], wei
 
 
 def trigger_words(point: Point) -> str:
-    """`n1 gets Prepare from n2`."""
+    """Describe the event of a turn, as in `n1 receives Prepare from n2`."""
     node = point.node
     event = point.turn and point.turn.event
     if isinstance(event, Received):
         kind = f"{point.received.kind}{point.received.contents}" if point.received else type(event.message).__name__
-        return f"{node} gets {kind} from {event.source}"
+        return f"{node} receives {kind} from {event.source}"
     if isinstance(event, TimerFired):
-        return f'{node}\'s timer "{event.name}" runs out'
+        return f'{node}\'s timer "{event.name}" expires'
     if isinstance(event, Asked):
         return caption(parse(point.command)).removesuffix(".") if point.command else f"{node} {point.trigger}"
     return f"{node} starts"
@@ -154,7 +154,7 @@ def passing_words(point: Point) -> str:
     """A turn by its event and its messages, or by the answer that it gives."""
     effects = point.turn.effects if point.turn else ()
     if answer := next((effect for effect in effects if type(effect) is Answer), None):
-        return f"{point.node}'s request ends: {outcome_words(answer.result)}."
+        return f"{point.node}'s request {completion_words(answer.result)}."
     targets: dict[str, dict[str, None]] = {}
     for flight in point.sent:
         if flight.target != point.node:

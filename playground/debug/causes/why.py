@@ -175,7 +175,7 @@ def of_event(graph: Graph, at: int, nodes: tuple[str, ...], service: str = "") -
     point = _find_event(graph, at, nodes, service)
     if point is None:
         subject = ", ".join(nodes) or "the cluster"
-        return Explanation(graph, f"No turn of {subject} was found", [])
+        return Explanation(graph, f"No activity was found for {subject}", [])
 
     reasons = chain(graph, point)
     is_earlier_idle_turn = point.at < at and point.turn and not point.actions
@@ -226,8 +226,8 @@ def of_line(graph: Graph, line: LogLine) -> Explanation:
 
     faults = [fault_reason(graph, fault) for fault in reversed(graph.faults) if fault.at == line.at]
     if faults:
-        return Explanation(graph, "The faults and repairs of that moment:", faults)
-    return nearest._replace(heading=f"The nearest turn, which need not be the cause: {nearest.heading}")
+        return Explanation(graph, "Faults and repairs at that time:", faults)
+    return nearest._replace(heading=f"The nearest event, which may not be the cause: {nearest.heading}")
 
 
 def _find_lost_message(graph: Graph, line: LogLine, senders: tuple[str, ...]) -> Flight | None:
@@ -364,17 +364,18 @@ def _explain_last_change(graph: Graph, subject: str, probe: Probe, since: int) -
     value = probe(graph.session)
     subject = ROLE.sub(r"\1's role in \2", subject)
     if latest_values and value != latest_values[-1]:
-        return Explanation(graph, f"{subject} is {_format_briefly(value)}: time has changed it since the last turn", [])
+        heading = f"{subject} is {_format_briefly(value)} because time has passed since the last event"
+        return Explanation(graph, heading, [])
     if change is None and value is None:
         return Explanation(graph, f"No value of {subject} was found in this run", [])
     if change is None:
-        heading = f"{subject} is {_format_briefly(value)}, as it has been from the start{_help_suffix(subject)}"
+        heading = f"{subject} is {_format_briefly(value)} and has not changed since the start{_help_suffix(subject)}"
         return Explanation(graph, heading, [])
 
     previous_value = latest_values[0]
     heading = _describe_change(subject, previous_value, value, f"{change.at / 1e6:.6f} s")
     if value and TIMED.search(subject):
-        heading += ", or just before: time alone can change it, so this turn need not be the cause"
+        heading += " or just before; it also depends on elapsed time, so this event may not be the cause"
     return Explanation(graph, heading, chain(graph, change))
 
 

@@ -15,7 +15,7 @@ import msgspec
 
 from algorithms.machine import Answer, Asked, Invoke, Note, Received, Record, Send, SetTimer, TimerFired, type_name
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
-from playground.debug.causes.sentences import outcome_words, request_words
+from playground.debug.causes.sentences import completion_words, request_words
 from playground.debug.travel.keyframes import Keyframe
 from playground.io.amounts import duration
 from playground.io.escaping import brief
@@ -120,9 +120,9 @@ def _turn_words(turn: Turn, instead: Observation | None, system: str) -> str:
             theirs = other.event.message if other and type(other.event) is Received else None
             event = f"receives {type_name(message)} from {source}{_differing(message, theirs)}"
         case TimerFired(name):
-            event = f'times out ("{name}")'
+            event = f'handles the timer "{name}"'
         case Asked(_, command):
-            event = f"is asked: {request_words(command)}"
+            event = f"receives the command: {request_words(command)}"
         case _:
             event = "starts"
     others = other.effects if other else ()
@@ -146,9 +146,9 @@ def _effect_words(effect: Record, instead: Record | None) -> str:
             theirs = instead.message if type(instead) is Send else None
             return f"sends {type_name(message)} to {target}{_differing(message, theirs)}"
         case Invoke(_, command):
-            return f"begins {request_words(command)}"
+            return f"starts {request_words(command)}"
         case Answer(_, result):
-            return f"the request ends: {outcome_words(result)}"
+            return f"the request {completion_words(result)}"
         case SetTimer(name, shortest, longest):
             return f'sets the timer "{name}" to {" to ".join(dict.fromkeys(map(duration, (shortest, longest))))}'
     verb, _, noun = spaced(type(effect).__name__).partition(" ")

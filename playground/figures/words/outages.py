@@ -130,7 +130,7 @@ def _subject(period: Period, noun: str) -> str:
         return f"{shards} {'is' if len(period.shards) == 1 else 'are'} {still}unavailable"
     if period.shard_count > 1:
         return f"all {counted(period.shard_count, noun)} are {still}unavailable"
-    return f"{still}down"
+    return f"{still}unavailable"
 
 
 def _time(period: Period, with_start: bool) -> str:

@@ -23,6 +23,7 @@ from playground.search.each_fault.table import (
     worst_of,
 )
 from playground.search.sweeps.batch import SeedResult
+from playground.session.production import product_names
 from playground.session.spec import Spec
 from playground.status.unavailability import MissingResource, Work
 from playground.status.words import lasting
@@ -55,6 +56,10 @@ class Survey:
     def worst(self) -> Effect:
         return max(self.effects, key=lambda effect: (effect.gravity, effect.fault.kind == KILL))
 
+    def name_of(self, service: str) -> str:
+        """Return the real system that a service imitates in `production`, or else the service's own name."""
+        return product_names(self.spec).get(service, service)
+
     def answer(self) -> str:
         """The gravest findings, as a sentence without its capital and its full stop."""
         if self.harmful:
@@ -62,9 +67,9 @@ class Survey:
         if self.undecided:
             worst = worst_of(self.undecided)
             when = self._when([effect.fault for effect in self.undecided if effect.service == worst.service])
-            return f"{worst.service} has not recovered after {lasting(worst.duration)} {when}"
+            return f"{self.name_of(worst.service)} has not recovered after {lasting(worst.duration)} {when}"
         if self.failed:
-            return f"nothing stays down, but {self.failure()}"
+            return f"nothing remains unavailable, but {self.failure()}"
         domain = "server or zone" if any(fault.is_zone for fault in self.tried) else "server"
         longest = max((effect.outage for effect in self.effects if not effect.strands_clients), default=0)
         outage = f", with outages of up to {lasting(longest)}" if longest else ""
@@ -77,7 +82,7 @@ class Survey:
         for own in grouped(
             (effect for effect in self.effects if any(lasting_troubles([effect]))), lambda effect: effect.service
         ):
-            place = f" in {own[0].service}" if self.has_several else ""
+            place = f" in {self.name_of(own[0].service)}" if self.has_several else ""
             kinds = either(list(dict.fromkeys(NOUNS[effect.fault.kind] for effect in own)))
             clauses.append(f"{join_with_and(list(lasting_troubles(own)))}{place} during {kinds}")
         if any(effect.figures.stale_reads for effect in self.effects):
@@ -109,7 +114,7 @@ class Survey:
             yield from self._clauses("acknowledged writes", "are lost", losing)
         for work in Work:
             if stopping := [effect for effect in self.harmful if work in effect.stopped]:
-                subject = "a group's commits" if work is Work.COMMITS else str(work)
+                subject = "offset commits" if work is Work.COMMITS else str(work)
                 if work is Work.WRITES and all(Work.READS in effect.stopped for effect in stopping):
                     subject = "reads and writes"
                 yield from self._clauses(subject, "stop", stopping)
@@ -126,7 +131,8 @@ class Survey:
         """One for the services that suffer under the same faults."""
         services: dict[str, list[str]] = {}
         for own in grouped(effects, lambda effect: effect.service):
-            services.setdefault(self._when([effect.fault for effect in own]), []).append(own[0].service)
+            when = self._when([effect.fault for effect in own])
+            services.setdefault(when, []).append(self.name_of(own[0].service))
         for when, names in services.items():
             yield (
                 f"{subject} {verb} in {join_with_and(names)} {when}" if self.has_several else f"{subject} {verb} {when}"
@@ -159,5 +165,5 @@ def with_same_targets(faults: Collection[SingleFault]) -> list[list[SingleFault]
 def what_fails(run: SeedResult) -> str:
     """The first check that has not passed, as a clause."""
     check = run.checks.split()[0]
-    subject = "a line of the script" if check == STEPS else f"the check {check}"
+    subject = "a line of the script" if check == STEPS else f"the check `{check}`"
     return f"{subject} {'is undecided' if run.details.is_undecided else 'fails'}"

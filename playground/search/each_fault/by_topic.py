@@ -15,7 +15,7 @@ def topic_sentences(effects: Sequence[Effect]) -> Iterator[str]:
     """Yield a sentence for each topic of a service that has several."""
     for service, name in dict.fromkeys((effect.service, name) for effect in effects for name in effect.figures.topics):
         own = [effect for effect in effects if effect.service == service and name in effect.figures.topics]
-        yield visible(f"Topic {name} {_outcome(name, own)}.")
+        yield visible(f"The topic `{name}` {_outcome(name, own)}.")
 
 
 def _outcome(name: str, effects: Sequence[Effect]) -> str:
@@ -24,18 +24,18 @@ def _outcome(name: str, effects: Sequence[Effect]) -> str:
     losing = {effect.fault for effect in effects if effect.figures.topics[name].lost_writes}
     clauses = []
     if down:
-        clauses.append(f"stays down in {len(down):,} of {tried:,} faults")
+        clauses.append(f"remains unavailable under {len(down):,} of {tried:,} faults")
     if losing:
-        clauses.append(f"loses writes in {len(losing):,} of {tried:,} faults")
+        clauses.append(f"loses writes under {len(losing):,} of {tried:,} faults")
     if clauses:
         return " and ".join(clauses)
 
     if any(effect.lost and effect.figures.topics[name].lost_writes is None for effect in effects):
-        return "never stays down, but some lost writes could not be traced to a topic"
+        return "never remains unavailable, but some lost writes could not be traced to a topic"
     if any(effect.is_undecided or effect.strands_clients for effect in effects):
-        return "keeps the servers that it needs, but some clients had not recovered when a run ended"
+        return "always has the required servers, but some clients had not recovered when a run ended"
     longest = max(effect.figures.topics[name].longest_outage for effect in effects)
-    return f"survives every fault, with {f'outages of up to {lasting(longest)}' if longest else 'no outage'}"
+    return f"survives every fault, with {f'outages of up to {lasting(longest)}' if longest else 'no outages'}"
 
 
 def _stays_down(topic: TopicFigures, effect: Effect) -> bool:

@@ -145,7 +145,7 @@ class Effect(NamedTuple):
             yield f"{self.service}: {counted(self.lost, 'acknowledged write')} lost"
         for unavailability in self.unavailabilities:
             work = what_stopped(unavailability, self.figures.shard_noun)
-            yield f"{self.service}: {work} stay down: {visible(unavailability.cause)}"
+            yield f"{self.service}: {work} remain unavailable: {visible(unavailability.cause)}"
         if self.is_undecided:
             yield f"{self.service}: not recovered yet, although all required servers are available"
 

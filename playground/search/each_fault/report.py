@@ -62,8 +62,9 @@ class TriedCure(NamedTuple):
         )
         if not self.survey.survives:
             return f"No mitigation was found. In a rerun with {changes}, {self.survey.answer()}."
-        outages = ", ".join(self._outages()) if with_outages else ""
-        survives = f"In a rerun with {changes}, the cluster survives{outages and ': '}{outages}."
+        outages = list(self._outages()) if with_outages else []
+        impact = f", with {join_with_and(outages)}" if outages else ""
+        survives = f"In a rerun with {changes}, the cluster survives every fault{impact}."
         harm = self.survey.failure() if self.survey.failed else self.survey.reservations()
         still = f"However, {harm}." if harm else ""
         return " ".join(filter(None, (survives, still, self.remark)))
@@ -71,9 +72,11 @@ class TriedCure(NamedTuple):
     def _outages(self) -> Iterator[str]:
         measured = (effect for effect in self.survey.effects if effect.figures.requests and not effect.strands_clients)
         kinds = grouped(grouped(measured, lambda effect: effect.fault.kind), outages_in_words)
-        for place, alike in enumerate(kinds):
+        has_named_outage = False
+        for alike in kinds:
             time = outages_in_words(alike[0])
-            outage = f"an outage of {time}" if time and not place else time or "no outage"
+            outage = f"an outage of {time}" if time and not has_named_outage else time or "no outage"
+            has_named_outage = has_named_outage or bool(time)
             yield f"{outage} for {either([NOUNS[own[0].fault.kind] for own in alike])}" if kinds[1:] else outage
 
     def facts(self) -> dict[str, Any]:
@@ -105,7 +108,7 @@ class FaultReport:
         if self._detail is Detail.BRIEF and len(grave) > MOST_ROWS + 1:
             return [
                 *grave[:MOST_ROWS],
-                FaultRow("", "...", f"{len(grave) - MOST_ROWS} more rows that did not pass", ""),
+                FaultRow("", "...", f"{len(grave) - MOST_ROWS} more failing rows", ""),
             ]
         if self._detail is Detail.BRIEF and grave and harmless:
             return [*grave, *failures, row_of(harmless, "any other fault")]
@@ -119,7 +122,8 @@ class FaultReport:
         if self._detail is Detail.BRIEF:
             effect += "; -v shows more"
         headings = FaultRow("", f"fault (for {lasting(fault_duration(survey.spec))})", effect, "lost writes")
-        return [row if survey.has_several else row[1:] for row in (headings, *self.rows)]
+        rows = [row._replace(service=survey.name_of(row.service)) for row in (headings, *self.rows)]
+        return [row if survey.has_several else row[1:] for row in rows]
 
     def findings(self, width: int) -> Iterator[str]:
         """The table and its causes within this width."""
@@ -132,7 +136,7 @@ class FaultReport:
         """The other notes within this width, and then the command, which is never broken."""
         for sentence in self._remarks():
             yield from wrapped(sentence, width)
-        yield f"To watch a run: {self.watch}"
+        yield f"To watch the worst run: {self.watch}"
 
     def assumptions(self) -> list[StepWarning]:
         """What any run has assumed. The notes explain an isolation themselves."""
@@ -219,7 +223,7 @@ class FaultReport:
         harmful = sorted(survey.harmful, key=lambda effect: (effect.fault != NO_FAULT, effect.fault.kind != KILL))
         for own in grouped(harmful, lambda effect: effect.service):
             service = own[0].service
-            place = f" in {service}" if survey.has_several else ""
+            place = f" in {survey.name_of(service)}" if survey.has_several else ""
             findings = (finding for effect in own for finding in effect.run.by_design if finding.service == service)
             if loss := next((finding for finding in findings if LOST in finding.harm), None):
                 yield f"Lost writes{place}: {loss.explanation}."
@@ -231,15 +235,15 @@ class FaultReport:
                 if unavailability.work is work
             )
             for alike in grouped(unavailabilities, _root):
-                yield f"{_subject(alike)}{place}: {alike[0].cause}."
+                yield f"{_subject(alike)}{place} are unavailable: {alike[0].cause}."
         if not harmful and not survey.failed:
             worst = survey.worst
             fault = faults_in_words([worst.fault], survey.tried)
             outages = worst.run.outages_of(worst.service)
-            for sentence in islice(of_requests(worst.service, worst.figures, outages), 1):
-                yield f"{fault}, {sentence}"
+            for sentence in islice(of_requests(survey.name_of(worst.service), worst.figures, outages), 1):
+                yield f"Worst case ({fault}) for {sentence}"
             if worst.strands_consumers and (unread := worst.figures.unread):
-                yield of_unread(worst.service, unread, worst.figures)
+                yield of_unread(survey.name_of(worst.service), unread, worst.figures)
 
     @property
     def watch(self) -> str:

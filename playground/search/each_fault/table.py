@@ -124,7 +124,8 @@ def _told(effects: Sequence[Effect]) -> str:
     first = effects[0]
     if first.stopped:
         gravest, *others = (work for work in first.stopped if all(work in effect.stopped for effect in effects))
-        return f"{_stopped(gravest, effects)} stay down" + (f", and so do {join_with_and(others)}" if others else "")
+        text = f"{_stopped(gravest, effects)} remain unavailable"
+        return f"{text}, as do {join_with_and(others)}" if others else text
     if first.is_undecided:
         return f"not recovered after {lasting(first.duration)}"
     return "; ".join(_passing_troubles(effects))
@@ -151,10 +152,10 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
     """What clients go through while the servers can serve."""
     figures = [effect.figures for effect in effects]
     if not any(metrics.requests for metrics in figures):
-        yield "nothing stays down"
+        yield "nothing remains unavailable"
         return
     if recovered := [effect for effect in effects if not effect.strands_clients]:
-        yield f"down for {time}" if (time := outages_in_words(recovered)) else "no outage"
+        yield f"unavailable for {time}" if (time := outages_in_words(recovered)) else "no outage"
     yield from lasting_troubles(effects)
     if any(failed := [effect.figures.failed for effect in effects if not effect.fault.is_silent]):
         yield f"{_range(failed)} {'request fails' if {*failed} == {1} else 'requests fail'}"
@@ -168,7 +169,7 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
 def _consumer_troubles(effects: Sequence[Effect]) -> Iterator[str]:
     """Yield what consumer groups go through until they recover. A lag that lasts is among the `lasting_troubles`."""
     if any(pauses := [effect.longest_unread for effect in effects]):
-        yield f"partitions go unread for {_times_in_words(pauses)}"
+        yield f"partitions are not consumed for {_times_in_words(pauses)}"
     recovered = [effect for effect in effects if not effect.strands_consumers]
     if any(lags := [effect.longest_group_incident(GroupIncidentKind.LAG) for effect in recovered]):
         yield f"consumers lag for {_times_in_words(lags)}"
@@ -179,9 +180,9 @@ def _consumer_troubles(effects: Sequence[Effect]) -> Iterator[str]:
 
 
 def lasting_troubles(effects: Sequence[Effect]) -> Iterator[str]:
-    """What no fail-over ends. Requests to a silent server can fail for as long as it is so, which makes a share."""
+    """What no failover ends. Requests to a silent server can fail for as long as it is so, which makes a share."""
     if any(effect.strands_clients for effect in effects):
-        yield "some clients are not served"
+        yield "some clients cannot complete requests"
     figures = [effect.figures for effect in effects if effect.fault.is_silent]
     if any(shares := [ceil(100 - metrics.availability) for metrics in figures if metrics.availability is not None]):
         outcomes = ["fail"] if any(metrics.failed for metrics in figures) else []

@@ -11,6 +11,7 @@ from algorithms.machine import Note, Received, Record, TimerFired, counted
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
 from playground.io.wording import field_words
+from playground.runs.narration.captions.commands import sentence
 from playground.search.model_checking.model import Model
 from playground.search.model_checking.search import Search, SearchProgress
 from playground.search.model_checking.space import CRASH_IN_TURN, TICK, TURN, Move, Space, State
@@ -51,7 +52,7 @@ def list_text() -> str:
 
 def progress_text(progress: SearchProgress, seconds: float) -> str:
     """One line while a search goes on."""
-    return f"{progress.states:,} states, depth {progress.depth}, {progress.states / seconds:,.0f} states a second"
+    return f"{progress.states:,} states, depth {progress.depth}, {progress.states / seconds:,.0f} states/s"
 
 
 class SearchReport:
@@ -74,35 +75,47 @@ class SearchReport:
     def text(self) -> str:
         """The verdict, and the shortest way to a violation."""
         search = self.search
-        reached = f"{search.progress.states:,} states, {search.progress.depth} steps deep"
         lines = [
             f"{self.name}: {self.model.title}",
             f"  {self._world()}",
-            f"  searched {reached} ({self.seconds:.1f} s)",
+            f"  Searched {search.progress.states:,} states to depth {search.progress.depth} in {self.seconds:.1f} s.",
         ]
         if search.unrealised:
-            lines.append(f"  {counted(len(search.unrealised), 'violation')} did not count: {search.unrealised[0]}")
+            ignored = counted(len(search.unrealised), "violation")
+            lines.append(f"  Ignored {ignored} that could not be reproduced. First: {search.unrealised[0]}")
         if search.violation:
-            because = f", as this model expects: {self.model.fails}" if self.model.fails else ""
-            lines += [f"{'✓' if self.model.fails else '✗'} {search.violation}{because}", *self._steps()]
-            if search.recording is not None:
-                lines.append(f"  reproduced in a simulated cluster, in {write_duration(search.recording.until)}")
+            lines += self._counterexample()
         elif search.complete:
-            mark = "✗" if self.model.fails else "✓"
-            missing = ", but there should be one" if self.model.fails else ""
-            lines.append(f"{mark} no violation{missing}; these are all states within the bounds of the model")
+            verdict = "✗ The expected violation was not found." if self.model.fails else "✓ No violation found."
+            lines.append(f"{verdict} The search covered all states within the model's bounds.")
         elif search.unrealised:
-            lines.append("? the model has violations, but none could be reproduced in a simulated cluster")
+            lines.append("? The model has violations, but none could be reproduced in a simulated cluster.")
         else:
-            lines.append(f"? no violation so far; {self.stop} has stopped the search")
+            lines.append(f"? No violation found, but the search is incomplete because it was stopped by {self.stop}.")
         return "\n".join(lines)
 
+    def _counterexample(self) -> Iterator[str]:
+        """Yield the violation, its known cause and the steps that lead to it."""
+        verdict = "✓ Expected violation found." if self.model.fails else "✗ Violation found."
+        yield f"{verdict} {sentence(self.search.violation)}"
+        if self.model.fails:
+            yield f"  Cause: {self.model.fails}."
+        yield from self._steps()
+        if self.search.recording is not None:
+            length = write_duration(self.search.recording.until)
+            yield f"  The counterexample was reproduced in a simulated cluster ({length} of simulated time)."
+
     def _world(self) -> str:
+        """Describe how the model treats time, and its limits on crashes and timeouts."""
         model = self.model
-        time = f"discrete time, in ticks of {write_duration(model.tick)}" if model.tick else "untimed"
-        timeouts = "" if model.timeouts is None else f", timeouts: {model.timeouts}"
-        prelude = f"; it begins after {counted(len(model.prelude), 'given step')}" if model.prelude else ""
-        return f"{time}; crashes: {model.crashes}{timeouts}{prelude}"
+        time = f"uses discrete time in ticks of {write_duration(model.tick)}" if model.tick else "is untimed"
+        limits = [_limit(model.crashes, "crash", "crashes")]
+        if model.timeouts is not None:
+            limits.append(_limit(model.timeouts, "timeout", "timeouts"))
+        text = f"The model {time}, and allows {' and '.join(limits)}."
+        if model.prelude:
+            text += f" The search starts after {counted(len(model.prelude), 'fixed step')}."
+        return text
 
     def _steps(self) -> Iterator[str]:
         system = next((system for system in names() if self.name in models_of(system)), "")
@@ -134,6 +147,13 @@ class SearchReport:
         return json.dumps(value, ensure_ascii=False)
 
 
+def _limit(most: int, singular: str, plural: str) -> str:
+    """Format an upper limit, as in "no crashes" or "at most 1 crash"."""
+    if not most:
+        return f"no {plural}"
+    return f"at most {most} {singular if most == 1 else plural}"
+
+
 def steps(search: Search) -> list[dict[str, Any]]:
     """The way to the newest state: at each step the node, what happens to it, and what its machine says."""
     return [
@@ -154,9 +174,9 @@ def _move_words(move: Move) -> str:
             fields = brief(field_words(message), 200)
             return f"{move.node} receives {type(message).__name__} from {source}{fields and f' ({fields})'}{crashes}"
         case TimerFired(name):
-            return f'{move.node} times out (timer "{name}"){crashes}'
+            return f'{move.node} handles the timer "{name}"{crashes}'
         case _:
-            return "one tick of time passes" if move.kind == TICK else f"{move.node} crashes and restarts"
+            return "time advances by one tick" if move.kind == TICK else f"{move.node} crashes and restarts"
 
 
 def _event(move: Move) -> str:

@@ -48,8 +48,11 @@ class SmallestFailure:
         try:
             chosen = choose(broken, check, allowing, control.failed if control else ())
         except NothingFails as error:
-            uncounted = "Shrinking ignores failed steps, and liveness failures while only a core of servers is healthy."
-            raise NothingFails(f"there is nothing to shrink: {error}. {uncounted}") from None
+            message = f"nothing to shrink: {error}. "
+            if error.allowed:
+                message += f"To shrink an allowed failure, add --check {error.allowed[0]}. "
+            message += "Shrinking ignores failed steps, and liveness failures while only a core of servers is healthy."
+            raise NothingFails(message) from None
         self._is_by_design = chosen.name in by_design
         """A bug must not shrink to a documented weakness that breaks the same check, nor the other way round."""
         self.needs_bug = control is not None and chosen.name not in self._broken(control)

@@ -163,7 +163,7 @@ class Shrinker:
         """How much is left of the run that is being worked on."""
         run = self._run
         operations = len(REQUESTS.of(self._run)) + len(self._latest.operations)
-        counts = {"fault": len(FAULTS.of(run)), "operation": operations, "draw": len(run.spec.draws)}
+        counts = {"fault": len(FAULTS.of(run)), "operation": operations, "random draw": len(run.spec.draws)}
         counts |= {"node": len(run.spec.nodes), "client": len(run.spec.clients)}
         return ", ".join(
             (*(counted(count, noun) for noun, count in counts.items() if count), f"{run.until / 1e6:.3f} s")
@@ -201,14 +201,14 @@ class Shrinker:
         self._least_time = least_time
         if are_peers:
             yield from self._last_faults_only()
-        yield from self._leave_out(WHOLE_FAULTS, "fewer faults")
+        yield from self._leave_out(WHOLE_FAULTS, "removed faults")
         yield from self._less_input()
-        yield from self._leave_out(WHOLE_FAULTS, "fewer faults")
+        yield from self._leave_out(WHOLE_FAULTS, "removed faults")
 
     def _last_faults_only(self) -> Steps:
         """Leaving a fault out changes who leads, so later ones miss. Short runs can afford to try other seeds."""
         if (at := self._best.moment(self._latest)) is not None:
-            yield self._try(edits.ended(self._run, at + 1_000), "an earlier end")
+            yield self._try(edits.ended(self._run, at + 1_000), "ended the run earlier")
         run = self._run
         calm_at = 0
         faults = WHOLE_FAULTS.of(run)
@@ -220,7 +220,7 @@ class Shrinker:
         for number, start in reversed(fresh_starts[1:][-2:]):
             later = edits.without_time(WHOLE_FAULTS.without(run, faults[:number]), fresh_starts[0][1], start)
             if self._run is run:
-                yield from self._first(self._with_luck(later, MOST_CHANCES), "a later beginning")
+                yield from self._first(self._with_luck(later, MOST_CHANCES), "started the run later")
 
     def _less_input(self) -> Steps:
         """Keep only the routine requests around the faults."""
@@ -232,7 +232,7 @@ class Shrinker:
             run = self._run
             times = {place: run.interventions[place].at for place in self._routine(run)}
             outside = ([place for place, at in times.items() if not since <= at <= until] for since, until in bounds)
-            yield from self._first((COMMANDS.without(run, places) for places in outside), "less input")
+            yield from self._first((COMMANDS.without(run, places) for places in outside), "removed background load")
 
     def _rounds(self) -> Steps:
         parts = 4
@@ -241,7 +241,7 @@ class Shrinker:
             before = self._run
             yield from self._round(parts, follows_leader=idle % 2 == 0, is_stuck=idle > 0)
             if not self._best.confirm():
-                yield "back to a run that needs the bug" if self.needs_bug else "back to a larger run"
+                yield "reverted to a run that needs the bug" if self.needs_bug else "reverted to a larger run"
             is_finest = parts >= self._size + len(self._run.spec.draws)
             idle = idle + 1 if self._run == before and is_finest else 0
             parts *= 2
@@ -253,18 +253,18 @@ class Shrinker:
             before = self._run
             yield from self._end_earlier()
             yield from self._close_gaps(SMALL)
-            yield from self._leave_out(DRAWS, "fewer draws", 2 * MOST_DRAWS)
+            yield from self._leave_out(DRAWS, "removed random draws", 2 * MOST_DRAWS)
         yield from self._round_times()
 
     def _round(self, parts: int, follows_leader: bool, is_stuck: bool) -> Steps:
         self._follows_leader = follows_leader
-        yield from self._leave_out(DRAWS, "fewer draws", 4 * parts)
+        yield from self._leave_out(DRAWS, "removed random draws", 4 * parts)
         yield from self._spell_out()
         yield from self._fewer_services()
         yield from self._keep_to_the_point()
         yield from self._quieten(1)
         if self._size - len(FAULTS.of(self._run)) > SMALL // 2:  # They may only be there to reach a threshold.
-            yield self._try(edits.with_lower_counts(self._run), "lower thresholds")
+            yield self._try(edits.with_lower_counts(self._run), "lowered thresholds")
         if self._is_fragile or (parts > 8 and self._size > SMALL):
             yield from self._use_one_key()
         if self._is_fragile:  # With fewer kinds of fault, more operations succeed and can show the failure.
@@ -272,11 +272,11 @@ class Shrinker:
             yield from self._quieten(1)
         yield from self._begin_later()
         yield from self._fewer_kinds()
-        yield from self._leave_out(WHOLE_FAULTS, "fewer faults", parts)
+        yield from self._leave_out(WHOLE_FAULTS, "removed faults", parts)
         if self._size <= SMALL or is_stuck:
-            yield from self._leave_out(FAULTS, "fewer faults", parts)
-        yield from self._leave_out(OPERATIONS, "fewer operations", parts)
-        yield from self._leave_out(REQUESTS, "fewer requests", parts)
+            yield from self._leave_out(FAULTS, "removed faults", parts)
+        yield from self._leave_out(OPERATIONS, "removed operations", parts)
+        yield from self._leave_out(REQUESTS, "removed requests", parts)
         yield from self._end_earlier()
         yield from self._close_gaps(parts)
         yield from self._fewer_nodes()
@@ -330,10 +330,10 @@ class Shrinker:
         too_early = self._best.violation(self._latest).violations[0].at or 0
         end = too_early // 1_000 * 1_000 + 1_000 + (SLACK if self._size > SMALL else 0)
         if too_early and end < self._run.until:
-            yield self._try(edits.ended(self._run, end), "an earlier end")
+            yield self._try(edits.ended(self._run, end), "ended the run earlier")
         while self._run.until - too_early > max(FINEST, self._run.until // 8, 2 * SLACK if self._size > SMALL else 0):
             end = min((too_early + self._run.until) // 2, 2 * too_early + 2_000_000) // 1_000 * 1_000
-            yield (step := self._try(edits.ended(self._run, end), "an earlier end"))
+            yield (step := self._try(edits.ended(self._run, end), "ended the run earlier"))
             too_early = too_early if step else end
 
     def _begin_later(self) -> Steps:
@@ -357,7 +357,7 @@ class Shrinker:
             endings = dict.fromkeys(edits.without_time(candidate, calm, cut) for candidate in lighter)
             chances = max(1, effort * min(MOST_CHANCES, (run.until - calm) // kept) // len(endings))
             variants = zip(*(self._with_luck(ending, chances) for ending in endings), strict=False)
-            yield from self._first(chain.from_iterable(variants), "a later beginning")
+            yield from self._first(chain.from_iterable(variants), "started the run later")
             kept *= 2
 
     def _close_gaps(self, most: int) -> Steps:
@@ -368,10 +368,12 @@ class Shrinker:
             if until - since > max(2 * FINEST, self._run.until // 8):
                 cuts = ((until - since) * eighths // 8 // FINEST * FINEST for eighths in (7, 4))
                 runs = (edits.without_time(self._run, until - cut, until) for cut in cuts)
-                yield from self._first(runs, "a shorter pause")
+                yield from self._first(runs, "shortened a wait")
 
     def _round_times(self) -> Steps:
-        yield from self._first((edits.rounded(self._run, grid) for grid in (100_000, 10_000, 1_000)), "round times")
+        yield from self._first(
+            (edits.rounded(self._run, grid) for grid in (100_000, 10_000, 1_000)), "rounded the times"
+        )
 
     # ------------------------------------------------------------ commands and operations
 
@@ -383,7 +385,7 @@ class Shrinker:
         if not all(workload.only for workload in works):
             forms += [(best.whole, True), (best.run, False)]  # The failure may need those of the settle phase.
         if works:
-            yield from self._first((best.spelled_out(*form) for form in forms), "operations spelled out")
+            yield from self._first((best.spelled_out(*form) for form in forms), "scripted the workload")
 
     def _leave_out(self, items: Items, gain: str, parts: int | None = None) -> Steps:
         for stretch in stretches(lambda: len(items.of(self._run)), parts):
@@ -409,12 +411,12 @@ class Shrinker:
         others.append([*requests][: len(requests) * 3 // 4])
         idle = OPERATIONS.without(run, OPERATIONS.of(run))
         runs = (COMMANDS.without(base, places) for places in others for base in dict.fromkeys((idle, run)))
-        yield from self._first(runs, "fewer requests")
+        yield from self._first(runs, "removed requests")
 
     def _use_one_key(self) -> Steps:
         """This hardly moves any event, so the failure stays. A race that hits one key of twenty now hits more often."""
         key = next(iter(edits.KEY.findall(self._finding)), "k1")
-        yield self._try(edits.with_one_key(self._run, self._routine(self._run), key), "one key")
+        yield self._try(edits.with_one_key(self._run, self._routine(self._run), key), "used a single key")
 
     def _fewer_kinds(self) -> Steps:
         """Leave out all faults of one kind, the most frequent kind first. Ends of faults go only with their faults."""
@@ -422,14 +424,14 @@ class Shrinker:
         for kind, count in kinds.most_common():
             places = [place for place in FAULTS.of(self._run) if edits.kind_of(self._run.interventions[place]) == kind]
             if kind != "heal" and count > 1:
-                yield self._try(COMMANDS.without(self._run, places), f'no faults like "{kind}"')
+                yield self._try(COMMANDS.without(self._run, places), f'removed all "{kind}" faults')
 
     def _leave_out_words(self, most: int) -> Steps:
         """Leave out all commands with one verb, node or key. That takes a fault along with its end."""
         counts = Counter(word for command in self._run.interventions for word in dict.fromkeys(words(command.text)))
         for word, _ in counts.most_common(2 * most):
             places = [place for place, command in enumerate(self._run.interventions) if word in words(command.text)]
-            yield self._try(COMMANDS.without(self._run, places), f'no commands with "{word}"')
+            yield self._try(COMMANDS.without(self._run, places), f'removed commands with "{word}"')
 
     def _narrow_faults(self) -> Steps:
         """Take single nodes out of the faults that hit several."""
@@ -437,22 +439,22 @@ class Shrinker:
             for name in (*self._run.spec.nodes, *self._run.spec.clients):
                 for command in self._run.interventions[place : place + 1]:
                     if text := edits.renamed(command.text, {name: ""}):
-                        yield self._try(edits.with_command(self._run, place, text), "a narrower fault")
+                        yield self._try(edits.with_command(self._run, place, text), "narrowed a fault")
 
     def _shake(self) -> Steps:
         """No single command can go. Two together may, or one that only brought luck."""
         for place in reversed(COMMANDS.of(self._run)):
             if place < len(self._run.interventions):
-                yield from self._first(self._with_luck(COMMANDS.without(self._run, [place]), 2), "other luck")
+                yield from self._first(self._with_luck(COMMANDS.without(self._run, [place]), 2), "removed a command")
         pairs = (pair for pair in combinations(FAULTS.of(self._run), 2) if pair[1] - pair[0] <= 4)
-        yield from self._first((COMMANDS.without(self._run, pair) for pair in pairs), "fewer faults")
+        yield from self._first((COMMANDS.without(self._run, pair) for pair in pairs), "removed faults")
 
     # ------------------------------------------------------------ the cluster
 
     def _fewer_services(self) -> Steps:
         others = [service.name for service in self._run.spec.services if service.name != self._best.service]
         for names in (others, *([service] for service in others)):
-            yield self._try(edits.without_names(self._run, names), "fewer services")
+            yield self._try(edits.without_names(self._run, names), "removed services")
 
     def _fewer_nodes(self) -> Steps:
         """Remove the nodes that the commands name least first, and two servers at once, as a majority then shrinks
@@ -461,10 +463,10 @@ class Shrinker:
         spec = self._run.spec
         nodes, clients = (sorted(group, key=lambda name: -counts[name])[::-1] for group in (spec.nodes, spec.clients))
         for names in (nodes[:2], *([node] for node in nodes if self._size <= SMALL)):
-            yield self._try(edits.without_names(self._run, names), "fewer nodes")
+            yield self._try(edits.without_names(self._run, names), "removed nodes")
         idle = [client for client in clients[:-1] if not counts[client]]
         for names in (idle, *([client] for client in clients if self._size <= SMALL)):
-            yield self._try(edits.without_names(self._run, names), "fewer clients")
+            yield self._try(edits.without_names(self._run, names), "removed clients")
 
     def _default_settings(self) -> Steps:
         """A default may be less safe than the setting, and break the same rule for another reason.
@@ -476,7 +478,7 @@ class Shrinker:
             # By then the pauses are just long enough for the timeouts that were set.
             runs = [usual] if self.needs_bug or usual == self._run else [usual, edits.stretched(usual, 3)]
             is_taken = any(self._best.offer(candidate, same_finding=not self.needs_bug) for candidate in runs)
-            yield f"the default of {path[-1]}" if is_taken else ""
+            yield f"reset {path[-1]}" if is_taken else ""
 
     # ------------------------------------------------------------ draws
 
@@ -485,18 +487,20 @@ class Shrinker:
         for certain in (False, True):
             if not self._run.spec.quiet:
                 runs = self._with_luck(edits.quietened(self._run, certain=certain), chances)
-                yield from self._first(runs, "a quiet world")
+                yield from self._first(runs, "enabled quiet mode")
 
     def _name_draws(self) -> Steps:
         self._best.confirm()
         self._seeded = self._latest
         run = self._run
         quiet = edits.quietened(run, self._best.draws())
-        yield from self._first((quiet, edits.with_spec(quiet, shuffle_ties=run.spec.shuffle_ties)), "draws named")
+        yield from self._first(
+            (quiet, edits.with_spec(quiet, shuffle_ties=run.spec.shuffle_ties)), "pinned random draws"
+        )
         for family in FAMILIES:
             for name, _ in Counter(map(family, self._run.spec.draws)).most_common():
                 members = (draw for draw in self._run.spec.draws if family(draw) == name)
-                yield self._try(DRAWS.without(self._run, members), "fewer draws")
+                yield self._try(DRAWS.without(self._run, members), "removed random draws")
 
 
 def _deliberate(run: Recording) -> frozenset[str]:

@@ -13,7 +13,7 @@ from algorithms.machine import counted
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.search.sweeps.progress import span
-from playground.search.sweeps.store import Flake, Store, Summary, Total, open_store, usual_path
+from playground.search.sweeps.store import BROKEN_OFF, Flake, Store, Summary, Total, open_store, usual_path
 from playground.session import editions
 
 
@@ -77,20 +77,25 @@ def totals_text(summary: Summary) -> str:
     cpu = sum(total.cpu_seconds for total in summary.totals)
     has_doubts = any(total.outcomes.get("known") or total.emptiness for total in summary.totals)
     if runs >= 30 and all(total.passed == total.runs for total in summary.totals) and not has_doubts:
-        lines.append(f"with 95% confidence, fewer than 1 in {int(1 / (1 - 0.05 ** (1 / runs))):,} such runs fail")
+        lines.append(f"With 95% confidence, the failure rate is below 1 in {int(1 / (1 - 0.05 ** (1 / runs))):,} runs.")
     took = f"{counted(runs, 'run')} in {span(summary.wall_seconds)} on {summary.workers}"
-    return "\n".join([*lines, f"{summary.state}: {took}, using {span(cpu)} of CPU time"])
+    return "\n".join([*lines, f"Sweep {_state_of(summary)}: {took}, using {span(cpu)} of CPU time."])
+
+
+def _state_of(summary: Summary) -> str:
+    """Return how the sweep ended, for display. The database and JSON keep the released values."""
+    return "aborted" if summary.state == BROKEN_OFF else summary.state
 
 
 def _total_lines(total: Total) -> Iterator[str]:
     if total.emptiness:
-        yield f"? {total.scenario}: unknown; {counted(total.runs, 'seed')} broke no check, but {total.emptiness}"
+        yield f"? {total.scenario}: unknown; no check failed in {counted(total.runs, 'seed')}, but {total.emptiness}"
     else:
         mark = "?" if total.is_undecided else "✓" if total.passed == total.runs else "✗"
         yield f"{mark} {total.scenario}: {total.passed:,} of {total.runs:,} seeds passed"
     if total.profiles:
-        counts = (f"{name.partition(',')[0] or 'its own'} {runs:,}" for name, runs in total.profiles.items())
-        yield f"  seeds by profile: {', '.join(counts)}"
+        counts = (f"{name.partition(',')[0] or 'as configured'} ({runs:,})" for name, runs in total.profiles.items())
+        yield f"  seeds per fault profile: {', '.join(counts)}"
     yield from (f"  {note}" for note in total.notes)
 
 
@@ -114,7 +119,7 @@ def _row(summary: Summary) -> tuple[str, ...]:
     runs = sum(total.runs for total in totals)
     not_passed = sum(total.runs - total.passed for total in totals)
     cpu_seconds = sum(total.cpu_seconds for total in totals)
-    state = "" if summary.state == "complete" else summary.state
+    state = "" if summary.state == "complete" else _state_of(summary)
     return (
         str(summary.id),
         f"{datetime.fromisoformat(summary.began).astimezone():%Y-%m-%d %H:%M}",

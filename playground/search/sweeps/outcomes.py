@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -35,9 +35,13 @@ class Group:
 
 
 class Outcomes:
-    """A failure whose cause contains one of the `known` texts is counted, and otherwise treated as a pass."""
+    """A failure whose cause contains one of the `known` texts is counted, and otherwise treated as a pass.
 
-    def __init__(self, known: Sequence[str] = ()) -> None:
+    `products` has the real system that a service imitates, which the text shows in place of its name.
+    """
+
+    def __init__(self, known: Sequence[str] = (), products: Mapping[str, str] | None = None) -> None:
+        self._products = products or {}
         self._known = known
         self.evidence = Evidence()
         self.verdicts: set[Verdict] = set()
@@ -97,23 +101,23 @@ class Outcomes:
         """The decision on all runs so far. A condition that should hold sometimes is the caller's to look at."""
         return decide(self.verdicts, self.evidence)
 
-    def lines(self) -> Iterator[str]:
-        """For a report, below its headline."""
+    def lines(self, is_brief: bool = False) -> Iterator[str]:
+        """Yield the lines below a report's headline. A brief report only counts the faults that were not injected."""
         yield from self.decision.advice()
         for cause, group in self._by_frequency():
-            ended = "left undecided" if group.first.details.is_undecided else "failed for"
-            yield f"{counted(group.runs, 'seed')} {ended} {visible(cause)}; the first: {group.first.repeat}"
+            yield _describe_group(cause, group)
         yield from self.known_lines()
         if figures := self._spread.facts():
-            yield "each figure as median/worst, and the #seed of the worst run:"
-            yield from table_lines(sweep_rows(figures), TABLE_WIDTH)
+            yield "Each metric shows the median and the worst value, with the seed (#) of the worst run."
+            named = {self._products.get(service, service): spreads for service, spreads in figures.items()}
+            yield from table_lines(sweep_rows(named), TABLE_WIDTH)
         for key in sorted(self._by_design):
             yield from self._by_design[key].lines()
-        yield from self.evidence.lines()
+        yield from self.evidence.lines(is_brief)
 
     def known_lines(self) -> Iterator[str]:
         for cause, runs in self.known.most_common():
-            yield f"known, and counted as passed: {counted(runs, 'seed')} failed for {visible(cause)}"
+            yield f"{counted(runs, 'seed')} failed with a known cause and counted as passed: {visible(cause)}"
 
     def facts(self) -> dict[str, Any]:
         """For JSON."""
@@ -129,3 +133,13 @@ class Outcomes:
 
     def _by_frequency(self) -> list[tuple[str, Group]]:
         return sorted(self.groups.items(), key=lambda pair: (-pair[1].runs, pair[1].first.seed))
+
+
+def _describe_group(cause: str, group: Group) -> str:
+    """Report how many seeds did not pass for one cause, and how to reproduce the first."""
+    is_one = group.runs == 1
+    outcome = "failed"
+    if group.first.details.is_undecided:
+        outcome = "was undecided" if is_one else "were undecided"
+    which = "it" if is_one else "the first"
+    return f"{counted(group.runs, 'seed')} {outcome} ({visible(cause)}). To reproduce {which}: {group.first.repeat}"

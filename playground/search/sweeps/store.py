@@ -69,6 +69,9 @@ LOCKED = 60.0
 FLUSH = 1.0
 """Seconds between two writes. A sweep that is killed loses the results of this long."""
 
+BROKEN_OFF = "broken off"
+"""The state of a sweep that an error has ended."""
+
 
 class Total(NamedTuple):
     """The runs of one scenario in a sweep."""
@@ -102,8 +105,8 @@ class Total(NamedTuple):
     @property
     def gaps(self) -> list[str]:
         """What was not tried, as sentences."""
-        vacuous = f"vacuous: in fewer than one run of ten {AT_THE_BUDGET}"
-        return [vacuous if step == AT_THE_BUDGET else f"held under no seed: {step}" for step in self.never]
+        vacuous = "vacuous: fewer than 10% of the runs took down as many servers as the system tolerates"
+        return [vacuous if step == AT_THE_BUDGET else f"never true with any seed: {step}" for step in self.never]
 
 
 class Summary(NamedTuple):
@@ -372,8 +375,10 @@ def _has_table(connection: sqlite3.Connection, name: str) -> bool:
 
 def _unusable(path: str | None, reason: object) -> BadInput:
     name = "a temporary file" if path is None else f'"{visible(path)}"'
-    return BadInput(f"{name} cannot be used as the store ({reason}), and is left as it is; --store names another")
+    advice = "use --store to choose another file"
+    return BadInput(f"{name} cannot be used as the store ({reason}), and was not modified; {advice}")
 
 
 def _warn(path: str, reason: object) -> None:
-    warn(f'the results are not stored, because "{visible(path)}" cannot be used ({reason}); --store names another file')
+    advice = "use --store to choose another file"
+    warn(f'the results are not stored, because "{visible(path)}" cannot be used ({reason}); {advice}')

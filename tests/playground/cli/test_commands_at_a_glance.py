@@ -8,7 +8,7 @@ from helpers.releases import playground
     ("line", "code", "words"),
     [
         ("diff raft-leader-crash@1 raft-leader-crash@2", 1, "The runs diverge"),
-        ("blame primary-backup-lost-write --futures 96 --jobs 1", 0, "Futures with other random choices"),
+        ("blame primary-backup-lost-write --futures 96 --jobs 1", 0, "Failure rate when the run continues"),
         ("export raft-leader-crash --html crash.html", 0, "Wrote crash.html"),
         ("coverage raft-leader-crash --seeds 1 --jobs 1", 0, "raft.5.2.campaign"),
         ("shrink primary-backup-lost-write --to small.toml", 0, "small.toml"),

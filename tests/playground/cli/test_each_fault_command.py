@@ -168,7 +168,7 @@ def press_ctrl_c(monkeypatch, after):
 def test_the_table_is_printed_once_and_before_a_cure_is_tried(run, monkeypatch):
     printed = press_ctrl_c(monkeypatch, after=4)  # No fault, a shutdown, a kill and a pause.
     ran = run(ETCD + header("nodes=1"))
-    assert printed[0].count("stay down") == ran.out.count("stay down") > 0
+    assert printed[0].count("unavailable") == ran.out.count("unavailable") > 0
     assert ran.code == 130
     assert "survives" not in ran.out
 

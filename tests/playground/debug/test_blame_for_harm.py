@@ -23,44 +23,44 @@ def blame(run, jobs=1, check=""):
 
 
 def row(lines, label):
-    """The cells after the label: what the harm needs, its amount, and the amounts without each fault."""
+    """The cells after the label: what caused the impact, its amount, and the amounts without each fault."""
     (line,) = (line for line in lines if label in line)
     return re.split(r" *│ *|  +", line.partition(label)[2])[1:]
 
 
 def test_a_lost_majority_needs_both_of_its_faults_and_no_bystander():
     lines = blame(scenario(MAJORITY))
-    needs, actual, *without = row(lines, "down from")
+    needs, actual, *without = row(lines, "  outage at")
     assert (needs, without) == ("A+C", ["none", actual, "none"])
     assert actual.startswith("≥")
-    assert any("needs A and C together" in line for line in lines)
+    assert any("combination of A and C" in line for line in lines)
 
 
 def test_no_single_fault_is_blamed_if_each_is_enough():
     lines = blame(scenario("at 1s kill n1 n2; at 1s partition n1 | n2 | n3; wait 1s"))
-    needs, *_, without_any = row(lines, "down from")
+    needs, *_, without_any = row(lines, "  outage at")
     assert (needs, without_any) == ("shared", "none")
-    assert any("no single fault explains the outage" in line for line in lines)
+    assert any("No single fault explains the outage" in line for line in lines)
 
 
 def test_each_outage_is_put_down_to_its_own_fault():
     lines = blame(scenario("at 500ms kill n1 n2 for 500ms; at 2s pause n2 n3 for 500ms; wait 1s"))
-    assert [row(lines, f"down from {second}.")[0] for second in (0, 2)] == ["A", "B"]
+    assert [row(lines, f"  outage at {second}.")[0] for second in (0, 2)] == ["A", "B"]
 
 
 def test_a_client_that_is_cut_off_has_its_own_row():
-    assert row(blame(scenario("at 500ms isolate app1; wait 2s")), "down for app1 only")[0] == "A"
+    assert row(blame(scenario("at 500ms isolate app1; wait 2s")), "outage for app1 only")[0] == "A"
 
 
 def test_an_outage_that_a_fault_prevents_is_shown():
     lines = blame(scenario("at 1s partition n1 | n2 | n3; at 1s partition n1 n2 n3 | n3; wait 1s"))
-    actual, without_first, without_second = row(lines, "raft  down")
+    actual, without_first, without_second = row(lines, "raft  outages")
     assert actual == without_first == "none" != without_second
 
 
 def test_a_command_that_has_become_impossible_is_named():
     lines = blame(scenario("at 500ms kill n2; disk n2 wipe; wait 500ms"))
-    assert '  Without A, "disk n2 wipe" could not be carried out.' in lines
+    assert '  Without A, "disk n2 wipe" could not be executed.' in lines
 
 
 @pytest.mark.slow
@@ -86,5 +86,11 @@ def test_many_faults_are_left_out_in_groups_and_fit_into_80_columns():
 
 @pytest.mark.parametrize(("steps", "check"), [("wait 500ms", ""), (MAJORITY, "linearizable")])
 def test_there_is_nothing_to_blame_without_faults_or_for_a_check_that_holds(steps, check):
-    with pytest.raises(NothingFails, match="no check fails"):
+    with pytest.raises(NothingFails, match="no check failed"):
         blame(scenario(steps), check=check)
+
+
+@pytest.mark.slow
+def test_a_service_in_production_has_the_name_of_the_real_system():
+    lines = blame(scenario_of('use production\nset services=["raft"]\nset nodes=3\nat 1s kill n1 n2\nwait 1s'))
+    assert any(line.startswith("  etcd  ") for line in lines)

@@ -75,12 +75,12 @@ def test_a_graph_from_a_keyframe_is_the_end_of_the_whole_one() -> None:
 @pytest.mark.parametrize(
     ("command", "fate"),
     [
-        ("kill n3", "n3 sent no further AppendEntries: it was down"),
-        ("pause n3", "n3 sent no further AppendEntries: it was paused"),
+        ("kill n3", "n3 sent no further AppendEntries because it was down"),
+        ("pause n3", "n3 sent no further AppendEntries because it was paused"),
         ("mute n3", "lost (the link is cut)"),
         ("partition n3 | n1 n2 n4 n5", "lost (the network is partitioned)"),
         ("lose n3 -> n1 n2 n4 n5 100%", "lost (lost in transit)"),
-        ("slow n3 -> n1 n2 n4 n5 5s", "still under way"),
+        ("slow n3 -> n1 n2 n4 n5 5s", "still in flight"),
     ],
 )
 def test_a_timeout_is_explained_by_what_became_of_the_heartbeats(command: str, fate: str) -> None:
@@ -91,7 +91,7 @@ def test_a_timeout_is_explained_by_what_became_of_the_heartbeats(command: str, f
 
 def test_an_election_names_the_votes_of_its_majority() -> None:
     reasons = why(after("kill n3"), "leader(raft)").reasons
-    assert ["it also needed" in each.text for each in reasons[:4]] == [False, True, True, False]
+    assert ["also depends on" in each.text for each in reasons[:4]] == [False, True, True, False]
     assert len({each.flights[0].sender.node for each in reasons[:3]}) == 3
 
 
@@ -136,7 +136,7 @@ def test_a_decision_needs_its_evidence_and_nothing_outside_its_past(name: str, c
         ("rol(n1)", "role"),
         ("role(n9)", "n9"),
         ("3", "does not refer to anything"),
-        ("violation", "no check fails"),
+        ("violation", "no check failed"),
     ],
 )
 def test_a_subject_that_does_not_exist_gets_a_sentence(subject: str, complaint: str) -> None:
@@ -220,7 +220,7 @@ def test_blame_finds_the_fault_that_brings_a_planted_bug_out(bug: str, scenario:
         "backups-not-awaited": "lost-write",
     }
     check = later.get(bug, "")
-    odds, _, causes = "\n".join(blamed(load(scenario), check, bug, 96, 1)).partition("The same run without")
+    odds, _, causes = "\n".join(blamed(load(scenario), check, bug, 96, 1)).partition("without one command at a time")
     assert re.search(rf"\d  {root}", odds)
     assert re.search(rf"\d  {root}", causes)
 

@@ -208,7 +208,7 @@ def test_an_old_leader_truncates_because_of_an_election_and_not_of_the_latest_wr
 
 def test_a_silence_begins_with_the_kill(tmp_path):
     kill, silence, *_ = diagram_after(tmp_path, "kill {0}").rows
-    assert "receives nothing more" in silence.marks[0].text
+    assert "stops receiving messages" in silence.marks[0].text
     assert silence.at == kill.at
 
 

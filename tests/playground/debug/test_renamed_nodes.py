@@ -122,8 +122,8 @@ def test_a_line_about_one_of_two_silent_peers_leaves_out_only_the_other():
     for note in fencings(point):
         line = LogLine(0, point.at, Sort.NOTE, point.node, "", service="broker", words=note.words)
         answer = of_line(graph, line)
-        silences = [reason.said for reason in answer.story if "receives nothing" in reason.said]
-        assert silences == [f"{point.node} receives nothing more from {note.words.values['broker']}, which is down."]
+        silences = [reason.said for reason in answer.story if "stops receiving" in reason.said]
+        assert silences == [f"{point.node} stops receiving messages from {note.words.values['broker']}, which is down."]
 
 
 def test_a_deadline_without_a_note_misses_the_server_of_the_last_try():

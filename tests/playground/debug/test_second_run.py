@@ -42,12 +42,12 @@ def test_runs_that_differ_only_in_their_notes_are_equal():
 def test_a_difference_comes_with_the_first_output_that_differed():
     first, second = ([turn(1, Note(each)), turn(2, Send("n2", Put("x", each)))] for each in "ab")
     assert first_difference(iter(first), iter(second)) == (
-        "The first difference comes after 1 equal turn:",
-        '  first run:  0.000002 s  n1 (app) times out ("tick") → sends Put to n2 with value "a"',
-        '  second run: 0.000002 s  n1 (app) times out ("tick") → sends Put to n2 with value "b"',
+        "The first difference comes after 1 identical event:",
+        '  first run:  0.000002 s  n1 (app) handles the timer "tick" → sends Put to n2 with value "a"',
+        '  second run: 0.000002 s  n1 (app) handles the timer "tick" → sends Put to n2 with value "b"',
         "Before that, the runs differ only in what was printed, first here:",
-        '  first run:  0.000001 s  n1 (app) times out ("tick") → a',
-        '  second run: 0.000001 s  n1 (app) times out ("tick") → b',
+        '  first run:  0.000001 s  n1 (app) handles the timer "tick" → a',
+        '  second run: 0.000001 s  n1 (app) handles the timer "tick" → b',
     )
 
 

@@ -106,9 +106,9 @@ def test_the_check_that_failed_the_run_is_chosen(expect, name, chosen):
 
 
 def test_neither_an_allowed_failure_nor_a_demonstrated_one_stands_in_for_an_unmet_step():
-    with pytest.raises(NothingFails, match="but early, which the scenario allows"):
+    with pytest.raises(NothingFails, match='allows "early" to fail'):
         choose([failed("early", 1)], "", Expectations(may_fail=("early",)))
-    with pytest.raises(NothingFails, match="unmet steps do not count: steps"):
+    with pytest.raises(NothingFails, match=r"steps do not count as checks \(steps"):
         choose([failed("early", 1), failed("steps", 2)], "", Expectations(fails=("early",)))
 
 
@@ -122,7 +122,9 @@ def test_a_saved_run_remembers_what_may_fail(tmp_path, capsys):
     )
     assert _main(["run", str(source), "--save", saved]) == 0
     assert _main(["why", saved]) == 2
-    assert "which the scenario allows" in capsys.readouterr().err
+    advised = shlex.split(capsys.readouterr().err.partition("run this: playground ")[2])
+    assert _main(advised) == 0
+    assert capsys.readouterr().out.startswith(f"{advised[-1]}: ")
     assert _main(["why", saved, "linearizable"]) == 0
 
 
@@ -186,8 +188,8 @@ def test_a_stale_read_leads_to_the_write_that_it_missed_and_to_where_that_should
     found = texts(load("primary-backup-lost-write"))
     place = found.index("the read missed c1's write of 2 to x, which n1 acknowledged here")
     assert found[place + 1 : place + 4] == [
-        "it had reached only n1 when n2 answered",
-        "no server sent its value to n2; n1 could have done so in this turn:",
+        "the write had reached only n1 when n2 responded",
+        "no server sent the value to n2; n1 could have sent it here:",
         "n1: receives ClientRequest #6 from c1 → sends ClientResponse",
     ]
 
@@ -196,7 +198,7 @@ def test_a_stale_read_leads_to_the_write_that_it_missed_and_to_where_that_should
 def test_a_missed_write_is_found_without_the_help_of_the_check():
     found = texts(load("ring-sloppy-quorum-stale-read"))
     assert 'the read missed c1\'s write of "new" to x, which n4 acknowledged here' in found
-    assert "it had reached only n1, n2 and n4 when n3 answered" in found
+    assert "the write had reached only n1, n2 and n4 when n3 responded" in found
 
 
 def test_a_write_that_the_read_has_seen_replaced_is_not_called_missed():
@@ -289,8 +291,8 @@ def test_a_difference_is_shown_where_it_is():
 def test_diff_says_in_words_what_each_run_does():
     one, other = (Recording(Spec(), 1, (Intervention(8_000, each),), 10_000) for each in ("get k17", "put k1 5"))
     found = divergence(one, other)
-    assert found.one.startswith("0.008000 s  c1 (raft) is asked: get k17 → sends ClientRequest to n")
-    assert found.other.startswith("0.008000 s  c1 (raft) is asked: put k1 5 → ")
+    assert found.one.startswith("0.008000 s  c1 (raft) receives the command: get k17 → sends ClientRequest to n")
+    assert found.other.startswith("0.008000 s  c1 (raft) receives the command: put k1 5 → ")
     assert not REPR.search(found.one + found.other)
 
 
@@ -302,5 +304,5 @@ def test_no_turn_of_a_busy_cluster_is_told_in_pythons_notation(system):
     running = Run.of(load("maelstrom-lin-kv" if system == "maelstrom" else f"{system}-random-chaos"))
     running.play_to({"broker": 2_300_000, "synod": 3_000_000, "primary-backup": 3_000_000}.get(system, 1_200_000))
     told = [str(each) for each in Graph.of(running.recording).points]
-    assert any("the request ends" in each for each in told)
+    assert any(re.search("the request (succeeds|returns|completes|fails|ends)", each) for each in told)
     assert [each for each in told if REPR.search(each)] == []

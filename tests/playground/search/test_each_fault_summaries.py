@@ -55,5 +55,5 @@ def test_reads_are_said_to_stop_only_if_they_lack_their_quorum_too(settings, ans
 
 def test_clients_in_an_isolated_minority_are_not_said_to_reach_the_others():
     survey = survey_of(f'{ETCD} zones=3 client_zones=["app1=a"]', NO_FAULT, SingleFault("isolate", "a", is_zone=True))
-    assert "some clients are not served" in survey.answer()
+    assert "some clients cannot complete requests" in survey.answer()
     assert any("also isolates the clients" in note for note in FaultReport(survey, None, Detail.BRIEF).notes())

@@ -123,7 +123,7 @@ def test_only_what_the_failure_needs_is_left(tmp_path: Path, capsys: pytest.Capt
     large, file = tmp_path / "large.toml", str(tmp_path / "small.toml")
     large.write_text(f'title = "t"\n{SPLIT}')
     assert _main(["shrink", str(large), "--check", "linearizable", "--limit", "3600", "--to", file]) == 0
-    assert "under 20 of 20 others" in capsys.readouterr().err
+    assert "20 of 20 other seeds" in capsys.readouterr().err
     small = load(file)
     assert (small.spec.nodes, small.spec.workload, small.spec.quiet) == (("n1", "n2"), None, True)
     assert "heartbeat_interval" not in Path(file).read_text()
@@ -173,7 +173,7 @@ expect = {may_fail = ["fresh-reads"], because = "Quorums are sloppy."}
 @pytest.mark.slow
 def test_a_check_that_may_fail_is_not_shrunk_unless_it_is_named():
     sloppy = scenario(STALE_AND_BROKEN)
-    with pytest.raises(BadInput, match="but fresh-reads, which the scenario allows"):
+    with pytest.raises(BadInput, match="add --check fresh-reads"):
         shrinker_of(sloppy)
     shrinker = shrinker_of(sloppy, "fresh-reads")
     assert (shrinker.violation.name, shrinker.may_fail) == ("fresh-reads", ())
@@ -189,7 +189,7 @@ def test_the_file_keeps_the_expectations_and_fails_only_before_the_fix(tmp_path,
     assert _main(["shrink", report.splitlines()[-1], "--limit", "1h", "--to", file]) == 0
     small = load(file)
     assert (small.expect.may_fail, small.expect.because) == (("fresh-reads", "steps"), "Quorums are sloppy.")
-    assert small.title == "A small run that breaks no-resurrection"
+    assert small.title == "A shrunk run that fails the check no-resurrection"
     assert (_main(["run", file, "--plant", "context-ignored"]), _main(["run", file])) == (1, 0)
 
 
@@ -231,7 +231,7 @@ def test_time_and_operations_go_first_and_attempts_can_be_played_elsewhere():
             break
         if gain:
             gains.append(gain)
-    assert gains[:3] == ["an earlier end", "operations spelled out", "fewer requests"]
+    assert gains[:3] == ["ended the run earlier", "scripted the workload", "removed requests"]
     assert shrinker.best.until < 1_500_000
     assert shrinker.size < before / 10
 

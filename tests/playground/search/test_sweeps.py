@@ -232,5 +232,5 @@ def test_a_store_that_cannot_be_used_is_left_alone(damage: str, capsys: Capture)
         path.write_bytes(b"my notes" if damage == "text" else path.read_bytes()[:-4096] + b"\xff" * 4096)
     before = path.read_bytes()
     assert playground("sweep good.toml --store s.db") == playground("history --store s.db") == 2
-    assert capsys.readouterr().err.count("is left as it is") == 2
+    assert capsys.readouterr().err.count("was not modified") == 2
     assert path.read_bytes() == before

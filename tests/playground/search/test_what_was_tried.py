@@ -163,7 +163,10 @@ def test_a_pass_names_what_was_and_was_not_injected(capsys):
     code, report = swept("s.toml", CLUSTER + chaos, "--seeds", "2", "--profile", "uniform")
     tried, printed = report["tried"], capsys.readouterr().out
     assert (code, [*tried["faults"]], tried["succeeded"] > 0) == (0, ["pause"], True)
-    assert f"faults injected: pause ({tried['faults']['pause']})\n  never injected: kill, power-loss," in printed
+    injected = f"faults injected: pause ({tried['faults']['pause']})"
+    assert f"{injected}\n  never injected: {len(tried['never'])} other" in printed
+    swept("s.toml", CLUSTER + chaos, "--seeds", "2", "--profile", "uniform", "-v")
+    assert f"{injected}\n  never injected: kill, power-loss," in capsys.readouterr().out
 
 
 @pytest.mark.slow
@@ -226,7 +229,7 @@ def test_a_search_goes_past_one_bug_to_the_next(capsys, monkeypatch):
     code, report = tested("--known", "KeyError")
     assert (code, "crashed with AssertionError" in report, "crashed with KeyError" in report) == (1, True, False)
     code, report = tested("--known", "KeyError", "--known", "line 8")
-    assert (code, report.count("known, and counted as passed")) == (0, 2)
+    assert (code, report.count("known cause and counted as passed")) == (0, 2)
 
 
 @pytest.mark.slow

@@ -199,8 +199,17 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
         ("partition n1 n2 n4 | n3 n5 c1", "Cut n3, n5 and c1 off from the other servers."),
         ("partition n1 | n2 n3", "Cut n1 off from n2 and n3."),
         ("partition n1 n2 n3 | n3 n4 n5", "Cut n1 and n2 off from n4 and n5, with n3 as a bridge between them."),
-        ("partition n1 | n2 n3 | n4 n5", "Cut the links between 3 groups: n1; n2 and n3; n4 and n5."),
-        ("partition n1 | n2 n3 | n4", "Cut the links between 3 groups: n1; n2 and n3; n4. Not affected: n5."),
+        ("partition n1 | n2 n3 | n4 n5", "Partitioned the network into 3 groups: n1; n2 and n3; n4 and n5."),
+        (
+            "partition n1 n5 | n2 n5 | n3 n5 | n4 n5",
+            "Partitioned n1, n2, n3 and n4 from each other. Each can still reach n5.",
+        ),
+        (
+            "partition n1 n2 | n2 n3 | n3 n4 n5",
+            "Partitioned the network so that nodes can communicate only within these groups: "
+            "n1 and n2; n2 and n3; n3, n4 and n5.",
+        ),
+        ("partition n1 | n2 n3 | n4", "Partitioned the network into 3 groups: n1; n2 and n3; n4. Not affected: n5."),
         ("cut n1 -- n4", "Cut the link between n1 and n4."),
         ("cut n1 -- n2 n3", "Cut n1 off from n2 and n3."),
         ("cut n1 -> n2 n3", "Cut the links from n1 to n2 and n3."),

@@ -147,14 +147,30 @@ def _describe_partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[s
     if len(groups) == 2:
         return _describe_two_way_partition(groups, servers)
 
-    has_overlap = len(members) != len(set(members))
-    noun = "overlapping groups" if has_overlap else "groups"
-    sides = "; ".join(_side(group, servers) for group in groups)
-    text = f"Cut the links between {len(groups)} {noun}: {sides}."
-
+    text = _describe_many_way_partition(groups, servers)
     unaffected = [name for name in servers if name not in members]
     if unaffected:
         text += f" Not affected: {_side(unaffected, servers)}."
+    return text
+
+
+def _describe_many_way_partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
+    """Describe a partition into three or more groups. A node that is in all of them remains reachable."""
+    bridges = [name for name in groups[0] if all(name in group for group in groups)]
+    sides = [[name for name in group if name not in bridges] for group in groups]
+    sides = [side for side in sides if side]
+    separated = list(chain.from_iterable(sides))
+    if len(separated) != len(set(separated)):
+        overlapping = "; ".join(_side(group, servers) for group in groups)
+        return f"Partitioned the network so that nodes can communicate only within these groups: {overlapping}."
+
+    if len(separated) == len(sides):
+        text = f"Partitioned {_side(separated, servers)} from each other."
+    else:
+        names = "; ".join(_side(side, servers) for side in sides)
+        text = f"Partitioned the network into {len(sides)} groups: {names}."
+    if bridges:
+        text += f" Each can still reach {_side(bridges, servers)}."
     return text
 
 

@@ -223,7 +223,7 @@ def lock(title: str, count: int, fencing: bool = True, guid: bool = True, **own:
         f"overwritten(keeper) > 0 or count(believers({LOCK})) > 1 or (children({LOCK}) > 0 and not believers({LOCK}))"
     )
     return Model(
-        title=f"the lock recipe: {title}",
+        title=f"ZooKeeper's lock recipe with {title}",
         machines={
             SERVER: partial(Server, clients, fencing),
             **{client: partial(Contender, client, guid) for client in clients},
@@ -246,17 +246,17 @@ def lock(title: str, count: int, fencing: bool = True, guid: bool = True, **own:
 def models() -> dict[str, Model]:
     """The recipe, and what its two precautions are for."""
     return {
-        "keeper-lock": lock("three clients, and an expired session or a lost reply", 3, timeouts=1),
+        "keeper-lock": lock("three clients and one expired session or lost response", 3, timeouts=1),
         "keeper-lock-without-fencing": lock(
-            "two clients, and a resource that takes any token",
+            "two clients and a resource that ignores fencing tokens",
             2,
             fencing=False,
             fails="a client cannot know that its session has just expired",
         ),
         "keeper-lock-without-guid": lock(
-            "one client, whose znodes do not carry its name",
+            "one client whose znode names have no GUID",
             1,
             guid=False,
-            fails="after a lost reply it creates a second znode, and waits for its first",
+            fails="after a lost response, the client creates a second znode and waits for its own first one",
         ),
     }

@@ -61,13 +61,13 @@ def models() -> dict[str, Model]:
     """Both servers take each other for dead, and both acknowledge."""
     return {
         "primary-backup": Model(
-            title="a primary and its backup, a client on each side",
+            title="Primary-backup replication with two servers and one client for each",
             machines={name: partial(PrimaryBackupMachine, name, SERVERS, PrimaryBackupSettings()) for name in SERVERS},
             spec=cluster,
             commands=("cas x null c1 on c1", "cas x null c2 on c2"),
             requests=(compare_and_set("c1", "n1"), compare_and_set("c2", "n2")),
             violation=two_winners,
-            fails="there is no quorum, so both servers can take over",
+            fails="taking over requires no quorum, so both servers can become the primary",
             watched=(ClientResponse,),
             within=within,
             fingerprint=state_of,

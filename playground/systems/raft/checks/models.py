@@ -173,28 +173,30 @@ def models() -> dict[str, Model]:
     one_by_one = msgspec.structs.replace(PLAIN, single_server_changes=True, no_op_on_election=True)
     return {
         "raft": cluster(
-            "Raft: three servers, three terms, an entry in each",
+            "Raft with three servers, three terms and one entry per term",
             msgspec.structs.replace(PLAIN, no_op_on_election=True),
             3,
         ),
         "raft-sticky-leader": cluster(
-            "Raft in discrete time: two elections, and voters that stand by their leader",
+            "Raft in discrete time, with two elections and leader stickiness",
             msgspec.structs.replace(PLAIN, leader_stickiness=True),
             2,
             tick=150_000,
             timeouts=2,
             may_fire=partial(may_fire, ("n1", "n2")),
         ),
-        "raft-single-server-change": two_changes("Raft: two leaders that each remove one of four servers", one_by_one),
-        "raft-single-server-change-at-once": two_changes(
-            "Raft: the same, before they have committed an entry of their own",
-            msgspec.structs.replace(one_by_one, commit_before_change=False),
-            "the majorities of two changes that do not know of each other need not overlap",
+        "raft-single-server-change": two_changes(
+            "Raft with four servers and two leaders that each remove one", one_by_one
         ),
-        "raft-figure-8": figure_8("Raft: Figure 8 with three servers", PLAIN),
+        "raft-single-server-change-at-once": two_changes(
+            "Raft with two leaders that each remove a server before committing an entry in their term",
+            msgspec.structs.replace(one_by_one, commit_before_change=False),
+            "the majorities of two concurrent membership changes need not overlap",
+        ),
+        "raft-figure-8": figure_8("Figure 8 of the Raft paper with three servers", PLAIN),
         "raft-figure-8-counting-any-term": figure_8(
-            "Raft: Figure 8 with three servers, where entries of any term are committed by counting",
+            "Figure 8 of the Raft paper with three servers, committing entries of any term by counting replicas",
             any_term,
-            "an entry of an older term can be replaced although a majority has it",
+            "an entry from an earlier term can be overwritten even if a majority has stored it",
         ),
     }

@@ -82,7 +82,7 @@ def proposals(
     synod = msgspec.structs.replace(service_of("synod"), settings=settings)
     asked = dict(zip(VALUES, at, strict=False))
     return Model(
-        title=f"Paxos with three acceptors: {title}",
+        title=f"Paxos with three acceptors, {title}",
         machines={name: partial(SynodMachine, name, ACCEPTORS, settings) for name in ACCEPTORS},
         requests=tuple(
             Envelope(client, asked[client], ProposeRequest(f"{client}.1", 1, VALUES[client])) for client in asked
@@ -103,15 +103,15 @@ def proposals(
 def models() -> dict[str, Model]:
     """Each safety rule is needed in at least one of them."""
     return {
-        "synod": proposals("two proposers with a ballot each"),
-        "synod-crash": proposals("two proposers in round 1, and a crash", rounds=1, crashes=1),
-        "synod-restart": proposals("one proposer with two clients, and a crash", ("n1", "n1"), crashes=1),
-        "synod-third-ballot": proposals("two proposers after a failed ballot", ACCEPTORS, prelude=RED_AT_N1),
-        "synod-learner": proposals("two proposers in round 1, and a learner", rounds=1, learner="n3"),
+        "synod": proposals("two proposers and one ballot per proposer"),
+        "synod-crash": proposals("two proposers limited to round 1, and a crash", rounds=1, crashes=1),
+        "synod-restart": proposals("one proposer, two clients and a crash", ("n1", "n1"), crashes=1),
+        "synod-third-ballot": proposals("two proposers and an earlier failed ballot", ACCEPTORS, prelude=RED_AT_N1),
+        "synod-learner": proposals("two proposers limited to round 1, and a learner", rounds=1, learner="n3"),
         "synod-small-quorums": proposals(
-            "phase 1 with a quorum of one",
+            "using a phase 1 quorum of one",
             phase_1=1,
-            fails="a quorum of one in phase 1 need not meet a quorum of two in phase 2",
+            fails="a phase 1 quorum of one need not intersect a phase 2 quorum of two",
         ),
         "stateright-paxos": REGISTER,
     }

@@ -216,7 +216,7 @@ def stale_read(situation: Situation) -> str:
 
 
 REGISTER = Model(
-    title="Stateright's example of Paxos, with 3 servers and 2 clients: 16,668 states",
+    title="Stateright's Paxos example with 3 servers and 2 clients (16,668 states)",
     machines={name: partial(Server, name) for name in SERVERS} | {name: partial(Client, name) for name in CLIENTS},
     violation=stale_read,
     duplicating=False,

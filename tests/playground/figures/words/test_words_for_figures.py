@@ -150,22 +150,22 @@ def phase(text, since=1, until=3):
     ],
 )
 def test_each_cause_is_told_for_its_own_time(phases, why):
-    assert sentences(periods=[replace(PERIOD, phases=phases)]) == [f"down for 2 s, starting at 1.0 s{why}"]
+    assert sentences(periods=[replace(PERIOD, phases=phases)]) == [f"unavailable for 2 s, starting at 1.0 s{why}"]
 
 
 @pytest.mark.parametrize(
     ("fields", "told"),
     [
-        ({}, "down for 2 s"),
-        ({"is_open": True, "lasts": True}, "down from 1.0 s to the end of the run"),
-        ({"is_open": True, "shortest": 1_975 * MS}, "down for at least 1.9 s"),
+        ({}, "unavailable for 2 s"),
+        ({"is_open": True, "lasts": True}, "unavailable from 1.0 s to the end of the run"),
+        ({"is_open": True, "shortest": 1_975 * MS}, "unavailable for at least 1.9 s"),
         (
             {"shards": ("a", "b"), "shard_count": 6, "shortest": SECOND},
             "2 of 6 ranges are unavailable for 1.0 to 2.0 s",
         ),
         ({"shards": ("a",), "shard_count": 6, "only": "writes"}, "writes to 1 of 6 ranges are unavailable for 2 s"),
         ({"client": "c1"}, "c1's requests are not served for 2 s"),
-        ({"is_earlier": True}, "still down until 3.0 s"),
+        ({"is_earlier": True}, "still unavailable until 3.0 s"),
     ],
 )
 def test_under_its_step_an_outage_is_told_with_its_extent_and_its_length(fields, told):
@@ -175,7 +175,10 @@ def test_under_its_step_an_outage_is_told_with_its_extent_and_its_length(fields,
 
 def test_an_outage_that_goes_on_repeats_no_cause():
     period = replace(PERIOD, phases=(phase("A"),), is_earlier=True, lasts=True)
-    assert of_period(period, "", range(SECOND, 3 * SECOND), known=[phase("A").cause]) == "still down when the run ends."
+    assert (
+        of_period(period, "", range(SECOND, 3 * SECOND), known=[phase("A").cause])
+        == "still unavailable when the run ends."
+    )
 
 
 @pytest.mark.parametrize(

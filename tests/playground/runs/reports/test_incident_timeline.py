@@ -176,7 +176,7 @@ def test_each_fault_is_told_in_order_with_what_each_system_did():
     assert partition.heading.startswith("partition n1 n2 | n3 n4 n5 (")
     assert any(f"{kill.heading.partition(' (')[0]} + partition" in sentence for _, sentence in partition.lines)
     assert [name for name, _ in kill.lines if name] == ["ring", "raft", "broker"]
-    assert dict(kill.lines)["raft"].startswith("Down for ")
+    assert dict(kill.lines)["raft"].startswith("Unavailable for ")
     assert "quorum is lost (2 of 5 voters available" in dict(partition.lines)["raft"]
     of_ring = [sentence for service, sentence in partition.lines_with_services() if service == "ring"]
     assert f"{result.figures['ring'].stale_reads} reads are stale" in " ".join(of_ring)
@@ -233,7 +233,7 @@ def test_without_pre_vote_the_outage_stands_under_the_return_of_a_follower():
     _, result = script("wait 1s\nisolate follower for 1s\nwait 1s", RAFT, "raft.pre_vote=false")
     cut, end = entries(result)
     assert (cut.outcome, end.time) == ("requests are served normally", "2.0 s")
-    assert dict(end.lines)["raft"].startswith("Down ")
+    assert dict(end.lines)["raft"].startswith("Unavailable ")
 
 
 def test_all_lost_writes_stand_under_the_step_in_which_they_were_acknowledged():

@@ -42,8 +42,8 @@ def test_a_report_opens_with_the_result_and_closes_with_the_verdict(system):
 def test_the_first_election_is_told_apart_from_the_one_after_the_kill():
     start, kill = (entry for entry in timeline_of_run(built_in("raft-leader-crash"), False).entries if entry.lines)
     assert start.heading == "start of the run"
-    assert re.match(r"Down for \d+ ms, starting at [\d.]+ s: no leader has been elected yet", start.lines[0][1])
-    assert re.match(r"Down for \d+ ms, starting at [\d.]+ s: the leader n\d is down", kill.lines[0][1])
+    assert re.match(r"Unavailable for \d+ ms, starting at [\d.]+ s: no leader has been elected yet", start.lines[0][1])
+    assert re.match(r"Unavailable for \d+ ms, starting at [\d.]+ s: the leader n\d is down", kill.lines[0][1])
 
 
 def test_a_proposal_is_a_request_with_its_answer_and_no_fault():
@@ -115,7 +115,7 @@ def test_a_failed_start_stands_under_its_own_restart_and_not_under_the_next_of_t
 def test_an_outage_under_a_fault_does_not_begin_with_the_start_of_the_cluster():
     entries = timeline_of_run(built_in("raft-transfer-order-late"), False).entries
     (transfer,) = (entry for entry in entries if "transfer" in entry.heading)
-    assert transfer.lines[0][1].startswith("Down for")
+    assert transfer.lines[0][1].startswith("Unavailable for")
 
 
 def test_a_condition_with_nested_parts_is_confirmed():
