@@ -18,7 +18,7 @@ from playground.runs.conditions.history_questions import ANSWERS
 from playground.runs.playing.figures_in_seconds import in_seconds
 from playground.runs.reports.figure_table import run_rows
 from playground.session.language import parse_condition
-from playground.session.language.figures import DECLARED, QUESTION_BY_SPELLING, Figure, Topic, Unit
+from playground.session.language.figures import BY_QUESTION, DECLARED, QUESTION_BY_SPELLING, Figure, Topic, Unit
 
 REFERENCE = Path(__file__).parents[3] / "docs" / "reference" / "figures.md"
 ASKED = [figure for figure in DECLARED if figure.question]
@@ -52,8 +52,11 @@ def test_a_new_declaration_gets_its_two_fields():
 @pytest.mark.parametrize("spelling", QUESTION_BY_SPELLING)
 def test_any_name_of_a_metric_is_accepted_as_its_question_or_rejected_with_it(spelling):
     question = QUESTION_BY_SPELLING[spelling]
+    limit = "5s" if BY_QUESTION[question].unit is Unit.DURATION else "5"
     try:
-        outcome = scenario_of(f"set capacity=100\nexpect {spelling}(broker) < 5").lines[-1].step.condition.left.function
+        outcome = (
+            scenario_of(f"set capacity=100\nexpect {spelling}(broker) < {limit}").lines[-1].step.condition.left.function
+        )
     except BadInput as rejection:
         outcome = re.findall(r"([\w-]+)\(broker\)", str(rejection))[-1]
     assert outcome == question
