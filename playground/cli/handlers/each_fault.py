@@ -141,7 +141,7 @@ class EachFault(Comparison):
         notes = [
             *map(str, report.assumptions()),
             *report.notes(),
-            f"To watch the worst run: {report.watch}",
+            f"To watch a run: {report.watch}",
             *self._assumed(),
         ]
         headline = f"{opening} {survey.answer()}."

@@ -136,7 +136,7 @@ class FaultReport:
         """The other notes within this width, and then the command, which is never broken."""
         for sentence in self._remarks():
             yield from wrapped(sentence, width)
-        yield f"To watch the worst run: {self.watch}"
+        yield f"To watch a run: {self.watch}"
 
     def assumptions(self) -> list[StepWarning]:
         """What any run has assumed. The notes explain an isolation themselves."""
