@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from weakref import WeakKeyDictionary
 
 from nodes.node import KILLED, SHUT_DOWN
@@ -13,13 +12,15 @@ from tui.dashboard.picture import Picture
 from tui.live.live import LiveRun
 from tui.systems.registry import display_of
 
-REMOVED = "removed"
+REMOVED = "has left"
 """The shortest wording of a departure, which does not name the systems."""
+LEAVING = "leaving"
+"""The same while the server is still handing over its data."""
 
 MEMBERS_STAY = 250_000
 """While time runs, a service's former members are looked up once in so much virtual time (us)."""
 
-_FORMER_MEMBERS: WeakKeyDictionary[LiveRun, dict[str, tuple[tuple[int, ...], Collection[str]]]] = WeakKeyDictionary()
+_FORMER_MEMBERS: WeakKeyDictionary[LiveRun, dict[str, tuple[tuple[int, ...], dict[str, bool]]]] = WeakKeyDictionary()
 
 
 def fault_of(picture: Picture, name: str) -> tuple[str, ...]:
@@ -46,22 +47,30 @@ def degradation_of(picture: Picture, name: str) -> tuple[str, ...]:
 
 
 def departure_of(picture: Picture, name: str) -> tuple[str, ...]:
-    """The visible systems that a server has left, although it still runs."""
+    """The visible systems that a server is leaving or has left, although it still runs."""
     run = picture.run
     left = [service for service in picture.view.tiles if name in _former_members(run, service)]
     if not left:
         return ()
     titles = listed([run.monitor.title(service) for service in left])
     names = ", ".join(map(picture.display_name, left))
+    if any(_former_members(run, service)[name] for service in left):
+        return f"leaving {titles}", f"leaving {names}", LEAVING
     return f"left {titles}", f"left {names}", REMOVED
 
 
-def _former_members(run: LiveRun, service: str) -> Collection[str]:
-    """Return the servers that have been removed from a service. That takes too long to find out for every frame."""
+def _former_members(run: LiveRun, service: str) -> dict[str, bool]:
+    """Return the servers that have been removed from a service, and whether each still has data to hand over.
+
+    That takes too long to find out for every frame.
+    """
     moment = progress_of(run.session) if run.is_time_stopped else (run.now // MEMBERS_STAY,)
     known = _FORMER_MEMBERS.setdefault(run, {})
     if service not in known or known[service][0] != moment:
-        known[service] = moment, run.log.displays[service].former_members(run.session, service)
+        display = run.log.displays[service]
+        former = display.former_members(run.session, service)
+        holders = display.data_holders(run.session, service) if former else ()
+        known[service] = moment, {name: name in holders for name in former}
     return known[service][1]
 
 

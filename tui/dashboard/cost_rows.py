@@ -15,10 +15,13 @@ from algorithms.machine import Failed
 from algorithms.units import SECOND
 from playground.debug.travel.keyframes import progress_of
 from playground.runs.narration.story.episode import MOST_ACTIONS
+from playground.session.language import Ask, parse
 from playground.session.language.requests import verb_of
 from playground.session.language.sockets import is_socket_line
+from playground.session.language.validity import ADD_NODE, REMOVE_NODE
 from playground.session.timings import time_to_settle
 from playground.status.response import Stage
+from playground.status.words import they
 from tui.frame.screen_time import ScreenTime
 from tui.live.live import LiveRun
 
@@ -62,6 +65,10 @@ class CostRow(NamedTuple):
     """The `severity` of the impact on each service."""
     commands: frozenset[int] = frozenset()
     """The numbers of the action's commands among the session's interventions."""
+    is_repair: bool = False
+    """Whether the action only ends faults."""
+    returned: tuple[str, ...] = ()
+    """The nodes that it has restarted or resumed."""
 
     @property
     def is_open(self) -> bool:
@@ -207,11 +214,35 @@ def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) ->
             reactions=reaction_times,
             commands=frozenset(span.place for span in (*step.faults, *step.repairs)),
             severities={service: reaction.impact.severity for service, reaction in step.reactions.items()},
+            is_repair=step.is_repair,
+            returned=_returned_nodes(step),
         )
         ends = [time.stop for time in row.reactions.values()]
         ends += [fault.until for fault in step.faults]
         rows.append(row._replace(is_final=max(ends) < settled_before and not row.is_open))
     return rows
+
+
+def _returned_nodes(step: Step) -> tuple[str, ...]:
+    from playground.runs.commands.fault_parts import stopped_nodes
+
+    if not step.is_repair:
+        return ()
+    stopped = {name for fault in step.ended for name in stopped_nodes(fault.parts, fault.since)}
+    return tuple(sorted(stopped))
+
+
+def _unchanged_vote(run: LiveRun, step: Step, service: str) -> str:
+    """Explain why adding or removing a node has not affected a service with voters. Return "" for any other step."""
+    voters = run.session.state(service).voters
+    for fault in step.faults if voters else ():
+        command = parse(run.session.interventions[fault.place].text)
+        verb = verb_of(command.request) if isinstance(command, Ask) else ""
+        if verb == REMOVE_NODE and (kept := [name for name in fault.targets if name in voters]):
+            return they(kept, "is still a voter", "are still voters")
+        if verb == ADD_NODE and (outside := [name for name in fault.targets if name not in voters]):
+            return they(outside, "is not a voter", "are not voters")
+    return ""
 
 
 def _cells(run: LiveRun, step: Step, *, has_effect: bool) -> dict[str, list[Fact]]:
@@ -231,6 +262,10 @@ def _cells(run: LiveRun, step: Step, *, has_effect: bool) -> dict[str, list[Fact
         shard_noun = run.monitor.services[service].meter.shard_noun
         present = Present(run.now, has_faults, is_at_work, is_full, is_repair, has_effect)
         facts = cell_of(reaction, shard_noun, present)
+        is_unaffected = has_effect and not reaction.is_touched and run.now in step.time
+        if is_unaffected and (reason := _unchanged_vote(run, step, service)):
+            (fact,) = facts
+            facts = [fact._replace(wordings=(f"{fact.wordings[0]} ({reason})", reason), terse=fact.wordings)]
         if service in rejecting:
             facts = [Fact(Weight.CHANGE, ("change was rejected", "rejected")), *(fact for fact in facts if fact.weight)]
         cells[service] = sorted(facts, key=lambda fact: -fact.weight)

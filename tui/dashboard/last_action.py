@@ -1,6 +1,7 @@
 """The line that names the latest action and its effect on each visible system, whichever tab is open.
 
-A fault or a change has the cells of the impact table's last row. A write or a read has its responses.
+A fault or a change has the cells of the impact table's last row, to which `aftermath` adds the state of the servers.
+A write or a read has its responses.
 """
 
 from __future__ import annotations
@@ -15,7 +16,6 @@ from playground.io.escaping import visible
 from playground.session.language.requests import nodes_of
 from playground.session.language.values import Ask
 from playground.status.words import listed
-from tui.dashboard.cost_rows import CostRow
 from tui.dashboard.cost_table import BETWEEN_FACTS, fact_color, is_serious
 from tui.dashboard.layout import OPENING
 from tui.dashboard.picture import Picture, tone_color
@@ -57,7 +57,7 @@ class _Summary(NamedTuple):
 def draw_last_action(canvas: Canvas, picture: Picture) -> None:
     """Draw the line. On a canvas of two rows, it wraps between two services."""
     colors = canvas.colors
-    summary = _of_request(canvas, picture) or _of_step(canvas, picture.costs())
+    summary = _of_request(canvas, picture) or _of_step(canvas, picture)
     if summary is None:
         canvas.fitted(1, 0, _before_any_action(picture))
         return
@@ -134,12 +134,16 @@ def _fit(summary: _Summary, titles: dict[str, str], width: int, rows: int) -> tu
     return shown, [label, name, *texts]
 
 
-def _of_step(canvas: Canvas, rows: Sequence[CostRow]) -> _Summary | None:
+def _of_step(canvas: Canvas, picture: Picture) -> _Summary | None:
     """Summarize the last row of the impact table by each cell's worst fact and its other serious ones."""
+    rows = picture.costs()
     if not rows:
         return None
+    from tui.dashboard.aftermath import with_aftermath  # The first screen has no action.
+
     effects = []
     for service, (worst, *others) in rows[-1].cells.items():
+        worst = with_aftermath(picture.run, rows[-1], service, worst)
         for fact in (worst, *filter(is_serious, others)):
             effects.append(_Effect(service, fact.wordings, fact_color(canvas, fact), fact.weight, fact.terse))
     return _Summary(rows[-1].names, effects)

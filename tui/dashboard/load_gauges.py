@@ -25,19 +25,24 @@ def getting_full(load: PresentLoad | None) -> dict[str, int]:
 
 
 def draw_gauges(row: Canvas, x: int, shares: dict[str, int]) -> int:
-    """Draw as many gauges as fit from the column `x` on. Returns the column after them."""
+    """Draw as many gauges as fit with their label, from the column `x` on. Returns the column after them.
+
+    The first gauge shortens or omits its bar to make room for the label.
+    """
     first = x
     for name, share in shares.items():
         percent = f" {share}% "
-        cells = min(CELLS, row.width - x - len(name) - 1 - len(percent))
-        if cells < (CELLS if x > first else 2):
+        spare = row.width - x - len(name) - len(percent) - len(LABELS[-1])
+        if spare < (CELLS + 1 if x > first else 0):
             break
+        cells = min(CELLS, spare - 1)
         color = row.colors.vermilion if share >= FULL else row.colors.gold
         filled = min(cells, cells * share // FULL)
         bar = row.look.glyphs.block * filled + row.look.glyphs.open_block * (cells - filled)
         x = row.name(x, 0, name)
-        x = row.text(x, 0, " ")
-        x = row.sign(x, 0, bar, color, MEANING)
+        if cells >= 2:
+            x = row.text(x, 0, " ")
+            x = row.sign(x, 0, bar, color, MEANING)
         x = row.text(x, 0, percent, color, bold=True)
     if x > first:
         x = row.text(x, 0, first_fit(LABELS, row.width - x))

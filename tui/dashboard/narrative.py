@@ -22,6 +22,7 @@ from playground.session.language.sockets import is_socket_line
 from playground.session.language.values import SetLoad, names_in
 from playground.session.recording import Intervention
 from playground.status.values import Line, LineKind
+from tui.dashboard.joint_requests import joint_request
 from tui.live.live import LiveRun
 
 RECENT = 40
@@ -79,15 +80,27 @@ def _in_order(run: LiveRun, commands: Sequence[Intervention], told: Sequence[Lin
     lines: list[Line] = []
     left = deque(told)
     has_actions = any(map(is_action, told))
-    for command in commands:
+    for command, summary in _summarized(run, commands):
         if any(_tells_of(line, command) for line in left):
             while not _tells_of(left[0], command):
                 lines.append(left.popleft())
             while left and (left[0].service or _tells_of(left[0], command)):
                 lines.append(left.popleft())
         elif not has_actions or (command.is_request and not any(_tells_of(line, command) for line in told)):
-            lines.append(_line(run, command))
+            line = _line(run, command)
+            lines.append(replace(line, text=summary) if summary else line)
     return [*lines, *left]
+
+
+def _summarized(run: LiveRun, commands: Sequence[Intervention]) -> Iterator[tuple[Intervention, str]]:
+    """Yield the commands of one instant. Of a joint request, yield only the first, with a sentence for all of them."""
+    place = 0
+    while place < len(commands):
+        requests = takewhile(attrgetter("is_request"), commands[place:])
+        asks = [ask for request in requests if isinstance(ask := _parsed(request.text), Ask)]
+        joint = joint_request(run, asks) if len(asks) > 1 else None
+        yield commands[place], joint.text if joint else ""
+        place += joint.size if joint else 1
 
 
 def _tells_of(line: Line, given: Intervention) -> bool:

@@ -6,7 +6,7 @@ drawn below the names. Whatever has no room there becomes a *note*: a few words 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
@@ -15,8 +15,8 @@ from algorithms.zoning import zone_in
 from playground.runs.commands.topology import SideLabel
 from playground.session.load import load_of
 from playground.session.zones import zoning_of
-from playground.status.words import they
-from tui.dashboard.captions import REMOVED, degradation_of, departure_of, fault_of, role_of
+from playground.status.words import listed, they
+from tui.dashboard.captions import LEAVING, REMOVED, degradation_of, departure_of, fault_of, role_of
 from tui.dashboard.link_lines import Room, draw_lines
 from tui.dashboard.machines import WIDEST, draw_caption, side_labels
 from tui.dashboard.picture import Picture
@@ -32,6 +32,8 @@ BETWEEN_NOTES = "; "
 
 _CAPTIONS = 1
 """The row below the names."""
+_LINK_GAP = 4
+"""The free columns before the name of a link in that row, so that it does not continue a caption."""
 
 
 class _Detail(NamedTuple):
@@ -80,7 +82,7 @@ def draw_node_row(canvas: Canvas, picture: Picture) -> None:
     notes = list(_network_notes(canvas, picture))
     ailments = {name: ailment for name in picture.machines if (ailment := _ailment(canvas, picture, name))}
 
-    urgent = [*_link_notes(canvas, links), *(_about(name, ailment) for name, ailment in ailments.items())]
+    urgent = [*_link_notes(canvas, links), *_ailment_notes(ailments)]
     least_for_notes = min(NOTES_WIDTH, sum(len(note.wordings[-1]) + 2 for note in urgent))
     items = _fit_items(canvas, picture, canvas.width - least_for_notes, links)
     columns, end = _draw_items(canvas, picture, items)
@@ -94,11 +96,16 @@ def draw_node_row(canvas: Canvas, picture: Picture) -> None:
             below.text(span.start, _CAPTIONS, item.below, item.color or colors.dim)
         places = {item.machine: span for item, span in zip(items, columns, strict=True) if item.machine}
         ailments = _draw_captions(below, ailments, places, room)
-        if draw_lines(below, links, places, room, rows=(_CAPTIONS,)) or _name_links(below, links, room):
+        if draw_lines(below, links, places, room, rows=(_CAPTIONS,)):
+            links = []
+        # Below the names, a link reads as the caption of a node, so it goes there only if the notes have no room.
+        pending = [note.wordings[0] for note in _link_notes(canvas, links)]
+        pending += (note.wordings[-1] for note in (*_ailment_notes(ailments), *notes) if note.color != colors.dim)
+        if not _have_room(pending, canvas.width - end - 3, canvas.height) and _name_links(below, links, room):
             links = []
         roles = _draw_captions(below, roles, places, room)
 
-    notes[:0] = [*_link_notes(canvas, links), *(_about(name, ailment) for name, ailment in ailments.items())]
+    notes[:0] = [*_link_notes(canvas, links), *_ailment_notes(ailments)]
     notes += [_about(name, role) for name, role in roles.items() if role.wordings]
     notes += _client_count(canvas, picture, items)
     _draw_notes(canvas.part(end + 2, 0, canvas.width - end - 3, canvas.height), notes)
@@ -138,7 +145,8 @@ def _items(canvas: Canvas, picture: Picture, detail: _Detail, link_ends: set[str
     for place, side in enumerate(topology.sides):
         if place:
             canvas.explain("╳", colors.vermilion, WALL)
-            yield _Item("╳ partition ╳" if detail.has_long_labels else "╳", colors.vermilion)
+            wall = "╳ partition ╳" if detail.has_long_labels else "╳"
+            yield _Item(f" {wall} " if detail.is_padded else wall, colors.vermilion)
         if labels:
             yield _side_item(canvas, labels[place], detail)
         for zone, servers in groupby(side.servers, lambda name: zone_in(zoning, name)):
@@ -217,7 +225,8 @@ def _draw_captions(
         if name in places:
             distances = (abs(span.start - places[name].start) for other, span in places.items() if other != name)
             width = min(distances, default=canvas.width) - 1
-            wordings = [wording for wording in note.wordings if wording != REMOVED]  # A note has room for more.
+            # A note has room to name the systems.
+            wordings = [wording for wording in note.wordings if wording not in (LEAVING, REMOVED)]
             if draw_caption(canvas, places[name], wordings, width, note.color, room, y=_CAPTIONS):
                 continue
         remaining[name] = note
@@ -228,11 +237,11 @@ def _name_links(canvas: Canvas, links: Sequence[BrokenLink], room: Room) -> bool
     """Name each link below the machines, which is wider than the notes. Return False if the captions leave no room."""
     for note in _link_notes(canvas, links):
         text = note.wordings[0]
-        for x in range(1, canvas.width - len(text) - 1):
-            if room.has(x, len(text) + 2, _CAPTIONS):
-                canvas.text(x + 1, _CAPTIONS, text, note.color, bold=note.color == canvas.colors.vermilion)
+        for x in range(canvas.width - len(text) - 2, _LINK_GAP, -1):
+            if room.has(x - _LINK_GAP, _LINK_GAP + len(text) + 1, _CAPTIONS):
+                canvas.text(x, _CAPTIONS, text, note.color, bold=note.color == canvas.colors.vermilion)
                 if note.click is not None:
-                    canvas.target(x + 1, _CAPTIONS, len(text), *note.click)
+                    canvas.target(x, _CAPTIONS, len(text), *note.click)
                 return True
     return False
 
@@ -240,6 +249,24 @@ def _name_links(canvas: Canvas, links: Sequence[BrokenLink], room: Room) -> bool
 def _about(name: str, caption: _Note) -> _Note:
     """Turn a machine's caption into a note, which has to name the machine."""
     return _Note([f"{name} {wording}" for wording in caption.wordings], caption.color, ("clients", name))
+
+
+def _ailment_notes(ailments: Mapping[str, _Note]) -> list[_Note]:
+    """Turn the captions into notes. Servers that leave the same systems share one."""
+    groups: dict[Hashable, list[str]] = {}
+    for name, caption in ailments.items():
+        is_departure = caption.wordings[-1] in (LEAVING, REMOVED)
+        groups.setdefault(tuple(caption.wordings) if is_departure else name, []).append(name)
+
+    notes = []
+    for names in groups.values():
+        caption = ailments[names[0]]
+        note = _about(names[0], caption)
+        if len(names) > 1:
+            plurals = ["have left" if wording == REMOVED else wording for wording in caption.wordings]
+            note = note._replace(wordings=[f"{listed(names)} {wording}" for wording in plurals])
+        notes.append(note)
+    return notes
 
 
 def _link_notes(canvas: Canvas, links: Sequence[BrokenLink]) -> list[_Note]:
@@ -274,12 +301,15 @@ def _client_count(canvas: Canvas, picture: Picture, items: Sequence[_Item]) -> l
     return [_Note([counted(len(clients), "client")], canvas.colors.dim, ("clients", unnamed[0]))] if unnamed else []
 
 
+def _have_room(texts: Sequence[str], width: int, rows: int) -> bool:
+    return len(packed(texts, width, BETWEEN_NOTES)) <= rows and all(len(text) <= width for text in texts)
+
+
 def _draw_notes(canvas: Canvas, notes: Sequence[_Note]) -> None:
     """Draw as many of the first notes as fit, against the right edge. Dim ones never shorten the others."""
 
     def fits(texts: Sequence[str]) -> bool:
-        rows = packed(texts, canvas.width, BETWEEN_NOTES)
-        return len(rows) <= canvas.height and all(len(text) <= canvas.width for text in texts)
+        return _have_room(texts, canvas.width, canvas.height)
 
     count = sum(note.color != canvas.colors.dim for note in notes)
     while count > 1 and not fits([note.wordings[-1] for note in notes[:count]]):

@@ -12,6 +12,7 @@ from itertools import groupby
 from algorithms.units import SECOND
 from playground.figures.measure.history import Quality, RequestHistory
 from playground.figures.words.labels import SIGNS, legend_of, legend_width
+from playground.status.words import lasting
 from tui.dashboard.picture import Picture
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix
@@ -42,9 +43,17 @@ _BARS = {
 _BAR_OF = {Quality.UNREAD: Quality.SLOW, Quality.FAILED: Quality.OUTAGE, Quality.PARTLY_DOWN: Quality.OUTAGE}
 
 _NAME = " served "
-_FEWEST_BARS = 4
-_LABEL_WIDTHS = ((56, len(" whole run, 0–99 s: 999 failed ")), (34, len(" 0–99 s: 999 failed ")))
-"""The columns that are kept for the label, each after the least width of a border that can spare them."""
+_NARROW = 34
+"""A border with fewer columns omits the chart's name, and has room for either the time span or a count."""
+_LABEL_WIDTHS = (
+    (56, len(" whole run, 0–99 s: 999 failed ")),
+    (_NARROW, len(" 0–99 s: 999 failed ")),
+    (0, len(" 99 pending ")),
+)
+"""The columns that are kept for the label, each after the least width of a border that can spare them.
+
+They do not depend on the label, so the charts of neighbouring tiles have the same scale.
+"""
 
 
 def draw_history(row: Canvas, history: RequestHistory, since: int, until: int) -> set[Quality]:
@@ -102,10 +111,10 @@ def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
     seconds = -(-max(SHORTEST, run.end + 1, parting or 0) // SECOND)
     span = seconds * SECOND
 
-    kept_for_label = next((kept for least_width, kept in _LABEL_WIDTHS if row.width >= least_width), 0)
-    left = row.text(0, 0, _NAME if kept_for_label else " ", colors.bright if has_focus else "", bold=has_focus)
+    kept_for_label = next(kept for least_width, kept in _LABEL_WIDTHS if row.width >= least_width)
+    left = row.text(0, 0, _NAME if row.width >= _NARROW else " ", colors.bright if has_focus else "", bold=has_focus)
     wordings, color = _label(row, picture, service, f"0–{seconds} s")
-    label = first_fit(wordings, kept_for_label or row.width - left - _FEWEST_BARS) or wordings[-1]
+    label = first_fit(wordings, kept_for_label) or wordings[-1]
     strip = row.part(left, 0, row.width - left - max(kept_for_label, len(label)), 1)
     row.text(left + strip.width, 0, label, color)
     if strip.width < 2:
@@ -126,7 +135,8 @@ def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
 def _label(row: Canvas, picture: Picture, service: str, span: str) -> tuple[list[str], str]:
     """Return the wordings and the colour of the text after the chart.
 
-    While clients are affected, it does not say that no request has failed: the pending ones may still do so.
+    While clients are affected, it does not say that no request has failed: the pending ones may still do so. Nor
+    does it after an outage, whose red bars would seem to contradict it.
     """
     colors = row.colors
     run = picture.run
@@ -137,12 +147,25 @@ def _label(row: Canvas, picture: Picture, service: str, span: str) -> tuple[list
     if pending:
         row.explain("pending", colors.gold, "requests in flight that are already slow, and may still fail")
         both = [f" {total}; {pending:,} pending "] if failed else []
-        return [*both, f" {span}; {pending:,} pending ", f" {span}; {pending:,} pending"], colors.gold
+        counts = (f" {span}; {pending:,} pending", f" {pending:,} pending")
+        return [*both, *(padded for count in counts for padded in (f"{count} ", count))], colors.gold
     if failed:
-        return [f" whole run, {total} ", f" {total} "], colors.gold
-    if totals is None or picture.outcome(service).is_unwell or row.width < _LABEL_WIDTHS[-1][0]:
+        return [f" whole run, {total} ", f" {total} ", f" {failed:,} failed "], colors.gold
+    if totals is None or picture.outcome(service).is_unwell or row.width < _NARROW:
         return [f" {span} "], colors.dim
-    return [f" whole run, {total} ", f" {total} "], colors.dim
+    if downtime := _downtime(run.readings.recent_history(service)):
+        return [*(f" {span}: {wording} " for wording in downtime), f" {span} "], colors.gold
+    return [f" whole run, {total} ", f" {total} ", f" {span} "], colors.dim
+
+
+def _downtime(history: RequestHistory) -> tuple[str, ...]:
+    """Word the outages of the whole run, from long to short; empty if there were none."""
+    if history.partly_down:  # Its shards were down for different times, which the impact table gives.
+        return ("had outages", "had outage") if history.outages else ("had a partial outage", "had outage")
+    if not history.outages:
+        return ()
+    length = sum(until - since for since, until in history.outages)
+    return f"was down for {lasting(length)}", f"down {lasting(length)}", f"down {length / SECOND:.1f} s", "had outage"
 
 
 def _qualities(picture: Picture, service: str, count: int, span: int) -> list[Quality]:

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from itertools import islice
+from itertools import islice, takewhile
 
+from algorithms.machine import counted
 from playground.status.values import Line
 from tui.dashboard.narrative import actor_of, is_action, lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint, health_color
@@ -16,6 +17,9 @@ NEW = 1.5
 
 MOST_ROWS = 3
 """For one sentence."""
+
+LEAST_ROWS_TO_PIN = 3
+"""With fewer rows, the latest action scrolls away like any other line."""
 
 
 def draw_log(canvas: Canvas, picture: Picture) -> None:
@@ -45,16 +49,48 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
     told = lines_of(picture.run, view.watched)
     latest = list(islice(told, canvas.height if view.line is None else None))
     lines = _window(view, latest, canvas.height)
-    who = max(3, *map(len, (*map(picture.display_name, view.tiles), *(_subject(picture, line) for line in lines))))
+    action = _latest_action(picture)
+    subjects = [_subject(picture, line) for line in (*lines, action) if line is not None]
+    who = max(3, *map(len, (*map(picture.display_name, view.tiles), *subjects)))
     when = len(f"{picture.run.now / 1e6:.2f} s")
     room = canvas.width - when - who - 2
-    while len(lines) > 1 and sum(len(wrapped(_text(picture, line), room, MOST_ROWS)) for line in lines) > canvas.height:
-        lines = _window(view, latest, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
+
+    def fitting(rows: int) -> list[Line]:
+        lines = _window(view, latest, rows)
+        while len(lines) > 1 and sum(len(wrapped(_text(picture, line), room, MOST_ROWS)) for line in lines) > rows:
+            lines = _window(view, latest, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
+        return lines
+
+    lines = fitting(canvas.height)
     y = 0
+    if action is not None and action not in lines and canvas.height >= LEAST_ROWS_TO_PIN:
+        lines = fitting(canvas.height - 1)
+        _draw_pinned(canvas.part(0, 0, canvas.width, 1), picture, action, len(lines), when, who)
+        y = 1
     for line in lines:
         texts = wrapped(_text(picture, line), room, min(MOST_ROWS, canvas.height - y))
         _line(canvas.part(0, y, canvas.width, len(texts)), picture, line, texts, when, who)
         y += len(texts)
+
+
+def _latest_action(picture: Picture) -> Line | None:
+    """Return the line that stays visible however many follow it. There is none while the user scrolls."""
+    if picture.view.line is not None or not picture.run.session.interventions:
+        return None
+    return next(lines_of(picture.run, ()), None)
+
+
+def _draw_pinned(row: Canvas, picture: Picture, action: Line, shown: int, when: int, who: int) -> None:
+    """Draw an action that has scrolled away, and count the lines between it and the `shown` latest ones."""
+    left = when + who + 2
+    texts = wrapped(action.text, row.width - left, 1)
+    _line(row, picture, action, texts, when, who)
+
+    later = takewhile(lambda line: line != action, lines_of(picture.run, picture.view.watched))
+    skipped = sum(1 for _ in later) - shown
+    note = f"({counted(skipped, 'line')} skipped)"
+    if skipped > 0 and left + len(texts[0]) + len(note) < row.width:
+        row.text(row.width - len(note), 0, note, row.colors.dim)
 
 
 def draw_message(canvas: Canvas, view: Viewpoint) -> None:

@@ -145,6 +145,8 @@ class Display:
     """Words an outcome whose meaning depends on its request, such as a number that is a token; empty for others."""
     former_members: Callable[[Session, str], Collection[str]] = lambda session, service: ()
     """The servers that have been removed from the named service, or are being removed, whether or not they run."""
+    data_holders: Callable[[Session, str], Collection[str]] = lambda session, service: ()
+    """The servers to which the named service assigns data. A former member among them is still handing it over."""
 
     @property
     def speech(self) -> Speech:

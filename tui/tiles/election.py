@@ -18,7 +18,7 @@ from tui.tiles.member import Member, Tally, candidate
 RESULT_DISPLAY_SECONDS = 2.5
 """Seconds for which a refusal or a victory stays in the picture."""
 
-NO_VOTE = "has no vote"
+NO_VOTE = "non-voter"
 """The caption of a server that is no voter."""
 
 Reasons = Mapping[Rule, tuple[str, str]]

@@ -72,20 +72,21 @@ def _length(canvas: Canvas, logs: Logs, name: str) -> Length:
     colors = canvas.colors
     log = logs.copies.get(name)
     if log is None:
-        return Length(entries=0, missing=0, open=0, words=("no log", "none"))
+        return Length(entries=0, missing=0, open=0, words=("no log",))
     # A log is not behind for lacking entries that may still be lost, such as those of a leader that is cut off.
     final = max(replica.last - replica.open_tail for replica in logs.copies.values())
     lag = max(0, final - log.last)
     tail = log.open_tail
+    bare = f"{log.last:,}", f"{log.last // 1_000}k"  # Without room for a word, a difference would pass for a length.
     is_in_conflict = name in logs.conflicts(log.last)
     if tail > IN_TRANSIT or (tail and is_in_conflict):
-        words = (f"{tail:,} {logs.terms.open}", f"{tail:,} pending", f"+{tail:,}")
+        words = (f"{tail:,} {logs.terms.open}", f"{tail:,} pending", *bare)
         return Length(log.last, lag, tail, words, colors.gold)
     if lag > IN_TRANSIT:
-        return Length(log.last, lag, 0, (f"{lag:,} behind", f"lag {lag:,}", f"-{lag:,}"), colors.gold)
+        return Length(log.last, lag, 0, (f"{lag:,} behind", f"lag {lag:,}", *bare), colors.gold)
     if is_in_conflict:
         return Length(log.last, lag, 0, ("differs", "≠"), colors.vermilion)
-    return Length(log.last, 0, 0, (counted(log.last, "entry", "entries"), f"{log.last:,}", f"{log.last // 1_000}k"))
+    return Length(log.last, 0, 0, (counted(log.last, "entry", "entries"), *bare))
 
 
 def _alike(lengths: Mapping[str, Length]) -> list[Row]:

@@ -20,12 +20,14 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
+from algorithms.machine import counted
 from playground.session.plugin.followed import Tone
 from playground.status.state import ServiceState
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
+from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 
 WALL = "a network partition, which blocks messages between servers"
@@ -227,7 +229,7 @@ def abbreviate(text: str, width: int) -> str:
     if text.startswith("no: voted"):
         wordings.append(text.removeprefix("no: "))
     if text.startswith("no: "):
-        wordings.append("says no")
+        wordings += ["rejects vote", "votes no"]
     if "=" in text and text.endswith(" on disk"):
         wordings.append("on disk")
     wordings.append(text.rpartition(": ")[2])  # A client's state without its request.
@@ -332,18 +334,21 @@ def draw_tally(canvas: Canvas, middle: int, y: int, tally: Tally) -> tuple[int, 
 
 
 def draw_voters(row: Canvas, member: Member) -> None:
-    """Draw the names of the servers that have voted for the member, and an empty box for each vote still needed."""
+    """Write how many more votes the member needs and, if there is room, which servers have voted for it."""
     assert member.tally is not None, f"{member.name} is in no election."
     granted = member.tally.granted
-    box = row.look.glyphs.open_block
+    noun = "pre-vote" if member.tally.is_pre_vote else "vote"
+    missing = member.tally.needed - len(granted)
+    if missing > 0 and not member.tally.is_joint:
+        wordings = [f"needs {counted(missing, f'more {noun}')}", f"lacks {counted(missing, noun)}"]
+    else:
+        wordings = [f"has {counted(len(granted), noun)}"]
 
-    x = row.text(0, 0, "for ")
-    x = row.name(x, 0, member.name)
-    x = row.text(x, 0, ": ")
-    for name in granted:
-        x = row.chip(x, 0, name, sign="", end="") + 1
-    for _ in range(member.tally.needed - len(granted)):
-        x = row.sign(x, 0, box, row.colors.text, "a vote that a candidate still needs") + 1
+    x = row.name(0, 0, member.name) + 1
+    x = row.text(x, 0, first_fit(wordings, row.width - x) or wordings[-1])
+    voters = f" ({' '.join(granted)} voted)"
+    if granted and x + len(voters) <= row.width:
+        row.text(x, 0, voters)
 
 
 def wall_column(canvas: Canvas, x: int, top: int, height: int) -> None:

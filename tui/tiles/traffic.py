@@ -213,7 +213,8 @@ def draw_message(canvas: Canvas, x: int, y: int, flight: Flight, scene: Scene) -
         return
     sign = ELECTION_SIGNS.get(flight.kind) or glyphs.kinds[flight.kind]
     meaning = MEANINGS.get(flight.kind, f'a message of type "{flight.kind.value}"')
-    if (scene.is_calm or is_dimmed or flight.kind is Kind.REFUSAL) and flight.kind not in ELECTION_SIGNS:
+    is_plain = (scene.is_calm or is_dimmed or flight.kind is Kind.REFUSAL) and flight.kind not in ELECTION_SIGNS
+    if is_plain or (scene.is_calm and flight.kind in (Kind.VOTE_REQUEST, Kind.PREPARE)):
         sign = DOT
         meaning = MEANINGS[Kind.OTHER]
     color = colors.faint if is_dimmed else canvas.color_of(flight.source)

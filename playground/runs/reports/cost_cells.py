@@ -205,8 +205,10 @@ def _ongoing_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
     everything = _subject_of(periods, shard_noun)
     time = at_least(max(period.longest for period in ongoing))
     still_down = f"{subject.number}still down"
-    wordings = tuple(f"{name}still down, {time}" for name in subject.names)
-    terse: tuple[str, ...] = (f"{still_down}, {time}", f"{still_down} {time}", still_down)
+    down_now = f"{subject.number}down now"  # By itself, "still" would suggest that it was down before the action.
+    wordings: tuple[str, ...] = (f"{subject.names[0]}down for {time} so far",)
+    wordings += tuple(f"{name}down now, {time}" for name in subject.names)
+    terse: tuple[str, ...] = (f"{down_now}, {time}", down_now)
 
     times = _times_of(periods)
     if everything.total > subject.total:
@@ -393,6 +395,8 @@ def _moved(kind: Held, moves: Sequence[Move]) -> Fact | None:
 
     items = counted(planned, *MOVED_NOUNS[kind])
     if moved < planned:  # The tile counts them in every frame, so a count here would lag behind it.
-        return Fact(Weight.CHANGE, (f"moving {items}",), planned, is_open=True, terse=(f"moving {planned:,}",))
+        # The tile's count is of what is left, or includes the moves of earlier actions.
+        in_progress = (f"this action moves {items} in total", f"this moves {items}")
+        return Fact(Weight.CHANGE, in_progress, planned, is_open=True, terse=(f"moves {planned:,}",))
     wordings = (f"{items} moved to {listed(takers)}", f"{items} moved")
     return Fact(Weight.CHANGE, wordings, moved, terse=(f"{moved:,} moved",))

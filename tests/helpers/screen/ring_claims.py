@@ -110,6 +110,9 @@ def are_evicted(f, names):
 
 RING = {
     "Unless <n> returns, it will be removed": counts_down,
+    "<ns> stays? for now: one node is removed at a time": lambda f, names: all(
+        f.believes(name, "dead") and name in f.ring.everyone for name in names
+    ),
     "<n> will be removed once all other nodes respond and most agree": lambda f, name: any(
         (plan := f.state(each).transition.plan) and plan.change.node == name for each in f.running
     ),

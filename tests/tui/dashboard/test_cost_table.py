@@ -138,7 +138,7 @@ def test_failed_stale_and_lost_stand_there_before_any_action_and_at_every_size()
 
 def test_an_outage_changes_its_tense_when_it_ends_and_stays_under_its_action(board):
     board.do("kill n1 n2 n3", then=600 * MS)
-    assert re.match(r"still down, [56]\d\d ms", latest_cell(board, "raft"))
+    assert re.match(r"down for [56]\d\d ms so far", latest_cell(board, "raft"))
     board.do("restart n1 n2 n3", then=SECOND)
     outage = board.run.monitor.services["raft"].meter.figures(board.run.now).longest_outage
     kill, restart = table_of(board).rows
@@ -232,7 +232,7 @@ def test_a_zero_is_dim_and_an_outage_is_red(board):
     board.do("kill n1 n2 n3", then=500 * MS)
     page = board.canvas(COSTS, (80, 3)).page
     lines = page.plain().splitlines()
-    inks = [page.styles[y][lines[y].index(words)].color.name for y, words in ((1, "still down"), (2, "0 lost"))]
+    inks = [page.styles[y][lines[y].index(words)].color.name for y, words in ((1, "down"), (2, "0 lost"))]
     assert inks == [LOOK.palette.vermilion, LOOK.palette.dim]
 
 
@@ -268,7 +268,7 @@ def test_in_every_frame_the_line_and_the_table_count_the_same_partitions_as_down
         for _ in range(80):
             board.do(then=25 * MS)
             screen = board.frame((120, 35))
-            in_table = count_in(screen, "(?:partitions? )?still down")
+            in_table = count_in(screen, r"(?:partitions? )?(?:still down|down now|down for \S+ m?s so far)")
             assert count_in(screen, r"of 6 partitions (?:is|are) down") == in_table
             counts.add(in_table)
     assert max(counts) > 0
@@ -303,7 +303,10 @@ def times_that_fell(service, seed):
         longest = 0
         for _ in range(40):
             board.do(then=40 * MS)
-            time = max(map(microseconds, re.findall(rf"down,? ({TIME})", latest_cell(board, service))), default=0)
+            time = max(
+                map(microseconds, re.findall(rf"down(?: for| now,|,)? ({TIME})", latest_cell(board, service))),
+                default=0,
+            )
             if time < longest:
                 fallen.append((board.run.now, longest, time))
             longest = time

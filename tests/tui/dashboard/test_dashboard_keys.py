@@ -27,8 +27,7 @@ async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, t
         await press(pilot, "x")
         screen = shown(app)
         assert len(re.findall(r"0–\d s", screen)) == tiles
-        consumers = "consumer" if size[0] > 80 else "reader"
-        assert all(words in screen for words in (" Hash ring ", " Raft ", " Broker ", "leader", consumers))
+        assert all(words in screen for words in (" Hash ring ", " Raft ", " Broker ", "leader", "consumer"))
         footer = screen.splitlines()[-1]
         assert all(words in footer for words in ("x Restart", "p Partition", "d Diagram", "? Help", "q Quit"))
 

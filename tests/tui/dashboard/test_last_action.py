@@ -8,6 +8,7 @@ from helpers.screen.hunting import MS
 from helpers.screen.piloting import click_on, let_pass, newcomer, press, shown, without_frames
 
 from tui.dashboard.layout import CLIENTS, COSTS, LAST_ACTION, MACHINES, STORY
+from tui.dashboard.narrative import lines_of
 
 ROWS_OF_NODES = ((80, 1), (120, 2), (200, 4))
 
@@ -24,6 +25,36 @@ def test_the_line_states_for_how_long_a_rebalance_left_partitions_unread():
     with alone("broker") as board:
         board.do("add consumer", then=2_000 * MS)
         assert re.search(r"c3 → broker: .*6 partitions unread for", board.text(LAST_ACTION, (120, 1)))
+
+
+def test_a_fault_that_no_client_notices_is_reported_as_lost_redundancy_and_its_repair_as_a_recovery():
+    with alone("raft") as board:
+        follower = next(name for name in ("n1", "n2") if name != board.run.session.leader("raft"))
+        board.do(f"kill {follower}", then=1_000 * MS)
+        assert "4 of 5 voters" in board.text(LAST_ACTION, (120, 1))
+        board.do(f"restart {follower}", then=1_000 * MS)
+        assert f"{follower} caught up, fully healthy" in board.text(LAST_ACTION, (120, 1))
+
+
+def test_a_repair_that_leaves_another_node_down_is_not_called_a_full_recovery():
+    with alone("raft") as board:
+        first, second, *_ = (name for name in ("n1", "n2", "n3") if name != board.run.session.leader("raft"))
+        board.do(f"kill {first} {second}", then=1_000 * MS)
+        board.do(f"restart {first}", then=1_000 * MS)
+        text = board.text(LAST_ACTION, (120, 1))
+        assert "4 of 5 voters" in text
+        assert "healthy" not in text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("keys", "count"), [("n", 1), ("1N", 1), ("1N2N", 2), ("i", 1), ("ii", 2), ("g", 2)])
+async def test_the_event_log_has_one_line_for_each_change_and_for_each_request_of_a_client(keys, count):
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "t", *keys)
+        assert len(app.main.run.session.interventions) > count
+        lines = [line.text for line in lines_of(app.main.run, ())]
+        assert len(lines) == count, lines
 
 
 def test_a_node_without_its_vote_is_said_to_have_left_at_every_size():
@@ -46,8 +77,10 @@ async def test_a_removed_node_names_the_systems_that_it_has_left_and_is_the_last
     app = without_frames(newcomer())
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "t", "1", "N")
-        await let_pass(app, pilot, 1_000 * MS)
+        await let_pass(app, pilot, 500 * MS)
         parts = app.main.view.parts
+        assert "leaving" in parts[MACHINES].plain
+        await let_pass(app, pilot, 3_000 * MS)
         assert re.search("left (the )?ring(,| and the) broker", parts[MACHINES].plain)
         assert "removed node n1" in parts[LAST_ACTION].plain
 

@@ -69,7 +69,7 @@ def test_a_partition_gives_stale_reads_and_the_tile_shows_one_that_happened(seed
         for size in ((27, 13), (27, 16), (40, 24)):
             text = board.text("ring", size)
             has_old_value = bool(read.got) and read.is_plain
-            assert f"{read.client} {'read an old value' if has_old_value else 'missed a write'}" in text, size
+            assert f"{read.client} {'read an old value' if has_old_value else 'read old data'}" in text, size
         # Only the detailed picture has room to explain the values.
         words = re.findall(r"[a-z\d]+", board.text("ring", (66, 45)))
         assert {read.client, read.key, read.written, *read.got} <= {*words}

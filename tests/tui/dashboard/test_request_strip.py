@@ -37,7 +37,29 @@ def test_an_outage_stays_visible_as_a_dip_with_the_time_span_and_the_last_action
             for text in (border(board, width) for width in WIDTHS):
                 assert "▂" in text
                 assert text.count(ACTION) == 1
-                assert f"0–{seconds} s" in text
+                has_room_for_one = len(text) in WIDTHS[:2]
+                has_count = bool(re.search(r"\d (pending|failed)", text))
+                assert (f"0–{seconds} s" in text) != (has_room_for_one and has_count)
+
+
+def test_a_count_in_the_label_does_not_change_the_scale_of_the_chart():
+    def label_column(text):
+        return re.search(r"\d", text).start()
+
+    with alone("raft") as board:
+        before = [label_column(border(board, width)) for width in WIDTHS[:3]]
+        board.do("kill n1 n2 n3", then=1_000 * MS)
+        assert "pending" in border(board, WIDTHS[0])
+        assert [label_column(border(board, width)) for width in WIDTHS[:3]] == before
+
+
+def test_an_outage_without_failed_requests_is_named_beside_its_bars():
+    with alone("raft") as board:
+        board.do("kill leader", then=2_000 * MS)
+        assert not board.run.monitor.services["raft"].totals().failed
+        for text in (border(board, 40), border(board, 67)):
+            assert "▂" in text
+            assert re.search(r"down (for )?[\d.]+ m?s", text)
 
 
 def test_no_failures_are_not_claimed_during_an_outage():

@@ -219,7 +219,9 @@ def test_a_line_that_repeats_itself_does_not_scroll_the_others_away():
         for text in (*(f"Detail {number}." for number in range(30)), *["Again."] * 300):
             run.monitor.tell(Line(run.now + 1, "raft", text))
         rows = board.text(layout.STORY, (120, 6)).splitlines()[1:-1]
-        assert [row.strip(" │").split()[-1] for row in rows] == ["27.", "28.", "29.", "Again."]
+        action, *latest = rows
+        assert re.search(r"Paused n1\. +\(\d+ lines skipped\)", action)
+        assert [row.strip(" │").split()[-1] for row in latest] == ["28.", "29.", "Again."]
 
 
 def test_a_description_in_wide_characters_is_whole_and_a_narrow_screen_has_the_first_step_too():

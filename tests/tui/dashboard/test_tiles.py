@@ -298,7 +298,7 @@ def test_nobody_waits_once_a_slow_request_has_its_answer():
 
 def test_a_server_that_has_restarted_does_not_vote_in_an_election_that_is_over(board):
     board.do("restart n1 n2 n4 n5")
-    assert "for n3" not in board.text("raft")
+    assert not re.search(r"for n3|n3 (needs|lacks|has) \d", board.text("raft"))
 
 
 @only("ring")
@@ -422,7 +422,7 @@ def test_nobody_catches_up_with_a_restarted_leader_before_it_has_its_log(board):
 
 def test_a_paused_follower_is_marked_in_the_rows_of_its_partitions(board):
     board.do("pause n2")
-    assert re.search(r"p0 .*!n2 .* waits for n2", board.text("broker"))
+    assert re.search(r"p0 .*‖n2 .* waits for n2", board.text("broker"))
     assert re.search(r"p1 ‖n2 .* paused", board.text("broker"))
 
 

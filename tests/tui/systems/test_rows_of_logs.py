@@ -114,19 +114,18 @@ def test_the_smallest_tile_tells_a_live_follower_from_a_dead_one():
             text = text_of(board, "raft", SMALL_TILE)
             ends = {name: int(end) for name, end in re.findall(r"(?m)^.(n\d) .*?(-?\d+)$", text)}
             assert all(ends[name] == len(terms_of(board, name)) for name in ("n1", "n3", "n4", "n5")), text
-            assert ends["n2"] < 0, "A log that is behind says by how much."
+            assert ends["n2"] < ends["n1"] - 1, "A log that is behind is visibly shorter."
+            assert re.search(r"✕n2 .* down", text)
 
 
-def test_the_smallest_tile_says_who_has_voted_for_whom_and_who_wins():
+def test_the_smallest_tile_says_who_wins_and_with_how_many_votes():
     with watched() as board:
         board.do("kill n3")
         step_until(board, lambda: board.run.session.timelines["raft"].leader)
         winner = board.run.session.world.machine(board.run.session.timelines["raft"].leader, "raft").state
         text = text_of(board, "raft", SMALL_TILE)
         assert re.search(rf"♛{winner.name} +t{winner.current_term} leader", text)
-        assert {*re.search(f"for {winner.name}: (.*)", text)[1].split()} == {
-            n for n, yes in winner.votes.items() if yes
-        }
+        assert f"{winner.name} has {sum(winner.votes.values())} votes" in text
 
 
 def test_a_chosen_value_stays_chosen_while_a_higher_ballot_replaces_it():

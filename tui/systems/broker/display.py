@@ -8,6 +8,7 @@ from algorithms.machine import Ok, Record
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.session.session import Session
 from playground.systems.broker.language.welcome import farewell
+from playground.systems.broker.lookup import newest_image
 from playground.systems.broker.state.service import BrokerState
 from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.what_if import questions
@@ -54,6 +55,13 @@ def former_members(session: Session, service: str) -> list[str]:
     return [node for node, plan in plans.items() if plan is not None and not (plan.commands or plan.remains)]
 
 
+def data_holders(session: Session, service: str) -> set[str]:
+    """Return the brokers that have a replica of a partition."""
+    image = newest_image(session.world, service)
+    records = () if image is None else image.partitions.values()
+    return {name for record in records for name in record.replicas}
+
+
 DISPLAY = Display(
     name="broker",
     help="Producers write to a topic, which is split into logs called partitions. Each row shows a partition's "
@@ -64,6 +72,7 @@ DISPLAY = Display(
     messages=MESSAGES,
     outcome=outcome,
     former_members=former_members,
+    data_holders=data_holders,
     questions=questions,
     caption=caption,
     inspect=inspect,

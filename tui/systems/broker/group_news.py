@@ -123,8 +123,8 @@ def _facts(group: GroupNews) -> Iterator[tuple[str, str, str]]:
 
     if stall := group.stall:
         time = f"at least {at_least(stall.length)}" if stall.lasts else lasting(stall.length)
-        terse_stall = "commits are stalled" if stall.lasts else "commits have resumed"
-        yield f"offset commits stalled for {time}", f"commits stalled for {time}", terse_stall
+        terse_stall = "offset commits stalled" if stall.lasts else "offset commits resumed"
+        yield f"offset commits stalled for {time}", terse_stall, terse_stall
     if not (group.skipped or long or stall):
         yield "no pauses", "no pauses", "no pauses"
 

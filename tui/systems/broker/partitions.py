@@ -24,7 +24,7 @@ UNANSWERED = ("writes are stalled", "writes wait")
 
 HELD_UP = {
     Reason.BEHIND_STUCK_WRITE: ("queued behind a stuck write", "writes queue up", "writes queue"),
-    Reason.LEADER_UNKNOWN: ("client is finding leader", "finding leader", "writes wait"),
+    Reason.LEADER_UNKNOWN: ("clients seek the leader {leader}", "clients seek {leader}", "writes wait"),
 }
 """For such a partition, if a producer's own state shows what holds its writes up."""
 
@@ -101,7 +101,8 @@ def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Pa
     trouble = _trouble(state, record)
     if is_down and not trouble:
         cause = state.held_up(state.timeline, state.contacts, state.causes[False]).get(place(key))
-        trouble = HELD_UP.get(cause.reason, UNANSWERED) if cause else UNANSWERED
+        templates = HELD_UP.get(cause.reason, UNANSWERED) if cause else UNANSWERED
+        trouble = tuple(template.format(leader=leader) for template in templates)
     return Partition(
         record=record,
         log=log,

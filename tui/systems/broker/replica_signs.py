@@ -10,7 +10,7 @@ from tui.systems.broker.partitions import Partition
 LEADS = "the leader of a partition"
 IN_SYNC = "an in-sync follower (in the ISR), which has every record acknowledged with acks=all"
 OUT_OF_SYNC = "an out-of-sync follower (not in the ISR)"
-AWAITED = "a follower that is down or unreachable but still in the ISR, so acks=all writes wait for it"
+AWAITED = "a follower that is unreachable but still in the ISR, so acks=all writes wait for it"
 ARRIVING = "a replica being added by a reassignment"
 LEAVING = "a replica being removed by a reassignment"
 
@@ -45,7 +45,8 @@ def draw_follower(canvas: Canvas, x: int, y: int, partition: Partition, name: st
     color = canvas.color_of(name)
     if is_in_sync and name in partition.away:
         color = colors.vermilion
-        canvas.sign(x, y, glyphs.ill, color, AWAITED)
+        if not canvas.ailment(x, y, name):  # A node that is down or paused has the same sign in every row.
+            canvas.sign(x, y, glyphs.ill, color, AWAITED)
     elif canvas.ailment(x, y, name):
         color = colors.grey
     elif name in record.adding:

@@ -268,7 +268,9 @@ class Row:
 
 def _hand_over(role: str, former: str, present: str) -> News:
     pair = f"{former} → {present}"
-    return News((f"{role} {pair}", pair, f"{former}→{present}", f"{former}→"), "sky", "→", HANDED_OVER)
+    compact = f"{former}→{present}"
+    wordings = f"{role} {pair}", f"{role} {compact}", f"new {role}", compact, f"{former}→"
+    return News(wordings, "sky", "→", HANDED_OVER)
 
 
 def _draw_news(room: Canvas, news: News) -> None:
@@ -278,7 +280,7 @@ def _draw_news(room: Canvas, news: News) -> None:
     if news.progress is not None:
         x += bool(words)
         room.bar(x, 0, min(room.width - x, LONGEST_BAR), news.progress, color)
-    if news.sign and words:
+    if news.sign and news.sign in words:
         room.explain(news.sign, color, news.meaning)
 
 

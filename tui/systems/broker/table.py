@@ -171,9 +171,12 @@ def _width_of_figure(name: str) -> int:
 
 def _draw_heading(canvas: Canvas, columns: Columns) -> None:
     end = canvas.text(max(0, min(columns.leader, columns.followers - len("leader  "))), 0, "leader")
+    has_consumers = columns.reader < canvas.width
     if columns.followers < columns.wire:
-        end = canvas.text(max(end + 1, columns.followers), 0, "followers")
+        x = max(end + 1, columns.followers)
+        room = canvas.width - x - (len("  consumer") if has_consumers else 0)
+        end = canvas.text(x, 0, first_fit(("followers",), room) or "copies")
     for name, right in columns.figures.items():
         canvas.text(right - len(name), 0, name)
-    if columns.reader < canvas.width:
-        canvas.right(0, first_fit(("consumer", "reader"), canvas.width - end - 1))
+    if has_consumers:
+        canvas.right(0, first_fit(("consumer",), canvas.width - end - 1))

@@ -169,7 +169,7 @@ def _draw_row(row: Canvas, bars: Bars, index: int, columns: _Columns) -> None:
 
 
 def _draw_remark(row: Canvas, holding: Holding, hints: int, has_unit: bool) -> None:
-    """The node's trouble, or else its hints, or else what its number counts."""
+    """The node's trouble, or else its hints, or that it gives up all its copies, or else what its number counts."""
     if holding.trouble:
         row.text(0, 0, holding.trouble, row.colors.vermilion)
     elif hints:
@@ -177,6 +177,8 @@ def _draw_remark(row: Canvas, holding: Holding, hints: int, has_unit: bool) -> N
         words = counted(hints, "hint")
         row.text(0, 0, f"{mark} {words if len(words) + 2 <= row.width else hints}", row.colors.gold)
         row.explain(mark, row.colors.gold, HINTS)
+    elif holding.held and holding.leaving and not (holding.kept or holding.gained or holding.missing):
+        row.text(0, 0, "leaving")
     elif has_unit:
         row.text(0, 0, "copy" if holding.held == 1 else "copies")
 

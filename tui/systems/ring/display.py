@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from algorithms.machine import Record, counted
 from algorithms.ring.commands import FileFound
 from algorithms.ring.view import RingView
@@ -45,6 +47,12 @@ def former_members(session: Session, service: str) -> list[str]:
     return [name for name in (*initial_members(session, service), *removed_nodes(session)) if name not in members]
 
 
+def data_holders(session: Session, service: str) -> Collection[str]:
+    """Return the members of the ring, including those that are joining or leaving."""
+    ring = table(session.world, service)
+    return () if ring is None else ring.everyone
+
+
 def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
     """The result of a read, or of reading back a file."""
     if isinstance(outcome, FileFound):
@@ -72,6 +80,7 @@ DISPLAY = Display(
     outcome=outcome,
     actions={"grow": add_node, "shrink": remove_node},
     former_members=former_members,
+    data_holders=data_holders,
     questions=questions,
     main_fields=("neighbours", "hints", "moving", "reads", "writes", "ring"),
 )

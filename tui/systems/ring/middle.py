@@ -66,30 +66,32 @@ def wordings_of(scene: Scene, spread: Spread, move: Move, key: KeyFace | None, i
         left = f"in {countdown.seconds} s"
         return (f"removing {node} {left}",), (f"removing {node}", left), ("removing", f"{node} {left}")
     if spread.is_moving:
-        return _progress(spread, move)
+        return _progress(spread, move, scene.is_calm)
     if not scene.shows("statistics"):
         return ()
     if move.is_shown and spread.beats is not None and spread.moves and not spread.has_few_keys:
-        return _result(spread.beats, spread.has_rival)
+        return _result(spread.beats, spread.has_rival and not scene.is_calm)
     return scene.cached("counts", (spread, is_crowded), lambda: _counts(scene, spread, is_crowded))
 
 
-def _progress(spread: Spread, move: Move) -> Wordings:
+def _progress(spread: Spread, move: Move, is_calm: bool) -> Wordings:
     node, verb = spread.beats.subject if spread.beats else ("", "")
     what = f"{node} {verb}" if node else "rebalance"
     if not move.total:
         return ((what,),)
     count = f"{move.arrived:,} of {move.total:,}"
-    return (what, count, "copies moved"), (what, count, "moved"), (count, "moved"), (what,)
+    brief = (what, count, "moved"), (count, "moved"), (what,)
+    # The band is thick during a move, and would touch the noun in a small ring. The tile's line has the noun too.
+    return brief if is_calm else ((what, count, "copies moved"), *brief)
 
 
 def _result(beats: MembershipChange, has_rival: bool) -> Wordings:
     """The share of the copies that a rebalance has moved, and the share that hash mod n would have moved."""
     node, verb = beats.subject
-    what = {"joins": f"{node} joined", "leaves": f"{node} left"}.get(verb, "rebalanced")
+    what = {"joins": f"{node} joined", "leaves": f"{node} removed"}.get(verb, "rebalanced")
     own, rival = beats.percentages()
     moved = f"{own} moved"
-    alone = (what, f"{own} of the copies moved"), (what, moved), (moved,)
+    alone = (what, f"{own} of the copies moved"), (what, f"{own} of data", "moved"), (what, moved), (moved,)
     if not has_rival:
         return alone
     return (

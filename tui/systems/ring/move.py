@@ -139,7 +139,12 @@ def holdings_of(scene: Scene, spread: Spread, move: Move) -> tuple[Holding, ...]
         if spread.is_sample:
             before, after = (share.before, share.after) if share else (holding.held, holding.held)
             holding = _from_counts(holding, before, after)
+        elif not goal and holding.held > len(former):  # An earlier move has filled a node that is now leaving.
+            holding = holding._replace(before=None)
         holdings.append(holding)
+    is_partly_known = any(holding.before is None and holding.node in planned for holding in holdings)
+    if is_partly_known and not (spread.is_moving or spread.is_sample):  # A lone arrow would look like an ongoing move.
+        return tuple(holding._replace(before=None) for holding in holdings)
     return tuple(holdings)
 
 

@@ -33,8 +33,8 @@ def stale_wordings(read: StaleRead) -> Wordings:
 def _fault(read: StaleRead) -> str:
     """State what was wrong with the read. A workload's keys and values would mean nothing without more words."""
     if read.written is None:
-        return "missed a delete"
-    return "read an old value" if read.got and read.is_plain else "missed a write"
+        return "read deleted data"
+    return "read an old value" if read.got and read.is_plain else "read old data"
 
 
 def draw_stale_row(row: Canvas, read: StaleRead) -> None:

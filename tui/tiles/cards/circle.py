@@ -116,7 +116,7 @@ def _draw_keys(
     """Say in free corners what the bars are, and what a short badge means. A lesson explains the bars itself."""
     if not scene.moment.aim.is_staged and any(server.timer is not None for server in servers):
         bar = canvas.look.glyphs.bar_full
-        wordings = ((f"{bar * 2} election timer",), (f"{bar * 2} election", "   timer"), (bar * 5, "timer"))
+        wordings = ((f"{bar * 2} election timer",), ("election", f"timer {bar * 2}"), (bar * 5, "timer"))
         for lines in wordings:
             if corner := _free_corner(canvas, layout, len(lines[0]), len(lines), taken):
                 for y, line in enumerate(lines, corner.y):

@@ -17,8 +17,10 @@ def fullness_words(load: PresentLoad | None, leader: str) -> tuple[str, ...]:
         return ()
     if load.full:
         wordings = _wordings(load.full, leader, "is saturated", "are saturated")
+        if len(load.full) > 1:
+            wordings += (f"{len(load.full)} nodes saturated",)
     elif load.filling:
-        wordings = _wordings(load.filling, leader, "is nearing saturation", "are nearing saturation")
+        wordings = _wordings(load.filling, leader, "is over capacity", "are over capacity")
         wordings += _wordings(load.filling, leader, "is busy", "are busy")
     elif load.draining:
         wordings = _wordings(load.draining, leader, "is draining its queue", "are draining their queues")

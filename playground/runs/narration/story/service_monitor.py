@@ -323,7 +323,7 @@ class ServiceMonitor:
 
         outage = present_outage(log.outages, log.kinds)
         if outage and outage.only:
-            return (f"{outage.only} are not being served",)
+            return f"{outage.only} are not being served", f"{outage.only} stall or fail"
         if outage:
             unserved = clients or self.requests.unserved(now)
         else:
@@ -334,8 +334,8 @@ class ServiceMonitor:
 
         predicate = "are stalled" if waiting else "have failed"
         affected = sorted(waiting) or clients
-        briefly = f"some requests {predicate}"
-        return (f"some of {affected[0]}'s requests {predicate}", briefly) if len(affected) == 1 else (briefly,)
+        briefly = f"some requests {predicate}", "some requests stalled" if waiting else "some requests failed"
+        return (f"some of {affected[0]}'s requests {predicate}", *briefly) if len(affected) == 1 else briefly
 
     def totals(self) -> Totals | None:
         """The failed requests, stale reads and lost writes of the whole run; None if no client has ever asked."""

@@ -40,15 +40,17 @@ def _headline(status: Status, *longer: str) -> Response:
     return Response(response_of(status).stage, (*longer, status.headline))
 
 
-def _share(state: BrokerState, count: int, one: str, several: str) -> tuple[str, str]:
-    """`2 of 6 partitions wait`, and the same without the noun. `one` and `several` are the forms of the predicate."""
+def _share(state: BrokerState, count: int, one: str, several: str) -> tuple[str, ...]:
+    """Word `2 of 6 partitions wait` from long to short. `one` and `several` are the forms of the predicate.
+
+    The total is dropped before the noun, which only the last wording omits.
+    """
     total = len(state.partitions)
     predicate = one if count == 1 else several
     if total == 1:
         return f"the partition {predicate}", f"{state.listed(state.partitions)} {predicate}"
-    if count == total:
-        return f"all {total} partitions {predicate}", f"all {total} {predicate}"
-    return f"{count} of {total} partitions {predicate}", f"{count} of {total} {predicate}"
+    share = f"all {total}" if count == total else f"{count} of {total}"
+    return f"{share} partitions {predicate}", f"{counted(count, 'partition')} {predicate}", f"{share} {predicate}"
 
 
 def _writes_stopped(state: BrokerState, status: Status) -> Response:
@@ -130,7 +132,24 @@ def _reassignment(state: BrokerState, status: Status) -> Response | None:
         return working(f"{copying} to {listed(_in_order(state, takers), 3)}", copying)
     if response_of(status).stage is Stage.WORKING:
         return working(*_share(state, len(moving), "is moving", "are moving"))
-    return stuck(*_share(state, len(moving), "cannot move", "cannot move"))
+    return stuck(*_blocked_moves(state, moving))
+
+
+def _blocked_moves(state: BrokerState, moving: Sequence[PartitionRecord]) -> tuple[str, ...]:
+    """Name the brokers that the stuck moves are waiting for, from long to short."""
+    blocked = [record for record in moving if state.move_blockers(record)]
+    if not blocked:
+        return *_share(state, len(moving), "cannot move", "cannot move")[:-1], "reassignment is stuck"
+    blockers = _in_order(state, (name for record in blocked for name in state.move_blockers(record)))
+    names = listed(blockers, 3)
+    wait = "waits" if len(blocked) == 1 else "wait"
+    return (
+        f"{counted(len(blocked), 'partition move')} {wait} for {names}",
+        f"reassignment waits for {names}",
+        f"reassignment needs {names}",
+        f"moves need {names}",
+        "reassignment is stuck",
+    )
 
 
 def _consumers_hindered(state: BrokerState) -> Response | None:
@@ -153,7 +172,7 @@ def _replicas_missing(state: BrokerState, status: Status) -> Response | None:
     is_catching_up = status.episode and any(name not in state.gone for name in state.out_of_sync(thin))
     respond = working if is_catching_up else degraded
     wordings = _share(state, len(thin), "is under-replicated", "are under-replicated")
-    return respond(*wordings, f"{len(thin)} under-replicated")
+    return respond(*wordings[:2], f"{counted(len(thin), 'partition')} degraded", "under-replicated")
 
 
 def _working(state: BrokerState, status: Status) -> Response:

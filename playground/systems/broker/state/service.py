@@ -351,6 +351,12 @@ class BrokerState(PartitionState):
         headline = f"moving {counted(len(moving), 'partition')}"
         return Status(Health.DEGRADED, headline, sentence, episode="reassignment", progress=progress)
 
+    def move_blockers(self, record: PartitionRecord) -> list[str]:
+        """Return the target replicas of a move that are missing, or that are new and unreachable from the leader."""
+        targets = [name for name in record.replicas if name not in record.removing]
+        unreached = [name for name in record.adding if not self.servers.talk(record.leader, name)]
+        return [name for name in targets if name in self.gone or name in unreached]
+
     def _reassignment_obstacle(self, moving: list[PartitionRecord]) -> str:
         """Return a clause about a missing broker or a cut link that blocks these moves; empty if there is none."""
         targets: set[str] = set()

@@ -18,6 +18,8 @@ class Countdown(NamedTuple):
 
     node: str
     left: int
+    others: tuple[str, ...] = ()
+    """The other members that count as dead."""
 
     @property
     def seconds(self) -> int:
@@ -72,7 +74,8 @@ def eviction_of(world: World, service: str, ring: Ring, side: Sequence[State]) -
         if plan := state.transition.plan:
             timer = world.timer(state.name, service, TIMER)  # The story sees a turn before its timer is set.
             left = max(0, timer.due - world.now) if timer else state.settings.remove_dead_after
-            countdowns.append(Countdown(plan.change.node, 0 if plan.poll else left))
+            others = tuple(name for name in nodes if name != plan.change.node)
+            countdowns.append(Countdown(plan.change.node, 0 if plan.poll else left, others))
     if countdowns:
         return min(countdowns, key=lambda countdown: countdown.left)
     settings = watchers[0].settings

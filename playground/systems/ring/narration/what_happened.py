@@ -301,7 +301,10 @@ class RingNarrator(Narrator):
         eviction = state.eviction
         self._eviction = eviction
         if isinstance(eviction, Countdown) and not isinstance(before, Countdown):
-            self.say(eviction.sentence, (eviction.node,), Health.DEGRADED)
+            text = eviction.sentence
+            if eviction.others:
+                text += f" {they(eviction.others, 'stays', 'stay')} for now: one node is removed at a time."
+            self.say(text, (eviction.node, *eviction.others), Health.DEGRADED)
         elif isinstance(eviction, HeldBack) and eviction != before:
             self.say(eviction.sentence, eviction.nodes, Health.DEGRADED)
 

@@ -92,8 +92,8 @@ REASONS = {
     r"leader (?:is )?paused": lambda f, record: f.world.node(record.leader).paused,
     r"leader (?:is )?cut off": lambda f, record: f.runs(record.leader) and not f.can_commit(record),
     r"leader (?:is )?shut down": lambda f, record: f.is_shut_down(record.leader),
-    r"finding leader": lambda f, record: any(
-        client.session.leader(record.partition) != record.leader for client in clients(f)
+    r"clients seek (?:the leader )?(n\d+)": lambda f, record, name: (
+        name == record.leader and any(client.session.leader(record.partition) != name for client in clients(f))
     ),
     r"queue": lambda f, record: not is_stuck(f, record) and any(is_stuck(f, each) for each in f.partitions()),
     r"disk is full": lambda f, record: f.is_out_of_space(record.leader),
@@ -117,10 +117,10 @@ def check_followers(f, record, row):
         is_in_sync = name in record.in_sync_replicas
         claims = {
             "●": is_in_sync and f.runs(name),
-            "!": is_in_sync and not f.talk(record.leader, name),
+            "!": is_in_sync and f.runs(name) and not f.talk(record.leader, name),
             "○": not is_in_sync,
-            "✕": not is_in_sync and not f.world.node(name).up,
-            "‖": not is_in_sync and f.world.node(name).paused,
+            "✕": not f.world.node(name).up,
+            "‖": f.world.node(name).paused,
             "+": name in record.adding,
             "-": name in record.removing,
         }
@@ -163,6 +163,11 @@ def check_line(f, board, seen):
         count = sum(bool(holds(f, record)) for record in f.partitions())
         assert (int(found[1] or found[2]), int(found[2])) == (count, len(f.partitions())), f"untrue: {wordings[0]}"
         seen["line"] += 1
+    if found := re.match(r"(\d+) partition moves? waits? for (.*)", wordings[0]):
+        moving = [record for record in f.partitions() if record.adding or record.removing]
+        targets = {name for record in moving for name in record.replicas if name not in record.removing}
+        assert int(found[1]) <= len(moving), f"untrue: {wordings[0]}"
+        assert {*re.findall(r"n\d+", found[2])} <= targets, f"untrue: {wordings[0]}"
     if found := re.match(r"copying (\d+) replica", wordings[0]):
         assert int(found[1]) == sum(len(record.adding) for record in f.partitions())
 
@@ -216,7 +221,7 @@ def test_a_partition_that_only_a_controller_could_mend_says_that_there_is_none()
 
 @pytest.mark.slow
 def test_a_partition_stays_down_while_a_producer_seeks_its_new_leader():
-    assert any("finding leader" in each for each in check(given("kill n3"), waits=(700, *[50] * 6)))
+    assert any("clients seek" in each for each in check(given("kill n3"), waits=(700, *[50] * 6)))
 
 
 def test_a_row_that_overlooks_a_dead_follower_is_noticed(monkeypatch):

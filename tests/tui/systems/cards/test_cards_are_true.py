@@ -202,7 +202,7 @@ def test_a_server_outside_the_voters_says_that_it_has_no_vote(kind):
     with closing(Watched(varied(spec_of(kind, ()), [f'{kind}.members=["n1", "n2", "n3"]']))) as board:
         for size in TILES:
             cards = cards_in(picture(board, size))
-            assert [name for name in cards if "no vote" in cards[name]] == ["n4", "n5"]
+            assert [name for name in cards if "non-voter" in cards[name]] == ["n4", "n5"]
 
 
 @pytest.mark.parametrize(("count", "size"), [(5, SMALL), (5, USUAL), (9, USUAL), (9, LARGE)])

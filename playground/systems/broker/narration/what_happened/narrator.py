@@ -209,7 +209,11 @@ class BrokerNarrator(Narrator):
         if not expired:
             return
 
-        names = [name for name in expired if name != node]
+        names = []
+        for name in (name for name in expired if name != node):
+            server = self.world.node(name)
+            has_restarted = server.up and server.booted_at > max(0, self.world.now - timeout)
+            names.append(f"{name}'s old session" if has_restarted else name)
         if node in expired:
             names.append("its own broker")
         reason = f"no heartbeat for over {lasting(timeout)}{state.servers.by_clock(node)}"
