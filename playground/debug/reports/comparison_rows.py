@@ -26,13 +26,13 @@ from playground.debug.travel.differences import (
     RunFigures,
 )
 from playground.debug.travel.fault_readings import AVAILABILITY, CLIENT_IMPACT, MEDIAN_LATENCY
-from playground.debug.travel.group_rows import REPLACED, UNREAD_TOTAL
+from playground.debug.travel.group_rows import LAG, REPLACED, UNREAD_TOTAL
 from playground.figures.record import ServiceFigures
 from playground.figures.request_stats import MIN_LATENCY_GAP
 from playground.figures.words.labels import MEASURES
 from playground.runs.reports.figure_table import COPIED_KEYS
 from playground.session.language.figures import OF_LOAD
-from playground.status.backlog import NEVER_READ
+from playground.status.backlog import LONG_UNREAD, NEVER_READ
 
 CEILING = "ceiling"
 OVERLOAD = "overloaded_for"
@@ -240,6 +240,8 @@ class RowChoice:
             return True
         if row.figure in OF_LOAD:
             return self._verbose or self._tells_of_load(row)
+        if row.figure == LAG and self._lags_without_outage(row):
+            return True
         if self.tells_of_scale(row) and (row.differs or row.figure == BUSIEST):
             return True
         if row.figure in BALANCE_ROWS and not self._verbose:
@@ -262,6 +264,15 @@ class RowChoice:
             return (is_telling or row.figure == "latency_p50") and self._differs_much(row)
         has_moves = (row.service, "moved_share") in self._rows
         return self._differs_much(row) and not (row.figure == COPIED_KEYS and has_moves)
+
+    def _lags_without_outage(self, lag: Row) -> bool:
+        """Return whether consumers fall behind although the service is available. No other row would reveal that."""
+        for column, cell in zip(self._columns, lag.cells, strict=True):
+            if cell.median is None or cell.median_value < LONG_UNREAD:
+                continue
+            if not column.runs[cell.median].services[lag.service].outage:
+                return True
+        return False
 
     def tells_of_scale(self, row: Row) -> bool:
         """Among clusters of different sizes, it is news even that the latency or the busiest server's share stays.

@@ -110,3 +110,11 @@ def test_each_fault_has_the_stall_of_commits_that_the_run_of_that_fault_has(run)
         (group,) = json.loads(run(design, f"--set 'fault=kill {node}' --seed 1 --json -"))["report"]["groups"]
         stalls += [it["until"] - it["since"] for it in group["incidents"] if it["kind"] == "stalled commits"]
     assert f"commits stall for {lasting(max(stalls))}" in table
+
+
+def test_a_comparison_reports_a_lag_that_no_configuration_removes(run):
+    """One key goes to one partition, which only one consumer reads: 40 records/s arrive, and it processes 20."""
+    hot = "set workload.broker.keys=1\nset traffic=40\nset process_time=50ms\ncompare consumers=2,6\nwait 5s\n"
+    report = " ".join(run(f"use production\n{BROKER}{hot}", "--seeds 1").split())
+    assert re.search(r"consumer lag ≥ 2\.\d s ≥ 2\.\d s", report)
+    assert "hot partition" in report
