@@ -27,7 +27,7 @@ def with_aftermath(run: LiveRun, row: CostRow, service: str, fact: Fact) -> Fact
         longer = (f"{fact.wordings[0]}; {wording}" for wording in states)
         return fact._replace(wordings=(*longer, *fact.wordings))
     if row.is_repair:
-        wordings = _recovery(state, row, troubles)
+        wordings = _recovery(run, state, row, troubles)
     elif not troubles:
         return fact
     elif run.now - row.time.start < TOO_EARLY:
@@ -35,8 +35,15 @@ def with_aftermath(run: LiveRun, row: CostRow, service: str, fact: Fact) -> Fact
     else:
         wordings = [f"{fact.wordings[0]}, but {troubles[0]}"]
         wordings += (f"{fact.wordings[-1]}, but {trouble}" for trouble in troubles)
+        wordings += troubles
     terse = troubles[-1:] or fact.wordings[-1:]
     return fact._replace(wordings=tuple(dict.fromkeys(wordings)), terse=tuple(terse))
+
+
+def _is_replicating(run: LiveRun, state: ServiceState) -> bool:
+    """Return whether a leader replicates the clients' data to voters. A broker's voters only elect its controller."""
+    has_roles = bool(run.session.system(state.service).inspection.roles)
+    return has_roles and bool(state.voters and state.leader)
 
 
 def _troubles(run: LiveRun, state: ServiceState) -> list[str]:
@@ -48,7 +55,7 @@ def _troubles(run: LiveRun, state: ServiceState) -> list[str]:
     if response.stage is Stage.DONE and not response.is_degraded:
         return list(outcome.fullness or outcome.waiting)
 
-    if state.voters and state.leader:
+    if _is_replicating(run, state):
         if state.behind:
             return [they(state.behind, "is catching up", "are catching up", MOST_NAMED)]
         if missing := state.servers.missing(state.voters):
@@ -58,11 +65,11 @@ def _troubles(run: LiveRun, state: ServiceState) -> list[str]:
     return list(response.wordings)
 
 
-def _recovery(state: ServiceState, row: CostRow, troubles: list[str]) -> list[str]:
+def _recovery(run: LiveRun, state: ServiceState, row: CostRow, troubles: list[str]) -> list[str]:
     """Return what has recovered after a repair and what has not, from long to short."""
     missing = state.servers.missing(state.servers.names)
     back = [name for name in row.returned if name in state.servers and name not in missing]
-    is_replicating = bool(state.voters and state.leader)
+    is_replicating = _is_replicating(run, state)
     if is_replicating and state.behind:
         return troubles
 

@@ -235,7 +235,9 @@ def _returned_nodes(step: Step) -> tuple[str, ...]:
 def _unchanged_vote(run: LiveRun, step: Step, service: str) -> str:
     """Explain why adding or removing a node has not affected a service with voters. Return "" for any other step."""
     voters = run.session.state(service).voters
-    for fault in step.faults if voters else ():
+    if not (voters and run.session.system(service).inspection.roles):
+        return ""
+    for fault in step.faults:
         command = parse(run.session.interventions[fault.place].text)
         verb = verb_of(command.request) if isinstance(command, Ask) else ""
         if verb == REMOVE_NODE and (kept := [name for name in fault.targets if name in voters]):

@@ -128,10 +128,15 @@ def _fit(summary: _Summary, titles: dict[str, str], width: int, rows: int) -> tu
             shown = extended
 
     terse = not fits(shown, may_be_terse=False)
+    worst_first = sorted(shown, key=lambda effect: -effect.weight)
+
+    def in_line_order(chosen: Sequence[str]) -> list[str]:
+        label, *texts, name = chosen
+        return [label, name, *(texts[worst_first.index(effect)] for effect in shown)]
+
     # The name is lengthened last, because even its shortest form is clear.
-    choices = [LABELS, *(effect.all_wordings(terse) for effect in shown), summary.names]
-    label, *texts, name = lengthened(choices, lambda chosen: have_room(shown, (chosen[0], chosen[-1], *chosen[1:-1])))
-    return shown, [label, name, *texts]
+    choices = [LABELS, *(effect.all_wordings(terse) for effect in worst_first), summary.names]
+    return shown, in_line_order(lengthened(choices, lambda chosen: have_room(shown, in_line_order(chosen))))
 
 
 def _of_step(canvas: Canvas, picture: Picture) -> _Summary | None:

@@ -46,6 +46,15 @@ def test_a_repair_that_leaves_another_node_down_is_not_called_a_full_recovery():
         assert "healthy" not in text
 
 
+def test_the_voters_that_elect_a_controller_do_not_describe_the_broker():
+    with alone("broker") as board:
+        board.do("kill n3", then=3_000 * MS)
+        board.do("slow n1 -- n2 1ms", then=1_000 * MS)
+        text = board.text(LAST_ACTION, (160, 1))
+        assert "under-replicated" in text
+        assert "voters" not in text
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("keys", "count"), [("n", 1), ("1N", 1), ("1N2N", 2), ("i", 1), ("ii", 2), ("g", 2)])
 async def test_the_event_log_has_one_line_for_each_change_and_for_each_request_of_a_client(keys, count):

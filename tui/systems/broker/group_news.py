@@ -114,10 +114,15 @@ def _facts(group: GroupNews) -> Iterator[tuple[str, str, str]]:
         yield skipped, skipped, f"{group.skipped:,} skipped"
 
     total = len(record.history.lanes)
-    long = unread_phrases(record.pauses, total)
-    short = unread_phrases(record.pauses, total, with_noun=False)
-    so_far = "" if all(pause.successor for pause in record.pauses) else " so far"
-    terse = f"{len(unread_times(record.pauses)):,} unread, {lasting(record.longest_unread)}{so_far}"
+    has_ended = all(pause.successor for pause in record.pauses)
+    verb = "were" if has_ended else ""  # The line stays for a while, beside a status that may be healthy again.
+    long = unread_phrases(record.pauses, total, verb)
+    short = unread_phrases(record.pauses, total, verb, with_noun=False)
+    count = len(unread_times(record.pauses))
+    longest = lasting(record.longest_unread)
+    terse = f"{count:,} unread, {longest} so far"
+    if has_ended:
+        terse = f"{count:,} {'was' if count == 1 else 'were'} unread for {longest}"
     for wordings in zip(long, short, strict=True):
         yield *wordings, terse
 
