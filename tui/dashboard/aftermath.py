@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from playground.runs.commands.standing_faults import StandingFaults
 from playground.runs.reports.cost_cells import TOO_EARLY, Fact, Weight
 from playground.status.response import Stage
 from playground.status.state import ServiceState
@@ -20,6 +21,10 @@ def with_aftermath(run: LiveRun, row: CostRow, service: str, fact: Fact) -> Fact
     is_past_delay = fact.weight is Weight.DELAY and not fact.is_open
     if not (fact.weight is Weight.NOTHING or is_past_delay) or not row.reactions.get(service):
         return fact
+    is_request = all(run.session.interventions[place].is_request for place in row.commands)
+    if is_request and any(StandingFaults.of(run.session)):
+        return fact  # A change of members must not be blamed for what an earlier fault has left.
+
     state = run.session.state(service)
     troubles = _troubles(run, state)
     if is_past_delay:

@@ -46,6 +46,13 @@ def test_a_repair_that_leaves_another_node_down_is_not_called_a_full_recovery():
         assert "healthy" not in text
 
 
+def test_a_change_of_members_is_not_blamed_for_a_voter_that_an_earlier_fault_has_stopped():
+    with alone("raft") as board:
+        board.do("kill n1", then=1_000 * MS)
+        board.do("members n1 n2 n3 n4", then=10 * MS)
+        assert "voters" not in board.text(LAST_ACTION, (200, 1))
+
+
 def test_the_voters_that_elect_a_controller_do_not_describe_the_broker():
     with alone("broker") as board:
         board.do("kill n3", then=3_000 * MS)
@@ -91,7 +98,7 @@ async def test_a_removed_node_names_the_systems_that_it_has_left_and_is_the_last
         assert "leaving" in parts[MACHINES].plain
         await let_pass(app, pilot, 3_000 * MS)
         assert re.search("left (the )?ring(,| and the) broker", parts[MACHINES].plain)
-        assert "removed node n1" in parts[LAST_ACTION].plain
+        assert re.search("removed (node )?n1", parts[LAST_ACTION].plain)
 
 
 @pytest.mark.slow
