@@ -60,6 +60,8 @@ class Unavailability(Record, frozen=True, tag="Stoppage"):
     """When it was first seen to have this `cause`. It may have stopped earlier, for another."""
     cause_until: int = 0
     """When it last had this `cause`, if it is over."""
+    lack_since: int = 0
+    """When it was first seen to have a `lack`, for this cause or an earlier one; 0 if that is not known."""
 
     @property
     def length(self) -> int:

@@ -65,7 +65,7 @@ def _troubles(run: LiveRun, state: ServiceState) -> list[str]:
             return [they(state.behind, "is catching up", "are catching up", MOST_NAMED)]
         if missing := state.servers.missing(state.voters):
             count = f"{len(state.voters) - len(missing)} of {len(state.voters)} voters"
-            return [f"only {count} are available", f"{count} left"]
+            return [f"only {count} are available", f"{count} available"]
         return list(response.wordings[:1])  # The shorter ones only name the leader.
     return list(response.wordings)
 

@@ -84,7 +84,11 @@ class UnavailabilityTracker:
         since = max(self._since(part, now) for part in _parts(unavailability))
         shards = unavailability.shards if len(unavailability.shards) < unavailability.shard_count else ()
         cause_since = max(since, self._first_seen.get(_cause(unavailability), now))
-        return replace(unavailability, shards=shards, since=since, until=now, cause_since=cause_since)
+        with_lack = self._lengths.get(tuple(_parts(unavailability)), ())
+        lack_since = min((self._first_seen[_cause(earlier)] for earlier in with_lack), default=0)
+        return replace(
+            unavailability, shards=shards, since=since, until=now, cause_since=cause_since, lack_since=lack_since
+        )
 
 
 def _cause(unavailability: Unavailability) -> Hashable:

@@ -8,6 +8,7 @@ already waited long before the outage started.
 from __future__ import annotations
 
 from bisect import bisect_left
+from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 
@@ -124,6 +125,7 @@ class _Builder:
             is_asked=False,
         )
         attribution = attribute(phases, work.since, work.until, self._index)
+        attribution = _without_latecomers(attribution, work)
         faults, trigger = self._faults_and_trigger(attribution, period)
         kind = IncidentKind.BLOCKED_WORK
         return Incident(self._service, kind, period, faults, trigger, by_cause=(period,), work=work)
@@ -148,6 +150,16 @@ class _Builder:
         requests = self._experience.requests
         first_request = requests[0].began if requests else 0
         return at <= max(first_request + self._threshold, self._experience.log.ready_at)
+
+
+def _without_latecomers(attribution: Attribution, work: Unavailability) -> Attribution:
+    """Drop the faults that started when an earlier one, which is still needed, had already blocked the work.
+
+    Blocked work keeps only one of its causes, which can name a fault that made no difference.
+    """
+    earlier = Counter({fault: time for fault, time in attribution.needed_for.items() if fault.since <= work.lack_since})
+    lasts_to_the_end = all(fault.until >= work.until for fault in earlier)
+    return attribution._replace(needed_for=earlier) if earlier and lasts_to_the_end else attribution
 
 
 def _by_start(works: Sequence[Unavailability]) -> list[list[Unavailability]]:

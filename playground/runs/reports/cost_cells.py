@@ -132,6 +132,7 @@ def _harmless(reaction: Reaction, present: Present) -> Fact:
 
 def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
     figures = reaction.figures
+    wordings: tuple[str, ...]
     if lost := len(reaction.lost):
         yield Fact(Weight.LOSS, (f"{counted(lost, 'write')} lost",), lost)
 
@@ -141,8 +142,9 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
         fact = _outages([outage.period for outage in outages], shard_noun)
         yield fact._replace(size=sum(outage.downtime for outage in outages), quantity=Quantity.DOWNTIME)
     for unavailability in reaction.unavailabilities:
-        words = f"no {unavailability.work} for {lasting(unavailability.length)}"
-        yield Fact(Weight.OUTAGE, (words,), unavailability.length, is_open=unavailability.until >= now)
+        words = f"{unavailability.work} for {lasting(unavailability.length)}"
+        wordings = (f"no offset {words}", f"no {words}") if unavailability.group else (f"no {words}",)
+        yield Fact(Weight.OUTAGE, wordings, unavailability.length, is_open=unavailability.until >= now)
 
     if stale := figures.stale_reads:
         yield Fact(Weight.ERRORS, (counted(stale, "stale read"),), stale, quantity=Quantity.STALE)
@@ -337,9 +339,14 @@ def _of_group(incidents: Sequence[GroupIncident]) -> Iterator[Fact]:
     wait = max(waits, key=lambda wait: wait.length, default=None)
     if unread_for:
         total = max(incident.partition_count for incident in incidents)
-        wordings = (unread_phrases(pauses, total)[0], unread_phrases(pauses, total, with_noun=False)[0])
-        terse = f"{len(unread_times(pauses)):,} unread"
         is_open = not all(pause.successor for pause in pauses)
+        verb = "" if is_open else "were"
+        wordings: tuple[str, ...] = (
+            unread_phrases(pauses, total, verb)[0],
+            unread_phrases(pauses, total, verb, with_noun=False)[0],
+            unread_phrases(pauses, total, with_noun=False)[0],
+        )
+        terse = f"{len(unread_times(pauses)):,} unread"
         yield Fact(Weight.DELAY, wordings, unread_for, is_open, terse=(terse,))
     if wait is not None and wait.length - unread_for >= LONG_UNREAD:  # A pause implies a lag of its own length.
         yield _backlog(wait)

@@ -4,6 +4,7 @@ import re
 
 import pytest
 from helpers.screen.boards import alone
+from helpers.screen.costs import table_of
 from helpers.screen.hunting import MS
 from helpers.screen.piloting import click_on, let_pass, newcomer, press, shown, without_frames
 
@@ -24,7 +25,7 @@ def test_the_line_has_the_worst_fact_of_the_latest_row_and_then_a_later_request(
 def test_the_line_states_for_how_long_a_rebalance_left_partitions_unread():
     with alone("broker") as board:
         board.do("add consumer", then=2_000 * MS)
-        assert re.search(r"c3 → broker: .*6 partitions unread for", board.text(LAST_ACTION, (120, 1)))
+        assert re.search(r"c3 → broker: .*6 partitions were unread for", board.text(LAST_ACTION, (120, 1)))
 
 
 def test_a_fault_that_no_client_notices_is_reported_as_lost_redundancy_and_its_repair_as_a_recovery():
@@ -51,6 +52,15 @@ def test_a_change_of_members_is_not_blamed_for_a_voter_that_an_earlier_fault_has
         board.do("kill n1", then=1_000 * MS)
         board.do("members n1 n2 n3 n4", then=10 * MS)
         assert "voters" not in board.text(LAST_ACTION, (200, 1))
+
+
+def test_pausing_a_node_that_is_already_cut_off_is_not_blamed_for_the_blocked_commits():
+    with alone("broker") as board:
+        board.do("partition n2 n5 | n1 n3 n4", then=1_800 * MS)
+        board.do("pause n2", then=2_400 * MS)
+        partition, pause = table_of(board, 300).rows
+        assert "commits" in partition["broker"]
+        assert "commits" not in pause["broker"]
 
 
 def test_the_voters_that_elect_a_controller_do_not_describe_the_broker():

@@ -129,7 +129,8 @@ def _facts(group: GroupNews) -> Iterator[tuple[str, str, str]]:
     if stall := group.stall:
         time = f"at least {at_least(stall.length)}" if stall.lasts else lasting(stall.length)
         terse_stall = "offset commits stalled" if stall.lasts else "offset commits resumed"
-        yield f"offset commits stalled for {time}", terse_stall, terse_stall
+        verb = "stalled" if stall.lasts else "were stalled"
+        yield f"offset commits {verb} for {time}", terse_stall, terse_stall
     if not (group.skipped or long or stall):
         yield "no pauses", "no pauses", "no pauses"
 
@@ -139,7 +140,9 @@ def draw_group_lines(flow: Flow, news: Sequence[GroupNews], *, is_only_group: bo
     colors = flow.canvas.colors
     worst_first = sorted(news, key=lambda group: (group.skipped, group.record.longest_unread), reverse=True)
     for group in worst_first:
-        color = colors.gold if group.record.longest_unread or group.stall else colors.dim
+        is_paused = not all(pause.successor for pause in group.record.pauses)
+        is_stalled = bool(group.stall and group.stall.lasts)
+        color = colors.gold if is_paused or is_stalled else colors.dim
         if group.skipped:
             color = colors.vermilion
         text = group_line(group, flow.canvas.width, is_only_group=is_only_group)
