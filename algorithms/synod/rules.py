@@ -29,7 +29,7 @@ P2C = Rule(
 )
 """A proposer must take the value of the highest proposal that was reported to it."""
 FREE_CHOICE = P2C.worded(
-    "@ [is|are] free to propose {value} in ballot {ballot}: the responses from {acceptors} report no earlier value."
+    "@ [is|are] free to propose {value} in ballot {ballot}: no promise from {acceptors} reports an accepted value."
 )
 CHOSEN = Rule(
     "synod.2.3.chosen",

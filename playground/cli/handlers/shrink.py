@@ -162,7 +162,7 @@ def _shrink_script(run: Recording | Scenario, end: float, output: Output | None)
         elif must_stop():
             tell(f"Stopped before any step was removed. The step in line {failing} fails.")
         else:
-            tell(f"No step could be removed without losing the failure in line {failing}.")
+            tell(f"No steps were removed, because each is needed to reproduce the failure on line {failing}.")
         text = header + "".join(f"{write_step(line.step)}\n" for line in lines)
         if output is None:
             say_file(text.rstrip())

@@ -19,6 +19,7 @@ from playground.session.events.sentences import note_clause
 from playground.session.language import write_duration
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import system_of
+from playground.status.words import lasting
 
 UNDECIDED = 3
 """The exit code if the search ended at its limit."""
@@ -102,7 +103,7 @@ class SearchReport:
             yield f"  Cause: {self.model.fails}."
         yield from self._steps()
         if self.search.recording is not None:
-            length = write_duration(self.search.recording.until)
+            length = lasting(self.search.recording.until)
             yield f"  The counterexample was reproduced in a simulated cluster ({length} of simulated time)."
 
     def _world(self) -> str:

@@ -56,7 +56,7 @@ def test_copies_of_a_request_make_no_new_states_without_end() -> None:
 @pytest.mark.slow
 def test_a_quorum_of_one_in_phase_1_lets_paxos_choose_two_values_in_ten_steps() -> None:
     search = searched(model_named("synod-small-quorums"))
-    assert search.violation == "two values are chosen: red in 1.n1, blue in 1.n2"
+    assert search.violation == "two values are chosen: red in ballot 1.n1, blue in ballot 1.n2"
     assert len(search.path()) == search.progress.depth == 10
 
 
@@ -254,7 +254,7 @@ def test_the_last_turn_and_the_order_of_arrival_make_no_other_state() -> None:
 def test_the_command_tells_the_way_to_a_violation(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["explore", "synod-small-quorums"]) == 0
     out = capsys.readouterr().out
-    assert "✓ Expected violation found. Two values are chosen: red in 1.n1, blue in 1.n2." in out
+    assert "✓ Expected violation found. Two values are chosen: red in ballot 1.n1, blue in ballot 1.n2." in out
     assert '   8  n1 receives Accept from n2 (ballot 1.n2, value "blue")\n' in out
     assert "        n1 starts ballot 1.n1 and asks for promises [" in out
     assert _main(["explore", "synod-small-quorums", "--json"]) == 0

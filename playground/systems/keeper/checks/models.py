@@ -193,7 +193,7 @@ def broken_lock(situation: Situation) -> str:
     if len(holders) > 1:
         return f"{' and '.join(holders)} both hold the lock"
     if list(tokens) != sorted(tokens):
-        return f"a former holder has overwritten what its successor wrote to the {LEDGER}"
+        return f"a former lock holder overwrote the next holder's write to the {LEDGER}"
     return f"{waiting[0]} waits for ever for a lock that nobody holds" if waiting and not situation.messages else ""
 
 
@@ -251,7 +251,7 @@ def models() -> dict[str, Model]:
             "two clients and a resource that ignores fencing tokens",
             2,
             fencing=False,
-            fails="a client cannot know that its session has just expired",
+            fails="a client is not notified immediately when its session expires",
         ),
         "keeper-lock-without-guid": lock(
             "one client whose znode names have no GUID",
