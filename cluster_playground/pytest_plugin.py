@@ -30,7 +30,7 @@ MARKERS = (
     "the settings are those of a scenario's table [chaos]",
     "served_cluster(*systems_or_scenario, nodes=3, settings={}, chaos='', seed=1, real_timings=False, may_fail=()): "
     "what the fixture `served_cluster` serves, as for `playground serve`",
-    f"simulated(*programs, seeds={USUAL_SEEDS}, **settings): run this plain test in virtual time under faults, with "
+    f"simulated(*programs, seeds={USUAL_SEEDS}, **settings): run this plain test in simulated time under faults, with "
     "its real client libraries; the settings are the options of `playground test`",
 )
 

@@ -27,7 +27,7 @@ class ProduceRecord(Record, frozen=True):
 
 
 class Produced(Record, frozen=True):
-    """The record's partition and offset (-1 with acks=0, which is not answered). `topic_id` is that of the topic
+    """The record's partition and offset (-1 with acks=0, which gets no response). `topic_id` is that of the topic
     written to."""
 
     partition: TopicPartition

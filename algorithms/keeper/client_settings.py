@@ -34,4 +34,4 @@ class KeeperClientSettings(Record, frozen=True):
     resource_node: str = ""
     """The node that has the resources which locks protect; by default the first."""
     connect_on_demand: bool = False
-    """Open the session with the first request and not at the start, so that an idle machine has none."""
+    """Open the session with the first request and not at the start, so that an idle client has none."""

@@ -83,12 +83,12 @@ class Node:
         self.send(target, type, **fields, msg_id=self.__last_id)
 
     def reply(self, request: Body, /, **fields: Any) -> None:
-        """Answer a message. Unless `fields` has a `type`, that of the request gets the suffix `_ok`."""
+        """Respond to a message. Unless `fields` has a `type`, that of the request gets the suffix `_ok`."""
         link = {"in_reply_to": request["msg_id"]} if "msg_id" in request else {}
         self.send(request["src"], f"{request['type']}_ok", **fields | link)
 
     def fail(self, request: Body, code: int, text: str = "") -> None:
-        """Answer a request with an error; `ErrorCode` has the codes."""
+        """Respond to a request with an error; `ErrorCode` has the codes."""
         self.reply(request, **error(code, text))
 
     def forward(self, request: Body, target: str) -> None:

@@ -81,7 +81,7 @@ class RaftSettings(Record, frozen=True):
     """A server that has just started and reaches two others skips most of the minimum election timeout (etcd's
     --initial-election-tick-advance)."""
     kill_resets_connections: bool = False
-    """Clients detect immediately that a server's process has exited, unless its machine has lost power."""
+    """Clients detect immediately that a server's process has exited, unless its node has lost power."""
     publish_before_serving: bool = False
     """Over TCP, a server that has started accepts clients only after it has committed and applied an entry of its own,
     as in etcd. Always on from edition 7 of `production`."""

@@ -86,7 +86,7 @@ class Host:
         limit = self.world.now + within
         while not condition():
             if self.world.now >= limit:
-                raise TimeoutError(f"{what} did not come true within {within / MICROSECONDS:g} s of virtual time")
+                raise TimeoutError(f"{what} did not come true within {within / MICROSECONDS:g} s of simulated time")
             await self.sleep(min(GRID, limit - self.world.now))
 
     async def ask(self, node: str, service: str, command: Record) -> Record:
@@ -286,7 +286,7 @@ async def open_host(world: World, idle_timeout: int = IDLE_TIMEOUT) -> AsyncIter
     task or the body is raised as itself, not in a group. `idle_timeout` is in microseconds of virtual time.
     """
     clock = trio.lowlevel.current_clock()
-    assert isinstance(clock, SteppingClock), "A cluster needs virtual time: trio.run(main, clock=SteppingClock())."
+    assert isinstance(clock, SteppingClock), "A cluster needs simulated time: trio.run(main, clock=SteppingClock())."
     assert clock.free, "One cluster at a time can live on one clock."
     try:
         async with trio.open_nursery() as nursery:

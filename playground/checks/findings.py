@@ -21,7 +21,7 @@ class Excuse(NamedTuple):
 
 
 class Findings:
-    """The findings by check. With a `world`, a finding without a time of its own gets the current virtual time."""
+    """The findings by check. With a `world`, a finding without a time of its own gets the current simulated time."""
 
     def __init__(self, world: World | None = None) -> None:
         self._world = world

@@ -39,7 +39,7 @@ def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None
 def web(
     context: click.Context, scenario: str | None, seed: int | None, port: int, static: str | None, course: str | None
 ) -> None:
-    """Serve the terminal UI to a browser on this machine.
+    """Serve the dashboard to a browser on this machine.
 
     Each browser tab gets its own cluster. Press Ctrl-C to stop the server. A site built with --static runs the
     simulator entirely in the browser.

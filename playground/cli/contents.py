@@ -20,7 +20,7 @@ GROUPS = {
     "Learn": ("learn", "practice", "lab", "grade", "placement"),
     "Test your own code": ("test", "serve", "do", "ask", OWN_CODE, "check"),
     "Understand a failure": ("why", "shrink", "blame", "trace", "diff", "events"),
-    "Repeat and share a run": ("replay", "open", "share", "export"),
+    "Replay and share a run": ("replay", "open", "share", "export"),
     "Other": ("completion",),
 }
 """Every command that is not hidden is in one group."""

@@ -35,7 +35,7 @@ LEARN_SECTIONS = {
 @click.option(
     "--glyphs",
     metavar="unicode|ascii",
-    help="Character set for the terminal UI (default: unicode if the terminal supports it).",
+    help="Character set for the dashboard (default: unicode if the terminal supports it).",
 )
 @click.option("--seed", type=a_seed, help="Random seed for a chaos script (default: the script's own).")
 @settings_option

@@ -22,7 +22,7 @@ standard output and with `tell` to standard error.
     70   a bug in the playground
     130  interrupted by Ctrl-C
 
-The terminal UI also exits with 143 after SIGTERM and with 129 after SIGHUP.
+The dashboard also exits with 143 after SIGTERM and with 129 after SIGHUP.
 """
 
 from __future__ import annotations
@@ -490,7 +490,7 @@ OPEN_SECTIONS = {
 @cluster_options
 @plantable
 def open_run(run: str, why: bool, check: str, seed: int | None, settings: tuple[str, ...]) -> int:
-    """Open a run in the terminal UI.
+    """Open a run in the dashboard.
 
     Example: playground open primary-backup-lost-write --why
 
@@ -539,7 +539,7 @@ PLAY_SECTIONS = {
 @click.option(
     "--glyphs",
     metavar="unicode|ascii",
-    help="Character set for the terminal UI (default: unicode if the terminal supports it).",
+    help="Character set for the dashboard (default: unicode if the terminal supports it).",
 )
 @click.option("--from-zero", is_flag=True, help="Start at time zero to show the initial elections.")
 @plantable
@@ -556,7 +556,7 @@ def play(
     variables: str = "",
     profile: str | None = None,
 ) -> int:
-    """Watch a cluster in a terminal UI and inject faults manually.
+    """Watch a cluster on the dashboard and inject faults manually.
 
     Example: playground play one-crash
 

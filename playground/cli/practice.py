@@ -33,7 +33,7 @@ PRACTICE_SECTIONS = {
 @click.option(
     "--glyphs",
     metavar="unicode|ascii",
-    help="Character set for the terminal UI (default: unicode if the terminal supports it).",
+    help="Character set for the dashboard (default: unicode if the terminal supports it).",
 )
 def practice(topics: tuple[str, ...], **options: Any) -> int:
     """Answer generated exam-style questions about the algorithms.

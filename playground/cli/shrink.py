@@ -37,7 +37,7 @@ SHRINK_SECTIONS = {
 )
 @click.option("--plant", metavar="BUG", help=PLANT)
 @a_limit(help="Time limit for shrinking, such as 90s (default: 2min).")
-@click.option("--to", metavar="FILE", help="Write the reduced scenario to FILE (default: standard output).")
+@click.option("--to", metavar="FILE", help="Write the shrunk scenario to FILE (default: standard output).")
 @click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
 @click.option("--chaos-schedule", "schedule", hidden=True, help="As in the repeat line of a test.")
 @run_options
@@ -56,7 +56,7 @@ def shrink(
     schedule: str | None = None,
     settings: tuple[str, ...] = (),
 ) -> int:
-    """Reduce a failing run to a small scenario.
+    """Shrink a failing run to a small scenario.
 
     Removes faults, operations, nodes, clients and settings, and shortens the run, as long as the same check still
     fails. The resulting scenario pins the random choices that trigger the failure, so it usually fails with other seeds

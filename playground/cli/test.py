@@ -116,7 +116,7 @@ SECTIONS = {
 @click.option(
     "--to",
     metavar="FILE",
-    help="Save the minimized failure to FILE (default: PROGRAM-failure.toml, or a file in your state directory "
+    help="Save the shrunk failure to FILE (default: PROGRAM-failure.toml, or a file in your state directory "
     "when testing a node).",
 )
 @click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")

@@ -103,7 +103,7 @@ def _repeat(recording: Recording, step: Step, headings: dict[int, str]) -> None:
     if is_hosted(recording.spec):
         recording = replace(recording, spec=hosting().without_transcript(recording.spec))
         if not hosting().simulated_node(recording.spec):
-            raise BadInput("--pdb needs a class, or a program in Python that runs in virtual time")
+            raise BadInput("--pdb needs a class, or a program in Python that runs in simulated time")
     stop = Stop(step.node, step.message_type)
     with debugging(headings) as visit, suppress(KeyboardInterrupt):
         visit.stop = None if step.at else stop

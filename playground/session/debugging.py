@@ -22,7 +22,7 @@ from playground.io.signals import handled
 BREAKPOINT = "breakpoint"
 """The kind of the remark about one that was passed over."""
 LEAVING = ("q", "quit", "exit")
-HELP = "Virtual time is paused. n: next, s: step in, p NAME: print, l: list, c: continue, q: quit"
+HELP = "Simulated time is paused. n: next, s: step in, p NAME: print, l: list, c: continue, q: quit"
 
 
 class Stop(NamedTuple):

@@ -70,7 +70,7 @@ def crash_handler(spec: Spec, seed: int | str) -> Iterator[CrashHandler]:
 def how_to_see(recording: Recording) -> str:
     """Save the recording. Returns the command that replays it."""
     try:
-        return f"To repeat the run: playground replay {as_argument(str(keep_recording(recording)))}"
+        return f"To replay the run: playground replay {as_argument(str(keep_recording(recording)))}"
     except BadInput as reason:
         return f"The run could not be saved: {reason}"
 

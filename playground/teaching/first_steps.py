@@ -127,7 +127,7 @@ FIRST_STEPS = {
         FirstStep(SCENARIO, "ring-node-dies", "A node dies, and another keeps its write"),
     ),
     ("Agreeing", "Raft and Paxos"): (
-        FirstStep(SCENARIO, "primary-backup-lost-write", "A simple fail-over loses a write"),
+        FirstStep(SCENARIO, "primary-backup-lost-write", "A simple failover loses a write"),
         FirstStep(SCENARIO, "raft-leader-crash", "The leader dies, and another takes over"),
         FirstStep(SCENARIO, "raft-minority-leader", "A leader that is cut off commits nothing"),
     ),

@@ -44,8 +44,8 @@ class HandOver:
 @dataclass(frozen=True)
 class Move:
     """A change of holders, in which `moved` of `total` items, or `share` percent, got a new one. `gained` counts them
-    by node. The ring has `by_modulo`, the copies that hash mod n would move, but no `hand_overs`. A rebalance or
-    a fail-over `began` when the first partition lost its holder."""
+    by node. The ring has `by_modulo`, the replicas that hash mod n would move, but no `hand_overs`. A rebalance or
+    a failover `began` when the first partition lost its holder."""
 
     kind: str
     group: str

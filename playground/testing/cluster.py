@@ -178,7 +178,7 @@ class Cluster(TypedFaults):
 
     @property
     def now(self) -> float:
-        """True virtual time in seconds."""
+        """True simulated time in seconds."""
         return self.world.now / SECOND
 
     @cached_property
@@ -361,13 +361,13 @@ class Cluster(TypedFaults):
         return await caller.outcome(caller.send(command, n=n, r=r, w=w))
 
     async def sleep(self, seconds: float) -> None:
-        """Let virtual time pass."""
+        """Let simulated time pass."""
         await self.host.sleep(round(seconds * SECOND))
 
     async def until(
         self, condition: str | Callable[[], bool], within: float = 10.0, what: str = "the condition"
     ) -> Any:
-        """Wait until a condition holds, checking it every virtual millisecond. It is a function, or a text such as
+        """Wait until a condition holds, checking it every simulated millisecond. It is a function, or a text such as
         `leader(raft)`, whose answer is returned. Raises TimeoutError after `within` seconds."""
         if isinstance(within, str):
             raise BadInput("within is a number of seconds, as in within=2")
@@ -415,6 +415,6 @@ class Cluster(TypedFaults):
 
 
 def run(main: Callable[[*Ts], Awaitable[T]], *args: *Ts, pace: Pace | None = None) -> T:
-    """`trio.run` in virtual time, at full speed or at a `pace` such as `Pace(1, time.monotonic)`."""
+    """`trio.run` in simulated time, at full speed or at a `pace` such as `Pace(1, time.monotonic)`."""
     with seeded_batches(Random(0)):  # Tasks may race before a cluster with its own seed is open.
         return trio.run(main, *args, clock=SteppingClock(pace=pace))

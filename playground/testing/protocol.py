@@ -113,7 +113,7 @@ def _run_for_pytest_trio(item: pytest.Item, test: Callable[[], Awaitable[object]
     """In place of `trio.run`. `test` includes the async fixtures, so they can use the cluster."""
     __tracebackhide__ = True
     if clock is not None:
-        pytest.fail("the fixture `cluster` has its own virtual clock; leave out the other one", pytrace=False)
+        pytest.fail("the fixture `cluster` has its own simulated clock; leave out the other one", pytrace=False)
     item.stash[TRIAL].run(test, **rest)
 
 

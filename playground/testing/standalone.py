@@ -70,10 +70,10 @@ def _require_virtual_clock() -> None:
         clock = trio.lowlevel.current_clock()
     except RuntimeError:
         remedy = "call playground.run_simulated(main) in place of asyncio.run(main()) or a notebook's `await main()`"
-        raise BadInput(f"a cluster runs under Trio, in virtual time; {remedy}") from None
+        raise BadInput(f"a cluster runs under Trio, in simulated time; {remedy}") from None
     if not isinstance(clock, SteppingClock):
         ways = "call playground.run_simulated(main), or in pytest use the fixture `cluster`, without autojump_clock"
-        raise BadInput(f"a cluster needs its own virtual clock; {ways}")
+        raise BadInput(f"a cluster needs its own simulated clock; {ways}")
 
 
 def warn_of_unseeded_tasks() -> None:

@@ -31,7 +31,7 @@ SMALL = {
     "sweep.py": (["--seeds", "10", "--rows", "overhead"], "ms a seed"),
     "memory.py": (["--seconds", "1", "--systems", "raft"], "Memory after"),
     "long_page.py": (["--seconds", "2"], "the page / the run"),
-    "beside_real.py": (["etcd-leader-killed", "--seeds", "1"], "figures agree"),
+    "beside_real.py": (["etcd-leader-killed", "--seeds", "1"], "metrics agree"),
     "travel.py": (["--turns", "2000", "--minutes", "0.1", "--moments", "1"], "any moment, median"),
     "what_if.py": (["--seconds", "2", "--only", "leader"], "an answer, median"),
     "questions.py": (["--seconds", "2", "--rounds", "1"], "w, the election"),

@@ -89,7 +89,7 @@ def test_the_score_has_both_shares_of_the_same_values_and_counts_apart_where_not
     lines = list(score(pairs))
     assert "| durations | 0 of 1 | 4 | 1 (25%) | 3 (75%) |" in lines
     assert "| counts | 0 of 1 | 4 | 0 (0%) | 4 (100%) |" in lines
-    assert "Figures that are about zero on both sides are not counted, which leaves out 1." in lines
+    assert "Metrics that are about zero on both sides are not counted, which leaves out 1." in lines
 
 
 def test_the_accuracy_sets_packet_loss_apart_and_tells_the_direction_of_each_miss(tmp_path):

@@ -98,7 +98,7 @@ def test_until_waits_for_a_condition_and_gives_up_in_time() -> None:
         tell(host.world, "n1", "send")
         await host.until(lambda: bool(heard(host.world, "n2")), within=5_000)
         assert host.now == 2_000
-        with pytest.raises(TimeoutError, match=r"n3 hears did not come true within 0.02 s of virtual time"):
+        with pytest.raises(TimeoutError, match=r"n3 hears did not come true within 0.02 s of simulated time"):
             await host.until(lambda: bool(heard(host.world, "n3")), within=20_000, what="n3 hears")
         assert host.now == 22_000
 
@@ -203,7 +203,7 @@ def test_a_cluster_without_virtual_time_is_refused() -> None:
         async with open_host(toys()):
             pass
 
-    with pytest.raises(AssertionError, match="needs virtual time"):
+    with pytest.raises(AssertionError, match="needs simulated time"):
         trio.run(main)
 
 

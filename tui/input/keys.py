@@ -133,8 +133,8 @@ KEYS: tuple[Key, ...] = (
     Key("more_load", "u", "u", "More load", "Increase the client request rate."),
     Key("less_load", "U", "U", "Less load", "Decrease the client request rate."),
     # Time
-    Key("faster", "plus,equals_sign", "+", "Faster", "Speed up virtual time."),
-    Key("slower", "minus", "-", "Slower", "Slow down virtual time."),
+    Key("faster", "plus,equals_sign", "+", "Faster", "Speed up simulated time."),
+    Key("slower", "minus", "-", "Slower", "Slow down simulated time."),
     Key("automatic_pace", "A", "A", "Automatic speed", "Slow down automatically during elections and rebalances."),
     Key("step", "full_stop", ".", "Step", "Run to the selected system's next change."),
     Key("step_back", "comma", ",", "Step back", "Go back one change, or one step in a walkthrough."),

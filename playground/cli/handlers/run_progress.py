@@ -80,4 +80,4 @@ def _bar(console: Console, scenario: Scenario) -> Iterator[Move]:
 def _in_words(now: int) -> str:
     if now < 0:
         return f"{-now / SECOND:.1f} s of the head start left"
-    return f"{now / SECOND:.1f} s of virtual time"
+    return f"{now / SECOND:.1f} s of simulated time"

@@ -273,7 +273,7 @@ def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Outpu
     if options.save is not None:
         content = save(run.recording) + b"\n"
         files["--save"].write(content)
-        again = f"To repeat the run: playground replay {as_argument(options.save)}"
+        again = f"To replay the run: playground replay {as_argument(options.save)}"
         if len(content) <= RECORDING:  # The replay takes a while, and Ctrl-C must not cost the run.
             files["--save"].write(save(run.recording, origin_of(run.recording, own)) + b"\n")
         else:

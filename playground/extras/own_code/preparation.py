@@ -149,7 +149,7 @@ def _of_programs(options: Options) -> Experiment:
     protocols = " and ".join(system.load_adapter().protocol for system in systems if system.adapter)
     against = protocols and f" against {protocols} on {counted(len(scenario.spec.nodes), 'server')}"
     opening = (
-        f"Testing {setup.describe()}{against} in virtual time.",
+        f"Testing {setup.describe()}{against} in simulated time.",
         *(Remark(choice.topic, choice.what).sentence for choice in plan.choices if choice.is_announced),
         *timings_in_words(scenario.spec),
         *seen.unreal_timeouts,

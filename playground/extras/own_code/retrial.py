@@ -91,7 +91,7 @@ class Retrial:
 
     def _follow(self, experiment: Experiment, schedule: Schedule) -> None:
         if not can_search(experiment.scenario):
-            self._obstacle = "replaying them requires a node that runs in virtual time"
+            self._obstacle = "replaying them requires a node that runs in simulated time"
             return
         # The dry run misses a late first save, after which the earlier search has added restarts.
         wider = experiment.widened(Evidence(saves=1)) if self.recipe.was_widened else None

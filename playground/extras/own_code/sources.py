@@ -84,7 +84,7 @@ def _kind_of(line: str, is_node: bool) -> Kind:
     for system, port in SERVICES.items():
         if re.search(rf"{system}(js)?(?![a-z])", code) and "init_ok" not in code and "maelstrom" not in code:
             how = visible(how_to_serve(system, port, line, source))
-            raise BadInput(f"only Python runs in virtual time; to give {brief(line)} real ports, {how}")
+            raise BadInput(f"only Python runs in simulated time; to give {brief(line)} real ports, {how}")
     return "other-program"
 
 

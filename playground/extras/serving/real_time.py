@@ -41,7 +41,7 @@ class Lag(NamedTuple):
     def __str__(self) -> str:
         lost = duration(self.lost)
         timeout = duration(self.timeout)
-        return f"virtual time lagged by {lost} at {self.began / SECOND:.3f} s, with a session timeout of {timeout}"
+        return f"simulated time lagged by {lost} at {self.began / SECOND:.3f} s, with a session timeout of {timeout}"
 
     def explains(self, at: int | None) -> bool:
         """Whether a timeout that ran out at this instant may have begun during the lag."""

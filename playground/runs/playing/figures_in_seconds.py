@@ -28,7 +28,7 @@ class _ReleasedFigures(NamedTuple):
 
 
 class Figures(_ReleasedFigures):
-    """A service's column of the report, with times in seconds. A figure is None if nothing could be measured.
+    """A service's column of the report, with times in seconds. A metric is None if nothing could be measured.
     `served_share` is from 0 to 1, while `availability` and all other shares are in percent.
 
     The later figures are attributes only, so that a test can go on unpacking the first nine.

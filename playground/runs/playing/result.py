@@ -38,7 +38,7 @@ FAILS = "fails, as it"
 
 
 class RunResult(Record, frozen=True):
-    """The result of a run. `verdict` is `pass` or `fail`; times are microseconds of virtual time."""
+    """The result of a run. `verdict` is `pass` or `fail`; times are microseconds of simulated time."""
 
     scenario: str
     title: str

@@ -54,7 +54,7 @@ class RequestError(Exception):
 
 class RequestFailed(RequestError):
     """Raised for a request that was not carried out, and never will be. It is safe to repeat. A read that gets no
-    answer raises it too."""
+    response raises it too."""
 
     meaning = "has failed"
 

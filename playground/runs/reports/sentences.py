@@ -320,7 +320,7 @@ def summary_lines(result: RunResult) -> list[str]:
 def size_line(result: RunResult, wall_seconds: float) -> str:
     """How long the run took, in virtual time, and in real time if that was measured."""
     took = f" in {wall_seconds:.2f} s{_speed(result.virtual_time / SECOND, wall_seconds)}" if wall_seconds else ""
-    return f"{seconds(result.virtual_time)} of virtual time{took}, {counted(result.turns, 'turn')}"
+    return f"{seconds(result.virtual_time)} of simulated time{took}, {counted(result.turns, 'turn')}"
 
 
 def _speed(virtual: float, wall: float) -> str:

@@ -73,7 +73,7 @@ class ClientPlan:
         if count is not None:
             members += self._further_members(members, count + spare)
             if len(members) < count:
-                fact = f"{counted(count, 'consumer')} need a client machine each, and there are only {len(members)}"
+                fact = f"{counted(count, 'consumer')} need a client node each, and there are only {len(members)}"
                 raise self._asked.wrong(key, f"{fact} for them")
             consumers = members[:count]
 
@@ -116,7 +116,7 @@ class ClientPlan:
             free = [name for name in self._clients if name not in self._members and name not in producers]
             if not free:
                 advice = 'remove the setting "clients"' if not self._can_add else "use fewer consumers"
-                raise self._asked.wrong(key, f'"{key}" needs a client machine for its producer; {advice}')
+                raise self._asked.wrong(key, f'"{key}" needs a client node for its producer; {advice}')
             name = free[0]
         self._producers.append(name)
         return name

@@ -76,7 +76,7 @@ class BrokerClient(ServiceClient):
 
     async def fetch(self, topic: str, partition: int = 0, *, offset: int | None = None) -> list[TopicRecord]:
         """Read one partition from `offset`, or from its beginning, up to its high watermark. It needs no group. It
-        waits out a fail-over."""
+        waits out a failover."""
         place = _partition(topic, partition)
         position = -1 if offset is None else checked_number(offset, "offset", OFFSETS)
         records: list[TopicRecord] = []

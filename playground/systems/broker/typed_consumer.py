@@ -105,7 +105,7 @@ class Consumer:
 
     async def commit(self) -> None:
         """Commit the group's offsets up to the last records that `poll` and `take` have returned. It can raise a
-        RequestError during a rebalance or a fail-over."""
+        RequestError during a rebalance or a failover."""
         if not self._subscription.group:
             raise BadInput('only a member of a group can commit; write consumer(TOPIC, group="NAME")')
         await self._require_running()

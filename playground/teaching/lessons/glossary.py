@@ -27,6 +27,6 @@ def terms_of(spec: Spec) -> dict[str, str]:
 
 def terms_in(text: str, terms: dict[str, str]) -> dict[str, str]:
     """The terms that a text uses, in the order of their first use."""
-    text = " ".join(text.split())
+    text = " ".join(text.split()).replace("fail-over", "failover")  # Some lessons use the hyphenated spelling.
     uses = {term: re.search(rf"\b{re.escape(term)}s?\b", text, re.IGNORECASE | re.ASCII) for term in terms}
     return {term: terms[term] for _, term in sorted((use.start(), term) for term, use in uses.items() if use)}

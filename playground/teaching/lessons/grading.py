@@ -266,7 +266,7 @@ class _Examiner:
         self.player.run_until(min(at, began + self.time_left))
         self.time_left -= scene.now - began
         if self.time_left <= 0:
-            raise BadInput(f"{self.where} exceeds the limit of {LONGEST // 60_000_000} minutes of virtual time")
+            raise BadInput(f"{self.where} exceeds the limit of {LONGEST // 60_000_000} minutes of simulated time")
 
     def _refuse_files(self, text: str, line: int = 1) -> None:
         """A submission must not make the teacher's computer read or write a file."""

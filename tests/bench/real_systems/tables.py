@@ -53,8 +53,8 @@ def totals(pairs: Sequence[Pair]) -> Iterator[str]:
     """How many medians agree, and how many figures do not count."""
     telling = [pair for pair in pairs if not pair.is_trivial]
     experiments = len({pair.experiment for pair in pairs})
-    yield f"{_agreeing(telling)} figures agree, in {experiments} experiments."
-    yield f"Figures that are about zero on both sides are not counted, which leaves out {len(pairs) - len(telling)}."
+    yield f"{_agreeing(telling)} metrics agree, in {experiments} experiments."
+    yield f"Metrics that are about zero on both sides are not counted, which leaves out {len(pairs) - len(telling)}."
 
 
 def _agreeing(pairs: Sequence[Pair]) -> str:

@@ -38,7 +38,7 @@ PRIMARIES = {
     "<n> reaches <#> replicas?, and needs <#> to go on taking writes": lambda f, name, count, needed: (
         len(f.reach(name)) - 1 == count < needed == f.settings.min_replicas_to_write
     ),
-    "No primary runs, and fail-over is off": lambda f: not f.primaries and not f.settings.failover,
+    "No primary runs, and failover is off": lambda f: not f.primaries and not f.settings.failover,
     "No primary runs, and too few replicas are in touch to promote one": lambda f: (
         not f.primaries and not any(map(f.has_majority, f.running))
     ),
@@ -62,7 +62,7 @@ PRIMARIES = {
     "<n> waits to hear a primary, and its timer has run out": lambda f, name: any(
         (timer := f.world.timer(name, f.service, it)) and timer.due <= f.world.now for it in ("takeover", "down")
     ),
-    "Fail-over is off": lambda f: not f.settings.failover,
+    "Failover is off": lambda f: not f.settings.failover,
     "<n> (has heard no primary for <t> and takes over|becomes the first primary)": lambda f, name, _: (
         f.leads(name) and f.has_timed_out(name)
     ),

@@ -72,12 +72,12 @@ def test_whoever_looks_on_and_breaks_ends_the_run_like_a_machine_and_the_replay_
     assert _main(["run", "good.toml", "--seed", "6"]) == BUG
     first, again, _ = capsys.readouterr().err.splitlines()
     assert re.search(r"KeyError: 'c1' in nodes/world.py, line \d+, at 0\.1\d+ s \(seed 6\)$", first)
-    replay = shlex.split(again.removeprefix("To repeat the run: playground "))
+    replay = shlex.split(again.removeprefix("To replay the run: playground "))
     assert _main(replay) == BUG
     assert capsys.readouterr().err.splitlines()[:2] == [first, again]
     assert _main(["sweep", "good.toml", "--seeds", "2", "--jobs", "2"]) == BUG
     out = capsys.readouterr().out
-    assert out.count("KeyError: 'c1'") == out.count("To repeat the run: playground replay ") == 2
+    assert out.count("KeyError: 'c1'") == out.count("To replay the run: playground replay ") == 2
 
 
 @pytest.mark.slow
@@ -86,7 +86,7 @@ def test_a_bug_in_a_lesson_that_is_checked_is_reported_like_any_other(
 ) -> None:
     monkeypatch.setattr("playground.teaching.lessons.scene.evaluate", lambda *_: {}["planted"])
     assert _main(["learn", "raft-election", "--check"]) == BUG
-    assert "To repeat the run: playground replay " in capsys.readouterr().err
+    assert "To replay the run: playground replay " in capsys.readouterr().err
 
 
 # ---------------------------------------------------------------- signals

@@ -240,4 +240,4 @@ def test_a_long_run_shows_its_progress_from_the_head_start_on(monkeypatch):
     monkeypatch.setattr(run_progress, "BETWEEN_LINES", 0)
     ran = playground("run", written(ETCD + "set head_start=16s\nwait 1s"), "--json", "-")
     assert json.loads(ran.out)["verdict"] == "pass"
-    assert ran.both.index("of the head start left") < ran.both.index("of virtual time")
+    assert ran.both.index("of the head start left") < ran.both.index("of simulated time")

@@ -164,7 +164,7 @@ def test_there_are_consumer_machines_for_one_more_than_the_partitions():
         session.do("add consumer")
     wait(session, MS)
     assert [name for name, _ in names(session)] == ["c1", "c2", "c3", "c4", "c5", "c6", "c7"]
-    with pytest.raises(CannotNow, match="no client machine is free"):
+    with pytest.raises(CannotNow, match="no client node is free"):
         actions.add_consumer(session)
 
 

@@ -69,7 +69,7 @@ def _modulo(situation: Situation) -> Question:
         settings=(f"{name}.placement=modulo", f"{name}.initial_tokens=[]"),
         values=("ring", "hash mod n"),
         count=MOVED_COPIES,
-        note=f"This replay places {_settings(situation).buckets} buckets of keys by mod n. The event log's figure for "
+        note=f"This replay places {_settings(situation).buckets} buckets of keys by mod n. The event log's value for "
         "mod n is calculated for each key, so it can differ.",
     )
 

@@ -18,12 +18,14 @@ LIMITS = (
     Limit("what your class prints in one turn", size(OUTPUT), ENDS),
     Limit("memory of all servers of your class together", size(MEMORY), ENDS),
     Limit("processor time of your Python program between two waits", f"{LONG_COMPUTATION} s", ENDS),
-    Limit("what your Python program prints to one stream in a virtual second", size(OUTPUT), ENDS),
+    Limit("what your Python program prints to one stream in a simulated second", size(OUTPUT), ENDS),
     Limit("memory of each Python program, on Linux", size(MEMORY), ENDS),
     Limit("memory of each program in real time, on Linux", size(program.MORE_MEMORY * MEMORY), ENDS),
-    Limit("messages of one server in a virtual second", f"{FLOOD:,}", "The node ends, and the check `protocol` fails."),
+    Limit(
+        "messages of one server in a simulated second", f"{FLOOD:,}", "The node ends, and the check `protocol` fails."
+    ),
     Limit("relays of one message on one link, in a broadcast, set or counter", f"{MOST_RELAYS}", "`protocol` fails."),
-    Limit("messages that a plain program passes on in a virtual second, beyond those it gets", f"{SURPLUS:,}", ENDS),
+    Limit("messages that a plain program passes on in a simulated second, beyond those it gets", f"{SURPLUS:,}", ENDS),
     Limit("the same if their receivers send next to nothing back", f"{ONE_WAY * SURPLUS:,}", ENDS),
     Limit("steps of one run of the schedule search", f"{MOST_STEPS:,}", "The search goes on with the next run."),
     Limit("the output of one turn of your program", size(program.MOST_BYTES), ENDS),

@@ -199,7 +199,7 @@ def _timing(world: World, service: str, settings: MaelstromSettings) -> tuple[bo
     if refusal := next((output.refusal for output in outputs if output.refusal), ""):
         return False, f"{visible(refusal)}; so it ran in real time: not reproducible by seed; use --save"
     if settings.mode == "virtual-time":
-        return True, f"{node} ran in virtual time: the seed repeats this run"
+        return True, f"{node} ran in simulated time: the seed reproduces this run"
     if settings.mode == "real-time":
         return False, f"{node} ran in real time: not reproducible by seed; use --save or --lockstep"
     if any(output.real_time for each in lives(world, service) for output in each.transcript.values()):

@@ -55,8 +55,8 @@ class MaelstromSettings(Record, frozen=True):
     recovery: Microseconds = 0
     """How long the healed cluster is left alone before its final reads. With 0, they are repeated until right."""
     lasting: Microseconds = 0
-    """How long your own servers must go on answering every type of request once they have recovered, or twice their
-    longest timer if that is more. With 0, one answer is enough."""
+    """How long your own servers must keep serving every type of request once they have recovered, or twice their
+    longest timer if that is more. With 0, one response is enough."""
     max_txn_length: int = 4
     """The most reads and writes of a transaction."""
     key_life: Microseconds = 0
@@ -82,7 +82,7 @@ class MaelstromSettings(Record, frozen=True):
     """Whether a client goes on waiting for its `acquire` at the end of a run. Otherwise it gives up with a `release`,
     which may end a deadlock."""
     ordered_setup: bool = True
-    """Whether all programs must have answered `init` before any gets `topology`, and that before any request, as in
+    """Whether all programs must have replied to `init` before any gets `topology`, and that before any request, as in
     Maelstrom. A run that was saved before 0.8.0 sets up each by itself."""
     latency_to_itself: Microseconds = 0
     """The longest that a server's message to itself takes; a later one may overtake it. With 0, it arrives at once."""
@@ -94,7 +94,7 @@ class MaelstromClientSettings(Record, frozen=True):
     timeout: Microseconds = 5_000_000
     """How long a client waits for a reply."""
     find_leader: bool = False
-    """Stay with a server that answers, and after the error 11 try the next one. It overrides `server`."""
+    """Stay with a server that responds, and after the error 11 try the next one. It overrides `server`."""
     server: Literal["", "own", "any"] = ""
     """With `own`, the first client always asks the first server, the second the second, and so on. With `any`, each
     request goes to a random server. Empty means `own` in a scenario, and `any` in a lesson or a recording."""

@@ -61,7 +61,7 @@ DIFFERENCES = (
     ),
     Difference(
         "Between two programs, more than 1,400 bytes arrive in several pieces, even at `localhost`.",
-        "Each program has a machine of its own.",
+        "Each program has a node of its own.",
     ),
     Difference(
         "The backlog of `listen` is never full.",

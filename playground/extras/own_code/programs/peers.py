@@ -51,7 +51,7 @@ def as_cluster(plan: Plan, seen: ProgramObservations) -> Plan:
     if setup.one_host and (seen.talk or (setup.writes and seen.programs[1:])):
         what = (
             "the programs connect through localhost, but each runs on its "
-            f"own simulated machine: {join_with_and(seen.programs)}"
+            f"own simulated node: {join_with_and(seen.programs)}"
         )
         reason = "the programs connect to each other's ports"
         plan = plan.choosing(Choice("hosts", reason, what, "--scenario FILE", is_announced=True))

@@ -68,7 +68,7 @@ class RedisState(ServiceState):
         left = f"{lasting(due - self.world.now)} left" if due > self.world.now else "run out"
         wait = f"{heir} waits to hear a primary, and its timer has {left}."
         if not primary:
-            why = "too few replicas are in touch to promote one" if self.settings.failover else "fail-over is off"
+            why = "too few replicas are in touch to promote one" if self.settings.failover else "failover is off"
             idle = f"No primary runs, and {why}." if orphans else "No server is running."
             headline = "primary is paused" if self.leaders else "no primary"
             return Status(Health.DOWN, headline, wait if heir else idle, "fail-over" if heir else "", due=due)

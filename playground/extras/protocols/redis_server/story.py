@@ -20,7 +20,7 @@ REDIS = Chapter(
     "redis_server",
     rules_in(rules),
     "The primary logs each write in its append-only file, and copies it to the replicas without waiting for "
-    "them. Each fail-over starts a new epoch.",
+    "them. Each failover starts a new epoch.",
 )
 
 
@@ -40,7 +40,7 @@ class RedisNarrator(Narrator):
 
     def narrate(self, state: RedisState, turn: Turn | None) -> None:
         if self._primary and not state.leader and not self.servers.runs(self._primary):
-            rest = "" if state.settings.failover else " Fail-over is off."
+            rest = "" if state.settings.failover else " Failover is off."
             self.say(f"The primary {self.servers.absence([self._primary])}.{rest}", (self._primary,), Health.DOWN)
         self._primary = state.leader
         if turn is None:

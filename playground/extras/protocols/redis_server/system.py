@@ -105,7 +105,7 @@ class RedisChecking(Checking):
 
 SYSTEM = System(
     name="redis_server",
-    guarantee="linearizable while one primary syncs every write; a fail-over or a lazier sync loses writes",
+    guarantee="linearizable while one primary syncs every write; a failover or a lazier sync loses writes",
     machines=RedisMachines(),
     requests=RedisRequests(),
     workloads=Workloads(KvWorkload(append=0)),

@@ -28,8 +28,8 @@ NEWEST_POOL = "newest-pool"
 RETRIES_ROTATE = "retries-rotate"
 
 WATCHED = {
-    ANSWERED_ONCE: "a balancer answers no request twice between restarts",
-    NO_SILENT_LOSS: "a balancer that stays up answers every request that it receives, if only with an error",
+    ANSWERED_ONCE: "a balancer never responds to a request twice between restarts",
+    NO_SILENT_LOSS: "a balancer that stays up responds to every request that it receives, if only with an error",
     QUEUES_DRAIN: "a worker with jobs is working, and a balancer counts only the jobs that it still waits for",
     NEWEST_POOL: "a balancer does not replace a client's pool by one that the client had sent before it",
     RETRIES_ROTATE: "a retry does not go to the worker that has just failed while another one is in rotation",

@@ -97,9 +97,9 @@ def check_free(world: World, service: ServiceSpec, count: int) -> None:
     free = len(_free_clients(world, service))
     if free >= count:
         return
-    fact = "no client machine is free for another consumer"
+    fact = "no client node is free for another consumer"
     if free:
-        fact = f"there are only enough client machines for {counted(free, 'more consumer')}, not {count}"
+        fact = f"there are only enough client nodes for {counted(free, 'more consumer')}, not {count}"
     present = len(Timeline.of(world, service.name).servers.clients)
     advised = present + max(SPARE, count)
     advice = f"; for more, set clients={advised}" if advised in CLIENTS else ""

@@ -125,7 +125,7 @@ def search(
     """
     node = simulated_node(scenario.spec)
     if not node:
-        raise BadInput("only Python code in virtual time can be searched; for other programs, use playground sweep")
+        raise BadInput("only Python code in simulated time can be searched; for other programs, use playground sweep")
     code = _class_code(scenario.spec, node)
     sources = code.sources if code else PROGRAMS[node].sources
     plan = plan_for(scenario, sources, faults, sizes)

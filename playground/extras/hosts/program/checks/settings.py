@@ -53,7 +53,7 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     run_time: Microseconds = 0
     """How long those take without faults. They get this time in addition to `patience`."""
     lasting: Microseconds = 0
-    """For how long progress must go on after it has returned. It then includes the answers to clients, and `patience`
+    """For how long progress must go on after it has returned. It then includes responses to clients, and `patience`
     follows the programs' own timeouts too."""
     long_every: int = 1
     """Only one seed in so many, counted from 1, has the quiet ending of `lasting`, and the long faults of `peers`."""

@@ -91,7 +91,7 @@ def on_each_request(statements: str) -> str:
 def test_a_program_is_served_in_virtual_time_however_it_reads(way: str) -> None:
     result = run(with_program(WAYS_TO_READ[way]))
     assert failures(result) == {}
-    assert "ran in virtual time" in result.sections[0].lines[0]
+    assert "ran in simulated time" in result.sections[0].lines[0]
     assert result.sections[0].facts.max_latency < 50_000
 
 
