@@ -18,7 +18,8 @@ from playground.status.state import WHOLE
 OUTAGE, PARTLY_DOWN = "_░"
 WIDTH = 78
 SAYS_DOWN = re.compile(
-    r"\b([Dd]own|unavailable) (for|from)|[Ss]till (down|unavailable)|not served|(?<!: requests )(are|remain) delayed|"
+    r"\b([Dd]own|unavailable) (for|from)|[Ss]till (down|unavailable)|unavailable to|"
+    r"(?<!: requests )(are|remain) delayed|"
     r"more outages|cannot commit|^No (reads|writes|trans)"
 )
 START = re.compile(r"(down|unavailable|served|delayed|between|starting at) (from )?([\d.]+) s", re.IGNORECASE)

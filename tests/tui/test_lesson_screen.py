@@ -265,7 +265,7 @@ async def test_another_cluster_and_the_next_lesson_get_their_own_panes() -> None
     written("The next.\n", name="next")
     async with reading(written(f'{ELECT}```cluster\n[cluster]\nservices = ["ring"]\n```\nA ring.\n')) as reader:
         await reader.press("n", "n")
-        assert "copies held" in reader.picture
+        assert "replicas" in reader.picture
         await reader.press("n", "n")
         assert reader.sees.startswith("The next.")
 

@@ -121,7 +121,7 @@ def _alike(old: Effect, new: Effect) -> str:
         times = dict.fromkeys((_downtime(old), _downtime(new)))
         return f"No clear difference: in both runs, the outage lasts {' or '.join(times)}."
     if _unserved(old) or _unserved(new):
-        return f"No clear difference in {watched}: both runs leave some requests unserved."
+        return f"No clear difference in {watched}: in both runs, some requests do not succeed."
     return f"No clear difference in {watched}: both runs serve every request."
 
 

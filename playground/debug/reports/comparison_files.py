@@ -102,7 +102,7 @@ def as_page(table: ComparisonTable, headline: str, verdict: str, notes: Sequence
     """`notes` follow those of the table."""
     figures = (row for row in table.rows if row.service != CHECK and not row.is_zero)
     plotted = (row for row in figures if row.differs or table.has_one_design)
-    plots = {f"{row.service}: {row.label}": _bars(table, row) for row in plotted}
+    plots = {f"{table.name_of(row.service)}: {row.label}": _bars(table, row) for row in plotted}
     sentences = [*map(str, table.assumptions()), *table.notes(), *notes]
     return grid_as_page(table.grid(), headline, verdict, sentences, table, plots)
 

@@ -199,9 +199,9 @@ def _grid(table: ComparisonTable) -> list[tuple[str, ...]]:
     rows = [*table.rows, *equal_rows]
     services = list(dict.fromkeys(row.service for row in rows))
     rows.sort(key=lambda row: services.index(row.service))
-    grid += [(row.service, row.label, *table.cells(row)) for row in rows]
+    grid += [(table.name_of(row.service), row.label, *table.cells(row)) for row in rows]
     for fault in table.faults:
-        grid += [(row.service, f"{fault.heading}: {row.label}", *table.cells(row)) for row in fault.rows]
+        grid += [(table.name_of(row.service), f"{fault.heading}: {row.label}", *table.cells(row)) for row in fault.rows]
     return grid
 
 
@@ -284,7 +284,8 @@ def _scope(service: str, table: ComparisonTable) -> str:
     """Return the start of a sentence on a service's rows."""
     if service in (SHOWN, CHECK):
         return "The result of"
-    return f"For {service}, the median of" if len(table.seeds) > 1 else f"For {service},"
+    name = table.name_of(service)
+    return f"For {name}, the median of" if len(table.seeds) > 1 else f"For {name},"
 
 
 def _label(row: Row) -> str:

@@ -90,6 +90,16 @@ class ComparisonTable:
         self.outcomes = [_outcome(column) for column in columns]
         self.shows_verdicts = shows_verdicts or set(self.outcomes) != {"pass"}
 
+    def name_of(self, service: str) -> str:
+        """Return a service's name for people: that of the real system, if it imitates the same one in all columns."""
+        first, *others = {
+            run.products.get(service, service)
+            for column in self.columns
+            for run in column.runs[:1]
+            if service in run.services
+        } or {service}
+        return service if others else first
+
     def cells(self, row: Row) -> list[str]:
         """With one seed any difference may be chance, which a sentence says once."""
         if len(self.seeds) <= 1:
@@ -107,7 +117,8 @@ class ComparisonTable:
         if self.shows_verdicts:
             grid.append(("verdict", *self.verdicts()))
         # The long name of the network, which has the last row, would take room from all columns.
-        width = max((len(row.service) for row in self.shown_rows() if row.service != NETWORK), default=0)
+        names = (self.name_of(row.service) for row in self.shown_rows() if row.service != NETWORK)
+        width = max(map(len, names), default=0)
         grid += self._block(self.rows, width)
         for fault in self.faults:
             grid.append((f"{fault.heading}:", *("" for _ in self.columns)))
@@ -121,7 +132,8 @@ class ComparisonTable:
     def _block(self, rows: Sequence[Row], width: int) -> Iterator[tuple[str, ...]]:
         last = ""
         for row in rows:
-            yield (f"{'' if row.service == last else row.service:<{width}}  {row.label}", *self.cells(row))
+            name = "" if row.service == last else self.name_of(row.service)
+            yield (f"{name:<{width}}  {row.label}", *self.cells(row))
             last = row.service
 
     def lanes(self) -> list[ComparedLanes]:
@@ -222,7 +234,7 @@ class ComparisonTable:
             label = row.label
             if row.is_zero and row.figure in NONE:
                 label, value = "", NONE[row.figure]
-            services.setdefault((row.figure, label, value), []).append(row.service)
+            services.setdefault((row.figure, label, value), []).append(self.name_of(row.service))
         having = Counter(row.figure for row in self.all_rows)
         parts: dict[tuple[str, str], str] = {}
         for (figure, label, value), own in services.items():
@@ -251,8 +263,9 @@ class ComparisonTable:
         """Overloaded clusters of different sizes can seem to gain more than their share from each node."""
         for row in filter(self._choice.strays_from_ceiling, self.rows):
             yield (
-                f'{row.service}: compare cluster sizes by "{measure_of(CEILING).label}". Above that rate, throughput '
-                "can be higher (other servers have spare capacity) or lower (saturated servers waste work)."
+                f'{self.name_of(row.service)}: compare cluster sizes by "{measure_of(CEILING).label}". Above that '
+                "rate, throughput can be higher (other servers have spare capacity) or lower (saturated servers "
+                "waste work)."
             )
 
     def _overloads(self) -> Iterator[str]:
@@ -261,14 +274,14 @@ class ComparisonTable:
             lasting = [run for run in self._median_runs(row) if run[1].is_lower_bound(OVERLOAD)]
             if lasting:
                 heading, figures = min(lasting, key=lambda run: run[1].availability or 0)
-                yield _under(heading, f"{row.service}: {lasting_overload(figures)}")
+                yield _under(heading, f"{self.name_of(row.service)}: {lasting_overload(figures)}")
 
     def full_copies(self) -> Iterator[str]:
         """Why a small ring is even whatever its tokens are: under all designs, or beside a row on its balance."""
         with_balance = {row.service for row in self.rows if row.figure in (BUSIEST, *OF_THE_SPREAD)}
         for row in (row for row in self.all_rows if row.figure == "imbalance"):
             full = [heading for heading, own in self._median_runs(row) if has_full_copies(own)]
-            sentence = f"{row.service}: each node holds every key (no more nodes than replicas)."
+            sentence = f"{self.name_of(row.service)}: each node holds every key (no more nodes than replicas)."
             if len(full) == len(self.columns) > 1:
                 yield sentence
             elif full and row.service in with_balance:
@@ -298,7 +311,7 @@ class ComparisonTable:
                 runs = [max(runs, key=lambda run: run[1].longest_outage or 0)]
             headings = {}
             for heading, figures, outages in reversed(runs):
-                headings[next(sentences_of(row.service, figures, outages), "")] = heading
+                headings[next(sentences_of(self.name_of(row.service), figures, outages), "")] = heading
             yield from (_under(heading, sentence) for sentence, heading in reversed(headings.items()) if sentence)
 
     def _causes_of_lag(self) -> Iterator[str]:
@@ -307,14 +320,14 @@ class ComparisonTable:
         for row in (row for row in self.all_rows if row.figure == LAG and row.service in explained):
             heading, figures = max(self._median_runs(row), key=lambda run: run[1].unread_for or 0)
             if (unread := figures.unread) and unread.cause and not figures.outage:
-                yield _under(heading, f"{row.service}: consumers lag while {unread.cause}.")
+                yield _under(heading, f"{self.name_of(row.service)}: consumers lag while {unread.cause}.")
 
     def _unasked(self) -> Iterator[str]:
         """What stayed down or was held back, in the median run of the worst design, if the table has that row."""
         for row in (row for row in self.rows if row.figure in ("stayed_down_for", "held_back_for")):
             heading, figures = max(self._median_runs(row), key=lambda run: getattr(run[1], row.figure) or 0)
             words = of_held_back if row.figure == "held_back_for" else of_stayed_down
-            yield from (_under(heading, sentence) for sentence in words(row.service, figures))
+            yield from (_under(heading, sentence) for sentence in words(self.name_of(row.service), figures))
 
     def _misread(self) -> Iterator[str]:
         """Why a group never got records, or got them twice, in the run in which they were most."""
@@ -322,7 +335,8 @@ class ComparisonTable:
             runs = ((column.heading, run.services) for column in self.columns for run in column.runs)
             own = [(heading, services[row.service]) for heading, services in runs if row.service in services]
             heading, figures = max(own, key=lambda run: getattr(run[1], row.figure) or 0)
-            yield from (_under(heading, sentence) for sentence in of_misread(row.service, figures, row.figure))
+            sentences = of_misread(self.name_of(row.service), figures, row.figure)
+            yield from (_under(heading, sentence) for sentence in sentences)
 
     def _weaknesses(self) -> Iterator[str]:
         """Why a check may fail under a design that passes."""
@@ -332,7 +346,7 @@ class ComparisonTable:
             checks.setdefault((finding.service, finding.explanation), {}).update(dict.fromkeys(excused))
         for (service, explanation), excused_checks in checks.items():
             allowed = f", so {join_with_and(list(excused_checks))} may fail" if excused_checks else ""
-            yield f"expected ({service}): {explanation}{allowed}."
+            yield f"expected ({self.name_of(service)}): {explanation}{allowed}."
 
     def assumptions(self) -> list[StepWarning]:
         """What the runs have assumed."""
@@ -367,7 +381,7 @@ class ComparisonTable:
         for place, column in enumerate(self.columns):
             for row in self.rows:
                 if (worst := row.cells[place].worst) is not None and (repeat := column.runs[worst].repeat):
-                    figures.setdefault(repeat, []).append(f"{row.service} {row.label}")
+                    figures.setdefault(repeat, []).append(f"{self.name_of(row.service)} {row.label}")
         return figures
 
 

@@ -34,6 +34,7 @@ from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.runs.steps.show import ReportBlock
 from playground.session.language.figures import OF_LOAD
 from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.production import product_names
 from playground.session.recording import Recording
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
@@ -114,14 +115,17 @@ class RunFigures(NamedTuple):
     """The record of each service; empty until `with_incidents` adds it, which an ordinary sweep does not need."""
     request_log: RequestLog | None = None
     """What it takes to make the `fault_phase` for another window."""
+    products: Mapping[str, str] = {}
+    """The real system that each service imitates, which is its name in text for people."""
 
     def with_incidents(self, run: Run, result: RunResult) -> RunFigures:
         """Return a copy with the record of the run's incidents. Random faults are too many to get a row each."""
         overview = result.overview or run.with_overview(result).overview
+        products = product_names(run.session.spec)
         if overview is None:
-            return self
+            return self._replace(products=products)
         commands = () if result.has_random_faults else run.session.interventions
-        return self._replace(incidents=incident_summaries(overview, commands))
+        return self._replace(incidents=incident_summaries(overview, commands), products=products)
 
     def outages_of(self, service: str) -> RecordedOutages:
         """Return the outages of a service as its report lists them, or without a record, those in its figures."""
@@ -155,6 +159,7 @@ class RunFigures(NamedTuple):
             idle_checks=idle_checks,
             shown=_answers(result),
             shows_holdings=shows_holdings,
+            products=result.overview.products if result.overview else {},
         )
 
 

@@ -191,7 +191,7 @@ def _where_work_goes(part: OverloadPart) -> Iterator[str]:
     if retries >= MUCH:
         yield f"Retries add {window.retried:,.0f} req/s ({retries:.0f}% of all attempts)."
     elif _wastes_work(window):
-        yield f"The servers could handle {_room(window):,.0f} req/s, but spend time on requests that are not served."
+        yield f"The servers could handle {_room(window):,.0f} req/s, but spend time on requests that do not succeed."
     elif part.is_news and window.passing_on >= MUCH:
         yield f"Replication accounts for {window.passing_on:.0f}% of {window.busiest}'s work."
     if shed_rate := round(window.shed * SECOND / (window.until - window.since)):

@@ -119,11 +119,14 @@ def _shards_of(period: Period, noun: str) -> str:
 
 
 def _subject(period: Period, noun: str) -> str:
+    unavailable = _what_is_unavailable(period, noun)
+    return f"{unavailable} to {period.client}" if period.client else unavailable
+
+
+def _what_is_unavailable(period: Period, noun: str) -> str:
     still = "still " if period.is_earlier else ""
     shards = _shards_of(period, noun)
     requests = _requests_to(period.only or "requests", shards) if shards else period.only or "requests"
-    if period.client:
-        return f"{period.client}'s {requests} are {still}not served"
     if period.only:
         return f"{requests} are {still}unavailable"
     if shards:

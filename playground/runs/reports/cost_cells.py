@@ -305,11 +305,14 @@ def _unserved(periods: Sequence[Period]) -> Fact:
     who = listed(clients) if len(clients) == 1 else counted(len(clients), "client")
     length = max(period.longest for period in periods)
     if any(period.lasts for period in periods):
-        wordings = (f"{who} still unserved, {at_least(length)}", f"{who} still unserved")
+        wordings = (
+            f"still unavailable to {who}, {at_least(length)}",
+            f"{who} still waiting, {at_least(length)}",
+            f"{who} still waiting",
+        )
         return Fact(Weight.ERRORS, wordings, length, is_open=True)
-    was = "was" if len(clients) == 1 else "were"
     time = lasting(length)
-    return Fact(Weight.ERRORS, (f"{who} {was} not served for {time}", f"{who} waited {time}"), length)
+    return Fact(Weight.ERRORS, (f"was unavailable to {who} for {time}", f"{who} waited {time}"), length)
 
 
 def _group_facts(reaction: Reaction) -> Iterator[Fact]:

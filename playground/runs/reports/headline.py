@@ -354,7 +354,8 @@ def _unserved(services: Sequence[ServiceFigures]) -> Iterator[str]:
     if stranded:
         clients = sorted({period.client for period, _ in stranded})
         titles = list(dict.fromkeys(title for _, title in stranded))
-        yield f"requests of {join_with_and(clients)} to {join_with_and(titles)} are not served"
+        verb = "is" if len(titles) == 1 else "are"
+        yield f"{join_with_and(titles)} {verb} unavailable to {join_with_and(clients)}"
 
 
 def _behind(services: Sequence[ServiceFigures]) -> Iterator[str]:

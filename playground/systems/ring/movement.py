@@ -36,9 +36,9 @@ class Movement(Record, frozen=True):
     """The copies that move: the key, and the node that receives it."""
 
     def words(self) -> str:
-        """`161 of 720 copies`. With fewer nodes than N, the total changes too, and is left out."""
+        """`161 of 720 replicas`. With fewer nodes than N, the total changes too, and is left out."""
         is_same = sum(share.before for share in self.shares) == self.copies > 1
-        return f"{self.moved:,} of {self.copies:,} copies" if is_same else copies_of(self.moved)
+        return f"{self.moved:,} of {self.copies:,} replicas" if is_same else copies_of(self.moved)
 
 
 class Change(NamedTuple):
@@ -105,8 +105,8 @@ def divisor(members: Iterable[Member]) -> int:
 
 
 def copies_of(count: int) -> str:
-    """`1 copy`, `720 copies`."""
-    return "1 copy" if count == 1 else f"{count:,} copies"
+    """`1 replica`, `720 replicas`."""
+    return "1 replica" if count == 1 else f"{count:,} replicas"
 
 
 def numbered(before: Sequence[str], now: Sequence[str]) -> tuple[str, ...]:

@@ -429,8 +429,8 @@ class RingState(ServiceState):
         copies = min(self.settings.n, len(self.present))
         if under_replicated := self.keys_short_of_copies:
             verb = "has" if under_replicated == 1 else "have"
-            sentence = f"{counted(under_replicated, 'key')} {verb} fewer than {copies} copies."
-            return Status(Health.DEGRADED, "copies are missing", sentence)
+            sentence = f"{counted(under_replicated, 'key')} {verb} fewer than {copies} replicas."
+            return Status(Health.DEGRADED, "under-replicated", sentence)
 
         if self.evicted:
             sentence = f"{they(self.evicted, 'was', 'were')} removed as dead, but can rejoin later."
@@ -644,7 +644,7 @@ class RingState(ServiceState):
         elif arrived != total:
             sentence = f"{progress_text}."
         elif total > 1:
-            sentence = f"All {total:,} copies have arrived; the change has not taken effect yet."
+            sentence = f"All {total:,} replicas have arrived; the change has not taken effect yet."
         else:
             sentence = "The change has not taken effect yet."
 

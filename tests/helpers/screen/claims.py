@@ -51,7 +51,7 @@ COMMON = {
     "<ns> {is} cut off from every running server": lambda f, clients: (
         not any(f.talk(each, name) for each in clients for name in f.running)
     ),
-    "<n> is not served": lambda f, name: name in f.waiting or name in f.failed_at,
+    "unavailable to <n>": lambda f, name: name in f.waiting or name in f.failed_at,
     "<n> leads, but <ns> cannot reach it": lambda f, name, clients: (
         f.leads(name) and not f.reach(name, clients) and not all(f.hears(name, each) for each in clients)
     ),

@@ -120,7 +120,7 @@ RING = {
     "Some keys are offline": some_keys_are_offline,
     "<ns> (was|were) removed as dead, but can rejoin later": are_evicted,
     "<ns> {is} back and about to rejoin": lambda f, names: are_evicted(f, names) and all(map(f.runs, names)),
-    "copies are missing|<#> keys? {has} fewer than <#> copies": are_short,
+    "under-replicated|<#> keys? {has} fewer than <#> replicas": are_short,
     "Each key belongs on <#> of the <#> nodes": lambda f, copies, count: (
         (copies, count) == (min(count, f.settings.n), len(f.ring.names))
         and not any(are_full(f, [name]) for name in f.ring.names)
@@ -211,14 +211,14 @@ RING = {
     "((restart|resume) <*>, or: )?remove node <n> --force": can_be_forced,
     "(restart|resume) <*>": lambda f, text: not any(map(f.runs, names_in(text))),
     "<ns> {is} removed by force, and no keys are copied first": lambda f, names: {*names}.isdisjoint(f.ring.everyone),
-    "<*>, so <#>( of <#>)? cop(y|ies) must move": joins,
-    "<#> of <#> cop(y|ies) {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
-    "All <#> copies have arrived": lambda f, count: count == f.arrived() == len(f.moves()),
+    "<*>, so <#>( of <#>)? replicas? must move": joins,
+    "<#> of <#> replicas? {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
+    "All <#> replicas have arrived": lambda f, count: count == f.arrived() == len(f.moves()),
     "the change has not taken effect yet": lambda f: f.ring.coming,
     "The new weights are in effect": lambda f: not f.ring.coming,
     "The store now has <#> nodes?": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
-    "<#> cop(y was|ies were) made( .<#> if placed by hash mod <#> instead of a ring.)?": lambda f, made, rival, count: (
-        made == f.arrived() and (count is None or (count == len(f.ring.names) and rival > len(f.moves())))
+    "<#> replica( was|s were) created( .<#> if placed by hash mod <#> instead of a ring.)?": lambda f, made, mod, n: (
+        made == f.arrived() and (n is None or (n == len(f.ring.names) and mod > len(f.moves())))
     ),
     "Old owners delete moved keys once all replicas have them": lambda f: f.arrived() > 0,
     "The decommission of <n> fails, because <n> went down": lambda f, name, receiver: (
@@ -284,7 +284,7 @@ STEPS = {
     "<ns> {has} confirmed it: W=2 is reached, so <n> answers( without waiting for <ns>)?": lambda w, names, _, rest: (
         len(names) >= 2 and all(w.has(name) or w.hint(name) for name in names) and not set(names) & set(rest or ())
     ),
-    "That promises 2 copies on disk, enough to survive the loss of 1": lambda w: w.copies >= 2,
+    "That promises 2 replicas on disk, enough to survive the loss of 1": lambda w: w.copies >= 2,
     "<n> lacks the write, and <n> keeps it for <n> as a hint": lambda w, name, holder, _: (
         w.lacks(name) and w.hint(holder)
     ),
@@ -317,5 +317,5 @@ STEPS = {
     "<n> was behind, so <n> sends it what it lacked .read repair.": lambda w, name, by: name in sent(w, by, "Store"),
     "<n> applies the repair and now has 1": has,
     "The repair has not reached <ns>": lambda w, names: w.lacks(*names),
-    "<n> still waits for <ns>, to repair any stale copies": ring_waits,
+    "<n> still waits for <ns>, to repair any stale replicas": ring_waits,
 }

@@ -231,17 +231,17 @@ class Truth:
     def check_copies(self, text, total):
         """The picture and the sentence have one count of the copies that have arrived."""
         counts = {int(each) for each in re.findall(rf"(\d+) of {total}\b", text)}
-        counts |= {total} if re.search(r"All (\d+ )?copies", text) else set()
+        counts |= {total} if re.search(r"All (\d+ )?replicas", text) else set()
         if counts:
             self.claim("copies", len(counts) == 1, f"{counts} of {total}")
 
     def check_ring(self, text):
         states = self.states("ring")
         said = outcome_of(text)
-        if re.search(r"(all \d+|both) keys have|of each key", said):
+        if re.search(r"(all \d+|both) keys have|of each key|replicas? per key", said):
             members = max((state.ring for state in states.values()), key=lambda ring: ring.epoch).names
             self.claim("health", all(len(self.reach(name, members)) == len(members) for name in members), "ring")
-        if found := re.search(r"(\d+) keys? ha(?:s|ve) [\d-]+ of \d+ copies", said):
+        if found := re.search(r"(\d+) keys?(?: ha(?:s|ve) [\d-]+ of |: [\d-]+/)\d+ replicas", said):
             keys = {key for state in states.values() for key in state.storage.keys}
             self.claim("count", int(found[1]) <= len(keys), found[0])
 

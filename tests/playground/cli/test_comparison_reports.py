@@ -199,3 +199,15 @@ def test_the_table_has_the_values_of_the_json_report(run, seed):
     expected = [f"{int(design['figures'][service]['availability_during_faults']['median'])}%" for design in designs]
     assert cells[first : first + len(designs)] == expected
     assert {"latency p50", "latency p99"} <= set(cells)
+
+
+@pytest.mark.slow
+def test_a_comparison_in_production_names_the_real_system_except_in_json(run):
+    script = f"use production\n{RAFT}compare nodes=3,5\nwait 2s\nkill any 2 of all\nwait 2s"
+    report = run(script, "--seeds 1").out
+    assert "\n  etcd  " in report
+    assert "nodes=3, etcd: unavailable" in report
+    cells = texts_in(parsed(), "td")
+    assert ("etcd" in cells, "raft" in cells) == (True, False)
+    designs = json.loads(run(script, "--seeds 1 --json -").out)["designs"]
+    assert all("raft" in design["figures"] for design in designs)

@@ -222,7 +222,7 @@ def test_a_server_that_drops_nothing_ends_up_serving_nobody():
     result = result_of("raft", "wait 6s", "traffic=150", "shed_after=0ms")
     assert result.figures["raft"].outage.is_open
     assert result.figures["raft"].outage.cause.endswith("is overloaded")
-    assert "requests that are not served" in told(result)
+    assert "requests that do not succeed" in told(result)
 
 
 @pytest.mark.slow

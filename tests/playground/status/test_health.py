@@ -229,7 +229,7 @@ def test_the_only_client_that_asks_does_not_speak_for_a_store_that_others_reach(
     session.do("isolate c1")
     session.do("put x 1" if kind == "ring" else "produce orders x 1")
     session.run_until(1_500 * MS)
-    assert (monitor.status(kind).health, monitor.status(kind).headline) == (Health.DEGRADED, "c1 is not served")
+    assert (monitor.status(kind).health, monitor.status(kind).headline) == (Health.DEGRADED, "unavailable to c1")
 
 
 @pytest.mark.slow

@@ -73,7 +73,7 @@ CLAIMS = {
         r"rebalancing is waiting|move blocked|rebalance is blocked": lambda span: bool(
             span.watched.state().ring.coming
         ),
-        r"copies moved": lambda span: bool(span.watched.state().ring.coming),
+        r"replicas moved": lambda span: bool(span.watched.state().ring.coming),
         r"^all \d+ keys": lambda span: not span.watched.state().missing,
     },
     "broker": {

@@ -335,7 +335,7 @@ PLANTED = {
     ),
     "hash mod n joins a ring": (
         what_happened, "_describe_change", lambda *_, **__: "n6 joins the ring", lambda: joined(placement="modulo"),
-        "copies must move",
+        "replicas must move",
     ),
     "one side declares the others dead": (Servers, "sides", _one_side, lambda: split("ring"), "declared dead"),
     "one side keeps the hints": (Servers, "sides", _one_side, lambda: split("ring"), "The others hold"),

@@ -94,8 +94,8 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
     told = after(*watched(showcase()), "ring: add node n6")
     assert told[""] == ["Added node n6."]
     assert told["ring"] == [
-        "n6 joins the ring, so 122 of 720 copies must move.",
-        "The store now has 6 nodes; 122 copies were made (370 if placed by hash mod 6 instead of a ring).",
+        "n6 joins the ring, so 122 of 720 replicas must move.",
+        "The store now has 6 nodes; 122 replicas were created (370 if placed by hash mod 6 instead of a ring).",
         "Old owners delete moved keys once all replicas have them.",
     ]
     assert told["broker"] == ["n6 is now a broker. Existing partitions move to it only by reassignment."]

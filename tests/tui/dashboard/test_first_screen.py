@@ -97,7 +97,8 @@ def test_records_flow_and_pile_up_in_a_rebalance_and_then_drain():
 def test_the_small_ring_explains_its_walk_and_the_large_one_its_tokens_too():
     with alone("ring") as board:
         text = text_of(board, "ring", TILE)
-        assert all(words in text for words in ("3 copies each", "1st", "3rd", "◉ k1 walks clockwise to"))
+        assert all(words in text for words in ("1st", "3rd", "◉ k1 walks clockwise to"))
+        assert re.search(r"3 replicas.*\n.* each ", text)
         assert "2 tokens per node" in text_of(board, "ring", (62, 40))
 
 

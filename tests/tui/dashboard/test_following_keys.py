@@ -292,7 +292,7 @@ async def test_a_replay_that_has_stopped_beyond_the_present_goes_on_as_a_walk():
         await walk(app, pilot, "stays a member until")
         await press(pilot, "space")
         app.main.playback.update_frame_timer()
-        await walk(app, pilot, "copies must move")
+        await walk(app, pilot, "replicas must move")
         assert app.main.run.following.present is None
 
 

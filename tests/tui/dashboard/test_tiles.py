@@ -52,7 +52,7 @@ def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_
     position = board.run.session.world.machine("n1", "ring").state.storage.position
     homes = [[{(position(f"k{key}") + step) % n for step in range(3)} for n in (5, 6)] for key in range(1, 241)]
     assert f"({sum(len(new - old) for old, new in homes)} if placed by hash mod 6" in board.text("story", (160, 20))
-    assert "17% of the copies moved." in board.text("ring", (27, 14)), "A figure is never cut short."
+    assert "17% of replicas moved." in board.text("ring", (27, 14)), "A figure is never cut short."
 
 
 @pytest.mark.slow
@@ -62,7 +62,7 @@ def test_keys_that_are_written_after_a_join_do_not_count_as_moved(board):
     board.do(*(f"ring: put later{number} 1" for number in range(20)), then=200 * MS)
     text = board.text("ring", (60, 24))
     assert held(board, "n6") > 122
-    assert "17% of the copies moved" in " ".join(" ".join(line[31:-1] for line in text.splitlines()).split())
+    assert "17% of replicas moved" in " ".join(" ".join(line[31:-1] for line in text.splitlines()).split())
 
 
 @pytest.mark.slow
@@ -349,7 +349,7 @@ def test_the_header_says_if_a_harmed_service_has_no_tile(board):
 @only("ring")
 def test_extra_copies_of_one_key_do_not_make_up_for_those_that_another_lacks(board):
     board.do("ring: put y 1 --n 5 --w 5", "ring: put z 1 --n 1 --w 1", then=100 * MS)
-    assert board.run.monitor.status("ring").sentence == "1 key has fewer than 3 copies."
+    assert board.run.monitor.status("ring").sentence == "1 key has fewer than 3 replicas."
 
 
 def test_a_kill_does_not_put_an_unsynced_entry_on_disk():

@@ -148,8 +148,8 @@ def test_the_ring_counts_the_copies_that_a_wiped_disk_has_lost():
     with closing(Watched(spec_of("ring", ()))) as board:
         board.do("kill n2", "disk n2 wipe", "restart n2", then=MS)
         text = board.text("ring", (120, 30))
-        assert "148 keys have 2 of 3 copies" in text
-        assert "3 copies each" not in text
+        assert "148 keys have 2 of 3 replicas" in text
+        assert "3 replicas each" not in text
 
 
 def test_the_hints_for_a_dead_node_do_not_pass_for_all_hints():

@@ -336,4 +336,4 @@ def test_keys_that_were_deleted_after_a_move_are_said_to_be_of_that_time():
         board.do("add node", then=3_000 * MS)
         assert "of that time" not in text_of(board, "ring", ZOOM)
         board.do(*(f"delete k{number}" for number in range(200, 220)), then=4_000 * MS)
-        assert re.search(r"\d+ of \d+ copies of that time", text_of(board, "ring", ZOOM))
+        assert re.search(r"\d+ of \d+ replicas of that time", text_of(board, "ring", ZOOM))

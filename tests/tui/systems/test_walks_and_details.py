@@ -53,7 +53,7 @@ HIDDEN = {
         "terms": "epoch", "logs": " zxid +1", "tree": "the tree on", "sessions": "session c1 ━", "stat": "version",
         "zxids": "czxid|#\\d", "acls": "world:anyone",
     },
-    "ring": {"statistics": r"\d%|owns|copies held"},
+    "ring": {"statistics": r"\d%|owns|(?m:replicas *$)"},
     "broker": {"terms": "epoch", "commit": "watermark", "logs": "▲", "statistics": "generation"},
 }  # fmt: skip
 """By system and detail: what is on the screen unless the detail is hidden."""

@@ -175,7 +175,7 @@ def _draw_heading(canvas: Canvas, columns: Columns) -> None:
     if columns.followers < columns.wire:
         x = max(end + 1, columns.followers)
         room = canvas.width - x - (len("  consumer") if has_consumers else 0)
-        end = canvas.text(x, 0, first_fit(("followers",), room) or "copies")
+        end = canvas.text(x, 0, first_fit(("followers", "replicas"), room) or "others")
     for name, right in columns.figures.items():
         canvas.text(right - len(name), 0, name)
     if has_consumers:

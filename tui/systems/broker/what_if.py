@@ -45,9 +45,9 @@ def _other_session_timeout(situation: Situation) -> Question:
 def _one_replica(situation: Situation) -> Question:
     name = situation.service.name
     return Question(
-        words=f"{situation.title} kept only one copy of each record",
+        words=f"{situation.title} kept only one replica of each partition",
         settings=(f"{name}.default_replication_factor=1", f"{name}.min_insync_replicas=1"),
-        values=(f"{_settings(situation).default_replication_factor} copies", "1 copy"),
+        values=(f"{_settings(situation).default_replication_factor} replicas", "1 replica"),
     )
 
 

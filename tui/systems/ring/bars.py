@@ -26,6 +26,7 @@ WIDEST = 62
 KEPT, GAINED, LEAVING, MISSING = range(4)
 """The parts of a bar, from the left."""
 
+HEADING = "replicas"
 SHARE = "the fraction of the hash space for which a node is the first replica"
 HINTS = "hints: writes stored for an unresponsive replica (hinted handoff)"
 
@@ -131,7 +132,7 @@ def _columns(bars: Bars, width: int, has_heading: bool) -> _Columns:
         remark = len(" cut off")  # For the unit. The bars then keep their length when a node fails.
     spare -= remark
     share = max(len("owns"), *map(len, bars.shares)) + 2
-    if not has_heading or spare < share + len("copies held") - SHORTEST_BAR - 1 - bars.digits:
+    if not has_heading or spare < share + len(HEADING) - SHORTEST_BAR - 1 - bars.digits:
         share = 0
     return _Columns(share, SHORTEST_BAR + spare - share, arrow, remark)
 
@@ -140,7 +141,7 @@ def _draw_heading(canvas: Canvas, bars: Bars, columns: _Columns) -> None:
     x = bars.name_width
     if columns.share:
         canvas.text(x, 0, "owns".rjust(columns.share - 2))
-    canvas.fitted(x + columns.share, 0, "copies held")
+    canvas.fitted(x + columns.share, 0, HEADING)
 
 
 def _draw_row(row: Canvas, bars: Bars, index: int, columns: _Columns) -> None:
@@ -180,7 +181,7 @@ def _draw_remark(row: Canvas, holding: Holding, hints: int, has_unit: bool) -> N
     elif holding.held and holding.leaving and not (holding.kept or holding.gained or holding.missing):
         row.text(0, 0, "leaving")
     elif has_unit:
-        row.text(0, 0, "copy" if holding.held == 1 else "copies")
+        row.text(0, 0, "key" if holding.held == 1 else "keys")
 
 
 def sign_of(canvas: Canvas, trouble: str) -> str:
@@ -203,7 +204,7 @@ def draw_bar(row: Canvas, holding: Holding, longest: int) -> None:
     color = color_of(row, holding.node, holding.trouble)
     plain = ink(color, row.ground)
     looks = (
-        (glyphs.block, plain, "copies (replicas) of keys stored on a node"),
+        (glyphs.block, plain, "replicas of keys stored on a node"),
         ("+", ink(row.colors.ink, color, bold=True), "replicas that a node gained in a rebalance"),
         (glyphs.open_block, plain, "replicas moving off a node, which deletes them after the rebalance"),
         (glyphs.missing, plain, "replicas assigned to a node that have not arrived yet"),

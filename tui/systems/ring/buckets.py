@@ -52,4 +52,4 @@ def draw_buckets(canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: 
     verb = "change" if spread.is_moving else "changed"
     flow.say(f"{changed:,} of {count:,} buckets {verb} owner.", canvas.colors.bright, bold=True)
     if spread.is_moving and move.total:
-        flow.line().say(f"{move.arrived:,} of {move.total:,} copies arrived")
+        flow.line().say(f"{move.arrived:,} of {move.total:,} replicas arrived")

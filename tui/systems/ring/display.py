@@ -71,7 +71,7 @@ def inspect(view: Record) -> Inspection:
 DISPLAY = Display(
     name="ring",
     help="The ring shows the hash space to scale. Each arc (token range) belongs to the token at its clockwise end. "
-    "Each bar counts the copies (replicas) on a node. During a rebalance, arcs change colour, + marks incoming "
+    "Each bar counts the replicas on a node. During a rebalance, arcs change colour, + marks incoming "
     "replicas, and hollow blocks mark outgoing ones. To see a key's replicas, click it, press Up or Down, or run "
     "get or put in the console. Press N to remove the selected node or add it back.",
     picture=draw_tile,

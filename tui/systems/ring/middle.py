@@ -82,7 +82,7 @@ def _progress(spread: Spread, move: Move, is_calm: bool) -> Wordings:
     count = f"{move.arrived:,} of {move.total:,}"
     brief = (what, count, "moved"), (count, "moved"), (what,)
     # The band is thick during a move, and would touch the noun in a small ring. The tile's line has the noun too.
-    return brief if is_calm else ((what, count, "copies moved"), *brief)
+    return brief if is_calm else ((what, count, "replicas moved"), *brief)
 
 
 def _result(beats: MembershipChange, has_rival: bool) -> Wordings:
@@ -91,11 +91,11 @@ def _result(beats: MembershipChange, has_rival: bool) -> Wordings:
     what = {"joins": f"{node} joined", "leaves": f"{node} removed"}.get(verb, "rebalanced")
     own, rival = beats.percentages()
     moved = f"{own} moved"
-    alone = (what, f"{own} of the copies moved"), (what, f"{own} of data", "moved"), (what, moved), (moved,)
+    alone = (what, f"{own} of replicas moved"), (what, f"{own} of data", "moved"), (what, moved), (moved,)
     if not has_rival:
         return alone
     return (
-        (what, f"{own} of the copies moved", f"hash mod n: {rival}"),
+        (what, f"{own} of replicas moved", f"hash mod n: {rival}"),
         (what, moved, f"hash mod n: {rival}"),
         (what, moved, f"mod n: {rival}"),
         *alone,
@@ -107,19 +107,22 @@ def _counts(scene: Scene, spread: Spread, is_crowded: bool) -> Wordings:
     count = f"{len(spread.keys):,}{'+' if spread.is_sample else ''}"
     noun = "key" if count == "1" else "keys"
     keys = f"{count} {noun}"
-    shortest = (keys,), (count, noun)
+    shortest: Wordings = (keys,), (count, noun)
     held, extra = spread.copies()
     replication_factor = min(spread.settings.n, len(spread.new.nodes))
     is_whole = held == replication_factor * len(spread.keys) > replication_factor
     copies = copies_of(held)
     if any(name in spread.idle for name in spread.new.nodes):
-        return (keys, f"{held:,} of {copies_of(replication_factor * len(spread.keys))}", "on running nodes"), *shortest
+        wanted = replication_factor * len(spread.keys)
+        running = keys, f"{held:,} of {copies_of(wanted)}", "on running nodes"
+        return running, (keys, f"{held:,}/{copies_of(wanted)}", "on running nodes"), *shortest
     if scene.is_calm and not scene.topology.is_whole:  # The line counts the copies that are together.
         return shortest
     if extra:
         return (keys, copies, f"{extra:,} more to delete"), (copies, f"{extra:,} to delete"), *shortest
     if is_whole:
         copies = f"{copies_of(replication_factor)} each"
+        shortest = (keys, copies_of(replication_factor), "each"), *shortest
     if scene.is_calm:
         return (keys, copies), *shortest
     if is_crowded:  # Not all tokens are named, so they cannot be counted on the ring.

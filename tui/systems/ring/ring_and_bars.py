@@ -6,7 +6,7 @@ from math import ceil
 
 from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
-from tui.systems.ring.bars import WIDEST, bars_of, draw_bars
+from tui.systems.ring.bars import HEADING, WIDEST, bars_of, draw_bars
 from tui.systems.ring.buckets import draw_buckets
 from tui.systems.ring.circle import NAMES, RingPicture, Shape, shape_of
 from tui.systems.ring.live_writes import draw_flashes, draw_one_write
@@ -104,8 +104,8 @@ class RingAndBars:
             return False
         RingPicture(self._scene, self._spread, self.move, None, Shape(oval, 0, is_bare=True)).draw(canvas)
         top = (canvas.height - count + 1) // 2
-        if oval.room(count + 2) >= len("copies held") + 2:
-            canvas.centred(canvas.width // 2, top - 1, "copies held")
+        if oval.room(count + 2) >= len(HEADING) + 5:  # In a smaller ring, it would touch the band.
+            canvas.centred(canvas.width // 2, top - 1, HEADING)
         self.draw_bars(canvas.part((canvas.width - width) // 2, top, width, count))
         return True
 

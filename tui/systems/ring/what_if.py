@@ -92,9 +92,9 @@ def _other_tokens(situation: Situation) -> Question:
 def _one_copy(situation: Situation) -> Question:
     name = situation.service.name
     return Question(
-        words=f"{situation.title} kept only one copy of each key",
+        words=f"{situation.title} kept only one replica of each key",
         settings=(f"{name}.n=1", f"{name}.r=1", f"{name}.w=1"),
-        values=(f"{_settings(situation).n} copies", "1 copy"),
+        values=(f"{_settings(situation).n} replicas", "1 replica"),
         count=MOVED_COPIES,
     )
 
@@ -102,9 +102,9 @@ def _one_copy(situation: Situation) -> Question:
 def _more_copies(situation: Situation) -> Question:
     copies = _settings(situation).n
     return Question(
-        words=f"{situation.title} kept {copies + 2} copies of each key",
+        words=f"{situation.title} kept {copies + 2} replicas of each key",
         settings=(f"{situation.service.name}.n={copies + 2}",),
-        values=(f"{copies} copies", f"{copies + 2} copies"),
+        values=(f"{copies} replicas", f"{copies + 2} replicas"),
         count=MOVED_COPIES,
     )
 

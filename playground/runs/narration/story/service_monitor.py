@@ -468,7 +468,7 @@ class ServiceMonitor:
             if client := self._stray(state, now):
                 sentence = _cut_off(state, [client])
                 return replace(
-                    status, health=Health.DEGRADED, headline=f"{client} is not served", sentence=sentence, offer=None
+                    status, health=Health.DEGRADED, headline=f"unavailable to {client}", sentence=sentence, offer=None
                 )
             if down_for := self._wholly_down_for(now):
                 described = self._unserved(state, status, min(stall, down_for), OUTAGE)

@@ -48,7 +48,7 @@ class MembershipChange(NamedTuple):
         else:
             tokens = "that token" if is_one else "those tokens"
         arcs = f"thick arcs, before {tokens}," if are_thick else f"arcs just before {tokens}"
-        verb = "move a copy" if self._counts_copies else "move"
+        verb = "move a replica" if self._counts_copies else "move"
         return f"Only keys on the {arcs} {verb}."
 
     def travel(self, is_done: bool, keys_now: int) -> str:
@@ -79,12 +79,12 @@ class MembershipChange(NamedTuple):
         verb = "moved" if is_done else "move"
         own, rival = self.percentages()
         if not with_rival:
-            return f"{own} of the copies {verb}.", f"{own} {verb}"
+            return f"{own} of replicas {verb}.", f"{own} {verb}"
         return (
-            f"{own} of the copies {verb}; {rival} would without a ring (hash mod n).",
-            f"{own} of the copies {verb}; {rival} would without a ring.",
+            f"{own} of replicas {verb}; {rival} would without a ring (hash mod n).",
+            f"{own} of replicas {verb}; {rival} would without a ring.",
             f"{own} {verb}; {rival} would without a ring",
-            f"{own} of the copies {verb}.",
+            f"{own} of replicas {verb}.",
             f"{own} {verb}",
         )
 

@@ -191,7 +191,7 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
     fullest = peak([size for name, (_, size) in loads.items() if name in weights])
     which = "all" if {*weights} <= {*nodes} else "the online"
     now.lines = (
-        f"{which} copies of the {counted(len(places), 'key')} take {write_bytes(total)}; "
+        f"{which} replicas of the {counted(len(places), 'key')} take {write_bytes(total)}; "
         f"the largest node holds {fullest:.0%} of the mean size",
     )
     if isinstance(before, RingHoldings):

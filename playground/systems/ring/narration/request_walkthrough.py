@@ -515,8 +515,8 @@ class WriteTracer(RingTracer):
         if self.trail.has_told(_SUPERSEDED):
             return "ok", "But another version has superseded it."
         if self._quorum < 2:
-            return "ok", "W=1 promises only one copy on disk."
-        return "ok", f"That promises {self._quorum} copies on disk, enough to survive the loss of {self._quorum - 1}."
+            return "ok", "W=1 promises only one replica on disk."
+        return "ok", f"That promises {self._quorum} replicas on disk, enough to survive the loss of {self._quorum - 1}."
 
     def assurance(self) -> Tone:
         """Return `good` if the write survives the loss of a node and has not been superseded, or else `waiting`."""
@@ -739,7 +739,7 @@ class ReadTracer(RingTracer):
         operation = self._state(coordinator).operations.get(number)
         if operation is None or not operation.silent:
             return ""
-        return f"{coordinator} still waits for {listed(operation.silent)}, to repair any stale copies."
+        return f"{coordinator} still waits for {listed(operation.silent)}, to repair any stale replicas."
 
 
 class RingFollowing(Following):

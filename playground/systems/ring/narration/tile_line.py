@@ -34,7 +34,7 @@ def ring_line(state: RingState, status: Status) -> Response:
         return stuck(status.headline)
     census = _census(state)
     if census is None and state.has_offline_keys:
-        return stuck("some keys have no reachable copy", "keys are unreachable")
+        return stuck("some keys have no reachable replica", "keys are unreachable")
     if census is not None and census.unreachable:
         return _unreachable(census)
     if trouble := _failing_writes(state) or _held_up(state):
@@ -101,8 +101,8 @@ def _unreachable(census: KeysByReplicaCount) -> Response:
     count = census.unreachable
     verb = "has" if count == 1 else "have"
     return stuck(
-        f"{count:,} of {counted(census.keys, 'key')} {verb} no reachable copy",
-        f"{_keys_have(count)} no reachable copy",
+        f"{count:,} of {counted(census.keys, 'key')} {verb} no reachable replica",
+        f"{_keys_have(count)} no reachable replica",
         f"{counted(count, 'key')} unreachable",
         f"{counted(count, 'key')} offline",
     )
@@ -152,16 +152,17 @@ def _short_of_copies(state: RingState, census: KeysByReplicaCount) -> Response:
     fewest = min(census.short)
     most = max(census.short)
     left = f"{fewest}" if fewest == most else f"{fewest}-{most}"
-    noun = "copy" if most == 1 else "copies"
+    noun = "replica" if most == 1 else "replicas"
     count = census.short.total()
-    fact = f"{_keys_have(count)} {left} of {_copies_wanted(state)} copies"
+    fact = f"{_keys_have(count)} {left} of {_copies_wanted(state)} replicas"
     if state.is_split:
         longest = f"split: {fact}"
     elif state.missing:
         longest = f"{fact}: {state.servers.absence(state.missing)}"
     else:
         longest = fact
-    wordings = longest, fact, f"{_keys_have(count)} {left} {noun}", "keys under-replicated"
+    brief = f"{counted(count, 'key')}: {left}/{_copies_wanted(state)} replicas"
+    wordings = longest, fact, f"{_keys_have(count)} {left} {noun}", brief, "keys under-replicated"
     if state.ring.coming or (not state.missing and (state.settings.anti_entropy or state.deliverable_hints)):
         return working(*wordings)
     return degraded(*wordings) if state.missing else stuck(*wordings)
@@ -172,7 +173,7 @@ def _moving(state: RingState) -> Response:
     if not total:
         return working("membership is changing")
     count = f"{arrived:,} of {total:,}"
-    return working(f"{count} copies moved", f"{count} moved", "copies are moving")
+    return working(f"{count} replicas moved", f"{count} moved", "rebalancing")
 
 
 def _at_rest(state: RingState, status: Status, census: KeysByReplicaCount | None) -> Response:
@@ -214,4 +215,4 @@ def _all_well(state: RingState, census: KeysByReplicaCount | None) -> tuple[str,
     if census.keys == 1:
         return (f"1 key has {copies}",)
     every_key = "both keys" if census.keys == 2 else f"all {census.keys:,} keys"
-    return f"{every_key} have {copies}", f"{copies} of each key"
+    return f"{every_key} have {copies}", f"{copies} of each key", f"{copies} per key"

@@ -255,7 +255,7 @@ class RingNarrator(Narrator):
             text += "The new weights are in effect"
         if not self._is_replanned:
             verb = "was" if moved == 1 else "were"
-            text += f"; {copies_of(moved)} {verb} made"
+            text += f"; {copies_of(moved)} {verb} created"
         if has_other_nodes and moved_by_modulo > moved and not self._has_modulo_store():
             text += f" ({moved_by_modulo:,} if placed by hash mod {len(ring.names)} instead of a ring)"
         self.say(f"{text}.", actors, is_outcome=True, kind=LineKind.REBALANCED, subjects=_changing_nodes(before))

@@ -164,7 +164,7 @@ def test_each_cause_is_told_for_its_own_time(phases, why):
             "2 of 6 ranges are unavailable for 1.0 to 2.0 s",
         ),
         ({"shards": ("a",), "shard_count": 6, "only": "writes"}, "writes to 1 of 6 ranges are unavailable for 2 s"),
-        ({"client": "c1"}, "c1's requests are not served for 2 s"),
+        ({"client": "c1"}, "unavailable to c1 for 2 s"),
         ({"is_earlier": True}, "still unavailable until 3.0 s"),
     ],
 )

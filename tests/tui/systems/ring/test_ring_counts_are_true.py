@@ -38,7 +38,7 @@ def test_a_deleted_key_is_neither_a_key_nor_a_copy():
     with watched() as board:
         board.do("delete never", "delete k1", then=50 * MS)
         text, stores = text_of(board, "ring", LESSON), state_of(board).stores
-        assert all(words in text for words in ("19 keys", "3 copies each", "k1 deleted on")), text
+        assert all(words in text for words in ("19 keys", "3 replicas each", "k1 deleted on")), text
         assert sum(len(each.copies) for each in stores.values()) == 57
         board.do("add node n6", then=30 * MS)
         assert state_of(board).change().movement.copies == 57
@@ -49,7 +49,7 @@ def test_a_key_is_deleted_although_a_replica_that_is_down_still_has_it():
         board.do("kill replica(k1, 2)", "delete k1", then=700 * MS)
         text, states = text_of(board, "ring", LESSON), state_of(board).states.values()
         assert "19 keys" in text
-        assert f"{sum(key != 'k1' for each in states for key in each.storage.keys)} of {19 * 3} copies" in text
+        assert f"{sum(key != 'k1' for each in states for key in each.storage.keys)}/{19 * 3} replicas" in text
         assert "on running nodes" in text
 
 
@@ -297,13 +297,13 @@ def test_the_story_and_the_buckets_have_the_same_divisor():
 def test_each_is_not_said_of_a_mean():
     with watched() as board:
         board.do("put a 1 --n 1 --w 1", "put b 2 --n 5 --w 5", then=20 * MS)
-        assert re.search(r"(?s)64 copies.* 2 more to delete", text_of(board, "ring"))
+        assert re.search(r"(?s)64 replicas.* 2 more to delete", text_of(board, "ring"))
 
 
 def test_what_a_full_disk_refuses_is_no_copy():
     with watched(n=5) as board:
         board.do("disk n1 n2 full", "put x 5", then=500 * MS)
-        assert "103 copies" in text_of(board, "ring")
+        assert "103 replicas" in text_of(board, "ring")
 
 
 def test_a_change_that_cut_links_hold_up_is_not_said_to_complete():
@@ -326,7 +326,7 @@ def test_copies_that_were_wiped_before_their_turn_have_not_moved():
     hunt.do("remove node n2", then=100 * MS)
     hunt.do("kill n2", "disk n2 wipe", "restart n2", then=500 * MS)
     assert hunt.facts.arrived() < len(hunt.facts.moves())
-    assert (times_told(hunt, "copies were made"), hunt.wrong) == (1, [])
+    assert (times_told(hunt, "replicas were created"), hunt.wrong) == (1, [])
 
 
 @pytest.mark.slow
@@ -336,9 +336,9 @@ def test_a_change_that_got_a_new_goal_on_its_way_ends_without_a_count():
         board.do("remove node n2", then=12_000 * MS)
         assert "The store now has 3 nodes." in board.text("story", (300, 20))
         said = [text_of(board, "ring"), *(line.text for line in board.run.monitor.story)]
-        assert not re.search("moved|made|copied", " ".join(said))
+        assert not re.search("moved|made|created|copied", " ".join(said))
         board.do("add node n6", then=12_000 * MS)
-        assert "copies were made" in board.text("story", (300, 20))
+        assert "replicas were created" in board.text("story", (300, 20))
 
 
 @pytest.mark.slow
@@ -416,13 +416,13 @@ def test_a_key_that_lacks_a_copy_counts_while_it_is_written():
     with watched() as board:
         board.do("kill n1", "disk n1 wipe", "restart n1", "slow * -> n1 50ms", "put k1 5", then=6 * MS)
         held = sum(len(each.keys) for each in state_of(board).stores.values())
-        assert state_of(board).status.sentence == f"{60 - held} keys have fewer than 3 copies."
+        assert state_of(board).status.sentence == f"{60 - held} keys have fewer than 3 replicas."
 
 
 def test_a_change_that_alters_the_number_of_copies_names_no_total():
     with watched(n=5) as board:
         board.do("remove node n5", then=500 * MS)
-        assert any(", so 0 copies must move" in each.text for each in board.run.monitor.story)
+        assert any(", so 0 replicas must move" in each.text for each in board.run.monitor.story)
 
 
 def test_a_request_with_its_own_n_says_what_the_store_has():

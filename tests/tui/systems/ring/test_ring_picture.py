@@ -223,7 +223,7 @@ def test_the_count_on_the_ring_is_that_of_the_bar_and_the_line_in_every_frame():
         for _ in range(60):
             board.do(then=10 * MS)
             counts = re.search(
-                r"(?s)(\d+) of 27.* 0 → +(\d+).* (\d+) of 27 copies moved\s+│", board.frame((50, 40), 0.01)
+                r"(?s)(\d+) of 27.* 0 → +(\d+).* (\d+) of 27 replicas moved\s+│", board.frame((50, 40), 0.01)
             )
             if counts:
                 assert len({*counts.groups()}) == 1, counts[0]

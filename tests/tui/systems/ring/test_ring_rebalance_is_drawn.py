@@ -146,18 +146,18 @@ def check_line(board):
     longest = response.wordings[0]
     assert len(response.wordings[-1]) <= 22
     if copies[0]:
-        assert longest == f"{copies[0]} of {len(keys)} keys have no reachable copy", "a wrong line"
+        assert longest == f"{copies[0]} of {len(keys)} keys have no reachable replica", "a wrong line"
     elif response.stage is Stage.STUCK:
         assert state.missing_quorum or state.blocked_move, "a wrong line"
     elif short and state.missing:
         fewest, most = min(copies), max(count for count in copies if count < wanted)
         left = fewest if fewest == most else f"{fewest}-{most}"
-        assert re.match(rf"(split: )?{short} keys? ha\w+ {left} of {wanted} copies", longest), "a wrong line"
-    elif found := re.match(r"(\d+) of (\d+) copies moved", longest):
+        assert re.match(rf"(split: )?{short} keys? ha\w+ {left} of {wanted} replicas", longest), "a wrong line"
+    elif found := re.match(r"(\d+) of (\d+) replicas moved", longest):
         moves = state.timeline.memory.movement.moves
         assert (int(found[1]), int(found[2])) == (sum(key in stored[node] for key, node in moves), len(moves))
     elif longest.startswith("all "):
-        assert (longest, short, state.ring.coming) == (f"all {len(keys)} keys have {wanted} copies", 0, ())
+        assert (longest, short, state.ring.coming) == (f"all {len(keys)} keys have {wanted} replicas", 0, ())
 
 
 def play_drawn(seed):
@@ -221,10 +221,10 @@ def test_a_calm_ring_has_its_nodes_its_counts_and_a_write_that_moves():
         for _ in range(30):
             board.do(then=30 * MS)
             text = film.text(USUAL)
-            assert set(re.findall(r"[a-z]\w*", text)) <= {*keys_of(board), "keys", "copies", "each", "write"}
+            assert set(re.findall(r"[a-z]\w*", text)) <= {*keys_of(board), "keys", "replicas", "each", "write"}
             places.add(text.find("•"))
         assert len(places) > 5
-        assert all(words in text for words in ("240 keys", "3 copies each")), text
+        assert all(words in text for words in ("240 keys", "3 replicas each")), text
         assert "→" not in text, "An arrow without a word would need a legend."
         board.view.chosen = {"ring": "k7"}
         assert all(words in film.text(USUAL) for words in ("1st", "k7 walks"))
@@ -324,7 +324,7 @@ def test_twelve_nodes_get_fair_shares_and_a_bar_each_and_every_size_has_ascii():
 def test_keys_that_only_an_unreached_node_has_are_out_of_reach():
     with alone("ring", n=1, r=1, w=1) as board:
         board.do(f"partition n1 n2 n4 n5 {' '.join(board.run.session.spec.clients)} | n3")
-        assert line_of(board).wordings[0] == f"{len(keys_of(board)['n3'])} of 240 keys have no reachable copy"
+        assert line_of(board).wordings[0] == f"{len(keys_of(board)['n3'])} of 240 keys have no reachable replica"
 
 
 def test_the_row_of_machines_does_not_cover_a_ring_beside_narrow_figures():

@@ -149,7 +149,7 @@ class MoveSteps:
                 keys += " as a first batch"
             text = (
                 f"{target} asks for the keys of a range that it gains (FetchKeys), so {state.name} sends it {keys}, "
-                "and keeps its own copy for now."
+                "and keeps its own replica for now."
             )
             self._walk.key = message.keys[0]
             self._walk.label = names[0]
@@ -188,7 +188,7 @@ class MoveSteps:
         ring = newest.ring
         trail = self._trail
         if ring.coming:
-            return f"The move of ring epoch {ring.epoch} ends once all new owners have their copies."
+            return f"The move of ring epoch {ring.epoch} ends once all new owners have their replicas."
         if any(member.proposal is not None for member in members.values()):
             return "No majority has accepted the proposed ring yet."
         near = [member for member in members.values() if trail.can_talk(member.name, newest.name)]
@@ -197,7 +197,7 @@ class MoveSteps:
         if any(member.ring != ring and member.name in ring.names for member in near):
             return f"Not every member has heard of ring epoch {ring.epoch} yet."
         if any(member.ownership.strays for member in members.values()):
-            return "The old copies of keys are kept until every owner has confirmed them."
+            return "The old replicas of keys are kept until every owner has confirmed them."
         return ""
 
 

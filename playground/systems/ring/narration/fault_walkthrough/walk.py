@@ -119,7 +119,7 @@ class RingReaction(SparingReaction):
             return f"{servers.absence(missing)}, but still in the ring, so no key gets a new owner."
         if self.trail.steps and self.trail.steps[-1].tone == "good":
             return ""
-        return f"The ring consists of {listed(ring.names, 6)}, and no running node has a hint or an old copy."
+        return f"The ring consists of {listed(ring.names, 6)}, and no running node has a hint or an old replica."
 
 
 def _remark(state: State) -> Remark | None:
@@ -129,7 +129,7 @@ def _remark(state: State) -> Remark | None:
     if (moving := state.moving) is not None:
         return Remark(node, f"has {sum(moving.held)} of {counted(len(moving.units), 'range')}", "waiting")
     if strays := len(state.ownership.strays):
-        return Remark(node, counted(strays, "old copy", "old copies"), "waiting")
+        return Remark(node, counted(strays, "old replica", "old replicas"), "waiting")
     if suspects := [name for name in state.everyone if members.status(name) == SUSPECTED]:
         return Remark(node, f"suspects {_few(suspects)}", "waiting")
     if hints := sum(count for _, count in state.hints.counts()):

@@ -247,7 +247,7 @@ def _copies(walk, taker, giver, keys):
     assert all(taker in walk.state(taker).coming_list(key) and key in walk.state(giver).storage.keys for key in sent)
 
 
-@CLAIMS.of(r"(.+) ha(?:s|ve) deleted ([\d,]+) cop(?:y|ies) of other nodes' keys, now that every owner has .+")
+@CLAIMS.of(r"(.+) ha(?:s|ve) deleted ([\d,]+) replicas? of other nodes' keys, now that every owner has .+")
 def _deleted(walk, nodes, count):
     erased = [each.node for each in walk.turns for it in each.effects if type(it) is Erase and it.cell[:4] == "key/"]
     assert names(nodes) <= {*erased}
@@ -278,7 +278,7 @@ def _countdown(walk, peer):
     assert any(each.transition.plan and each.transition.plan.change.node == peer for each in working(walk))
 
 
-@CLAIMS.of(r"(?:Ring|The move of ring) epoch (\d+) (?:cannot end: .+|ends once all new owners have their copies\.)")
+@CLAIMS.of(r"(?:Ring|The move of ring) epoch (\d+) (?:cannot end: .+|ends once all new owners have their replicas\.)")
 def _moving(walk, epoch):
     assert (ring(walk).epoch, bool(ring(walk).coming)) == (int(epoch), True)
 
@@ -295,7 +295,7 @@ def _absent(walk, absent):
     assert not ring(walk).coming
 
 
-@CLAIMS.of(r"The ring consists of (.+), and no running node has a hint or an old copy\.")
+@CLAIMS.of(r"The ring consists of (.+), and no running node has a hint or an old replica\.")
 def _calm(walk, members):
     assert names(members) == {*ring(walk).names} or "more" in members
     assert not any(each.hints.targets() for each in working(walk))
@@ -314,7 +314,7 @@ def some(test):
 CLAIMS |= {
     r"(?:Some hints have not been|The hints for a former) .+": some(lambda _, each: each.hints.targets()),
     r"Anti-entropy has not compared .+": some(lambda _, each: each.settings.anti_entropy),
-    r"The old copies of keys are kept .+": some(lambda _, each: each.ownership.strays),
+    r"The old replicas of keys are kept .+": some(lambda _, each: each.ownership.strays),
     r"No majority has accepted the proposed ring yet\.": some(lambda _, each: each.proposal),
     r".+ but not back in the ring yet\.": some(lambda walk, each: each.name in names_of(ring(walk).evicted)),
     r"Not every member has heard of .+": some(lambda walk, each: each.ring != ring(walk)),
