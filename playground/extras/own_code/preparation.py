@@ -121,7 +121,7 @@ def _opening(experiment: Experiment, kind: Kind, declared: Mapping[str, str], op
     spec = experiment.scenario.spec
     varies = plan.sizes and can_search(experiment.scenario)
     sizes = f"{min(plan.sizes)} to {max(plan.sizes)} servers" if varies else counted(len(spec.nodes), "server")
-    clock = "real" if hosting.is_real_time(spec) else "virtual"
+    clock = "real" if hosting.is_real_time(spec) else "simulated"
     workload = hosting.workload_of(spec)
     settings = {**declared, **plan.settings, **options.node_settings}
     settings |= {"faults": plan.search_faults} if plan.search_faults else {}

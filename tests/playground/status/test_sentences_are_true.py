@@ -314,7 +314,7 @@ def test_a_ring_does_not_guess_the_figure_of_a_store_with_hash_mod_n_beside_it()
     session.run_until(1_000 * MS)
     session.do("ring: add node n9")
     session.run_until(3_000 * MS)
-    assert next(each.text for each in monitor.story if "store now has" in each.text).endswith(" made.")
+    assert next(each.text for each in monitor.story if "store now has" in each.text).endswith(" created.")
 
 
 def test_each_of_three_sides_is_named():
