@@ -293,10 +293,11 @@ class Measurement:
     def _snapshot(self, now: int) -> Experience:
         log = self.meter.final_log(now)
         experience = self._without_strips(self.meter.figures(now), log, self._requests)
+        used = topics.shards_by_client(log, experience.requests) if log.of_clients else {}
         return experience._replace(
             figures=replace(experience.figures, topics=topics.topic_figures(log, experience.requests)),
             history=self._service_history(log),
-            client_histories={client: self._client_history(client, log) for client in log.of_clients},
+            client_histories={client: self._client_history(client, log, used.get(client)) for client in log.of_clients},
         )
 
     def _without_strips(self, figures: ServiceFigures, log: OutageLog, ended: Iterable[Request]) -> Experience:
@@ -345,13 +346,13 @@ class Measurement:
         ]
         return replace(history, unread=unread, partly_down=(*history.partly_down, *stopped))
 
-    def _client_history(self, client: str, log: OutageLog) -> RequestHistory:
-        """Return one client's strip, with its own outages."""
+    def _client_history(self, client: str, log: OutageLog, shards: set[str] | None) -> RequestHistory:
+        """Return one client's strip, with its own outages. If it uses only some `shards`, it omits the others'."""
         overdue = [request for request in self.meter.overdue(log.until) if request.client == client]
         recorder = self._client_recorders.get(client)
         if recorder is None:  # None of its requests has ended yet.
             recorder = HistoryRecorder(self.meter.slow_threshold)
-        history = recorder.history(log, overdue)
+        history = recorder.history(topics.log_of(shards, log) if shards else log, overdue)
         return history.with_outages(log.of_clients[client], log)
 
     # ------------------------------------------------------------ what the checkers add

@@ -36,6 +36,18 @@ def requests_to(topic: str, shards: Collection[str], requests: Iterable[Request]
     return [request for request in requests if request.topic == topic or not own.isdisjoint(request.shards)]
 
 
+def shards_by_client(log: OutageLog, requests: Sequence[Request]) -> dict[str, set[str]]:
+    """Return the shards of all topics that each client has used; empty unless the service has several topics."""
+    by_topic = shards_by_topic(log)
+    if len(by_topic) < 2:
+        return {}
+    used: dict[str, set[str]] = {}
+    for topic, shards in by_topic.items():
+        for client in {request.client for request in requests_to(topic, shards, requests)}:
+            used.setdefault(client, set()).update(shards)
+    return used
+
+
 def log_of(shards: Collection[str], log: OutageLog) -> OutageLog:
     """Return the outages of these shards, as if the service had no others."""
     own = frozenset(shards)

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import accumulate
 
 from algorithms.machine import counted
+from algorithms.units import SECOND
 from playground.figures.measure.intervals import joined
 from playground.figures.words.moves import FEW, Dated
 from playground.figures.words.outages import instant
@@ -22,6 +23,8 @@ SIMILAR = 0.9
 """Pauses share one duration if the shortest is at least this fraction of the longest."""
 FAR_LONGER = 10
 """The headline omits brief pauses if a fault has caused a lag that is this many times as long."""
+TREND_WINDOW = 5 * SECOND
+"""The time over which the headline compares a lag that has not drained."""
 MOST_TOLD = 4
 """The most member events of one interruption, and interruptions of one step, that get a sentence of their own."""
 _CHANGES = {
@@ -208,6 +211,7 @@ def group_headline(record: GroupRecord) -> Iterator[str]:
 
     if (since := record.rebalancing_since) is not None:
         yield f"A rebalance of {group} started at {instant(since)}, and had not finished when the run ended."
+    yield from _lag_trend(record)
     yield from _coordinator_moves(record.history)
     if stalls := record.of_kind(GroupIncidentKind.STALLED_COMMITS):
         longest = max(stalls, key=lambda incident: incident.length)
@@ -246,6 +250,18 @@ def _is_dwarfed_by_lag(record: GroupRecord) -> bool:
     unread = record.longest_unread
     of_faults = [wait.length for wait in record.waits if wait.why is not None]
     return unread < LONG_UNREAD and max(of_faults, default=0) > FAR_LONGER * unread
+
+
+def _lag_trend(record: GroupRecord) -> Iterator[str]:
+    """State how a lag that has lasted to the end of the run was developing, which shows whether it would drain."""
+    lag = next((incident for incident in record.of_kind(GroupIncidentKind.LAG) if incident.lasts), None)
+    if lag is None or lag.length < 2 * TREND_WINDOW:
+        return
+    since = record.until - TREND_WINDOW
+    before = record.history.lag.peak(range(since - SECOND, since))
+    after = record.history.lag.peak(range(record.until - SECOND, record.until))
+    change = f"went from {before:,} to {counted(after, 'record')}"
+    yield f"In the last {lasting(TREND_WINDOW)}, the lag of {group_title(record.name)} {change}."
 
 
 def _expired_sessions(history: GroupHistory) -> Iterator[str]:

@@ -23,6 +23,7 @@ from playground.figures.measure.requests import Request
 from playground.figures.measure.summary import kind_of
 from playground.figures.record import Period, ServiceFigures
 from playground.figures.request_stats import MIN_LATENCY_GAP, RequestStats, differ, is_slower, stats_of
+from playground.figures.topics import shards_by_client
 from playground.figures.words.outages import instant
 from playground.io.wording import join_with_and
 from playground.runs.incidents.record import Incidents
@@ -125,10 +126,26 @@ class _Group(NamedTuple):
             requests = [request for request in requests if kind_of(request.is_read) == self.kind]
         return requests
 
-    def met(self, outages: Sequence[Period]) -> list[Period]:
-        """Return the outages that affect the group. The outage of a single client is not one of its service."""
+    def met(self, outages: Sequence[Period], shards: Collection[str] = ()) -> list[Period]:
+        """Return the outages that affect the group. The outage of a single client is not one of its service.
+
+        If the group uses only some `shards`, the outages of the others do not affect it.
+        """
         of_client = (outage for outage in outages if outage.client in ("", self.client))
-        return [outage for outage in of_client if not self.kind or outage.only in ("", self.kind)]
+        of_kind = (outage for outage in of_client if not self.kind or outage.only in ("", self.kind))
+        return [part for outage in of_kind if (part := _part_in(outage, shards))]
+
+
+def _part_in(outage: Period, shards: Collection[str]) -> Period | None:
+    """Return the part of an outage that concerns these shards; None if it has none of them."""
+    own = tuple(shard for shard in outage.shards if shard in shards)
+    if not shards or own == outage.shards:
+        return outage
+    if not own:
+        return None
+    # A period does not record which of its shards was down longest, so only a lower bound is known.
+    is_open = outage.is_open or outage.shortest < outage.longest
+    return replace(outage, shards=own, longest=outage.shortest, is_open=is_open)
 
 
 class _Slice(NamedTuple):
@@ -140,6 +157,8 @@ class _Slice(NamedTuple):
     baseline: Sequence[Request]
     slow_threshold: int
     load_ends: Sequence[int] = ()
+    shards_by_client: Mapping[str, Collection[str]] = {}
+    """The shards of the topics that each client uses, if the service has several topics."""
 
 
 def requests_by_step(service: str, experience: Experience, steps: Sequence[Step]) -> list[list[Request]]:
@@ -175,6 +194,8 @@ def phases_of(
     baselines: dict[str, Sequence[Request]] = dict.fromkeys(overview.experiences, ())
     earlier_outages: dict[str, list[Period]] = {service: [] for service in overview.experiences}
 
+    used = {service: shards_by_client(own.log, own.requests) for service, own in overview.experiences.items()}
+
     phases = []
     for numbers, is_folded in _step_groups(steps, kept):
         own_steps = [steps[number] for number in numbers]
@@ -191,7 +212,8 @@ def phases_of(
             overloads = overview.figures[service].overloads
             load_ends = [overload.until for overload in overloads if overload.within(range(since, until))]
             load_ends += _transfer_ends(overview.figures[service], range(since, until))
-            slices[service] = _Slice(own_requests, outages, continuing, baselines[service], threshold, load_ends)
+            baseline = baselines[service]
+            slices[service] = _Slice(own_requests, outages, continuing, baseline, threshold, load_ends, used[service])
             earlier_outages[service] = [*continuing, *outages]
             if is_baseline:
                 baselines[service] = own_requests
@@ -215,7 +237,8 @@ def fault_phase(overview: Overview, steps: Sequence[Step]) -> Phase | None:
         requests = _sent_during(windows[service], experience.requests, experience.slow_threshold)
         baseline = requests_by_step(service, experience, steps)[0] if steps[0].is_start else []
         outages = _outages_started(overview.incidents[service], own_steps)
-        slices[service] = _Slice(requests, outages, (), baseline, experience.slow_threshold)
+        used = shards_by_client(experience.log, experience.requests)
+        slices[service] = _Slice(requests, outages, (), baseline, experience.slow_threshold, shards_by_client=used)
 
     times = [range(step.time.start, min(step.time.stop, overview.until)) for step in own_steps]
     periods = joined([*times, *_start_ups(overview)], pause=1)
@@ -413,8 +436,9 @@ def _kind_rows(service: str, client: str, part: _Slice, *, differs: bool) -> Ite
 
 def _row(service: str, group: _Group, part: _Slice, *, differs: bool) -> PhaseRow:
     requests = group.select(part.requests)
-    outages = group.met(part.outages)
-    earlier_ends = [outage.until for outage in group.met(part.earlier_outages)]
+    shards = part.shards_by_client.get(group.client, ())
+    outages = group.met(part.outages, shards)
+    earlier_ends = [outage.until for outage in group.met(part.earlier_outages, shards)]
     return PhaseRow(
         service=service,
         client=group.client,

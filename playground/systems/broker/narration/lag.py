@@ -26,8 +26,8 @@ CLAUSES = {
     ),
     LagReason.UNKNOWN_PARTITION: "consumers discover a new partition only when they refresh their metadata",
     LagReason.UNKNOWN_PARTITION_SKIPPED: (
-        "consumers will skip a new partition's first records (auto.offset.reset: latest), because they discover it "
-        "only when they refresh their metadata"
+        "a new partition is unknown to the consumers before their next metadata refresh, so they will skip its first "
+        "records (auto.offset.reset: latest)"
     ),
     LagReason.UNOWNED: "no consumer is reading the partition",
     LagReason.LEADER_OUT_OF_REACH: "{faults}, the leader",

@@ -220,3 +220,16 @@ def test_an_invalid_declaration_is_rejected_with_its_line_and_what_is_valid(line
     with pytest.raises(BadInput, match="line") as error:
         scenario_of(f"{line}\nwait 1s\n")
     assert named in str(error.value)
+
+
+@pytest.mark.slow
+def test_a_producer_is_not_charged_with_the_outage_of_a_topic_that_it_does_not_use():
+    """A topic with one replica is down for the whole fault, and one with three only until the controller fences n4."""
+    logs = "set topic.logs.replicas=1\nset topic.logs.traffic=10\n"
+    _, result = script(f"{KAFKA}{logs}wait 1s\nkill n4 for 15s\nwait 2s\n")
+    phase = next(phase for phase in results_of(result.overview, result).phases if not phase.is_baseline)
+    service = phase.rows[0].service
+    assert phase.row(service, "app1").outage.length < 11 * SECOND
+    assert phase.row(service, "app3").outage.length > 14 * SECOND
+    strips = result.overview.experiences[service].client_histories
+    assert max(until for _, until in strips["app1"].partly_down) < 12 * SECOND
