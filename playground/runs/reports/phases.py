@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from algorithms.machine import Record, counted
 from algorithms.units import SECOND
 from playground.figures.experience import Experience
-from playground.figures.measure.intervals import joined
+from playground.figures.measure.intervals import Interval, joined
 from playground.figures.measure.requests import Request
 from playground.figures.measure.summary import kind_of
 from playground.figures.record import Period, ServiceFigures
@@ -126,26 +126,42 @@ class _Group(NamedTuple):
             requests = [request for request in requests if kind_of(request.is_read) == self.kind]
         return requests
 
-    def met(self, outages: Sequence[Period], shards: Collection[str] = ()) -> list[Period]:
-        """Return the outages that affect the group. The outage of a single client is not one of its service.
-
-        If the group uses only some `shards`, the outages of the others do not affect it.
-        """
+    def met(self, outages: Sequence[Period], topics: _TopicUse) -> list[Period]:
+        """Return the outages that affect the group. The outage of a single client is not one of its service."""
         of_client = (outage for outage in outages if outage.client in ("", self.client))
         of_kind = (outage for outage in of_client if not self.kind or outage.only in ("", self.kind))
-        return [part for outage in of_kind if (part := _part_in(outage, shards))]
+        return [part for outage in of_kind if (part := topics.part_for(self.client, outage))]
 
 
-def _part_in(outage: Period, shards: Collection[str]) -> Period | None:
-    """Return the part of an outage that concerns these shards; None if it has none of them."""
-    own = tuple(shard for shard in outage.shards if shard in shards)
-    if not shards or own == outage.shards:
-        return outage
-    if not own:
-        return None
-    # A period does not record which of its shards was down longest, so only a lower bound is known.
-    is_open = outage.is_open or outage.shortest < outage.longest
-    return replace(outage, shards=own, longest=outage.shortest, is_open=is_open)
+class _TopicUse(NamedTuple):
+    """Which topics of a service each client uses, and when their shards were down."""
+
+    shards_by_client: Mapping[str, Collection[str]] = {}
+    """Empty unless the service has several topics."""
+    intervals: Sequence[Interval] = ()
+
+    @classmethod
+    def of(cls, experience: Experience) -> _TopicUse:
+        return cls(shards_by_client(experience.log, experience.requests), experience.outages)
+
+    def part_for(self, client: str, outage: Period) -> Period | None:
+        """Return the part of an outage that is in the client's topics; None if there is none."""
+        used = self.shards_by_client.get(client)
+        if used is None or outage.client or all(shard in used for shard in outage.shards):
+            return outage
+        shards = tuple(shard for shard in outage.shards if shard in used)
+        own = [it for it in self.intervals if it.shard in shards and outage.since <= it.since < outage.until]
+        if not own:
+            return None
+        lengths = [interval.length for interval in own]
+        return replace(
+            outage,
+            until=max(interval.until for interval in own),
+            shortest=min(lengths),
+            longest=max(lengths),
+            shards=shards,
+            is_open=any(interval.is_open for interval in own),
+        )
 
 
 class _Slice(NamedTuple):
@@ -157,8 +173,7 @@ class _Slice(NamedTuple):
     baseline: Sequence[Request]
     slow_threshold: int
     load_ends: Sequence[int] = ()
-    shards_by_client: Mapping[str, Collection[str]] = {}
-    """The shards of the topics that each client uses, if the service has several topics."""
+    topics: _TopicUse = _TopicUse()
 
 
 def requests_by_step(service: str, experience: Experience, steps: Sequence[Step]) -> list[list[Request]]:
@@ -194,7 +209,7 @@ def phases_of(
     baselines: dict[str, Sequence[Request]] = dict.fromkeys(overview.experiences, ())
     earlier_outages: dict[str, list[Period]] = {service: [] for service in overview.experiences}
 
-    used = {service: shards_by_client(own.log, own.requests) for service, own in overview.experiences.items()}
+    used = {service: _TopicUse.of(own) for service, own in overview.experiences.items()}
 
     phases = []
     for numbers, is_folded in _step_groups(steps, kept):
@@ -237,8 +252,8 @@ def fault_phase(overview: Overview, steps: Sequence[Step]) -> Phase | None:
         requests = _sent_during(windows[service], experience.requests, experience.slow_threshold)
         baseline = requests_by_step(service, experience, steps)[0] if steps[0].is_start else []
         outages = _outages_started(overview.incidents[service], own_steps)
-        used = shards_by_client(experience.log, experience.requests)
-        slices[service] = _Slice(requests, outages, (), baseline, experience.slow_threshold, shards_by_client=used)
+        topics = _TopicUse.of(experience)
+        slices[service] = _Slice(requests, outages, (), baseline, experience.slow_threshold, topics=topics)
 
     times = [range(step.time.start, min(step.time.stop, overview.until)) for step in own_steps]
     periods = joined([*times, *_start_ups(overview)], pause=1)
@@ -436,9 +451,8 @@ def _kind_rows(service: str, client: str, part: _Slice, *, differs: bool) -> Ite
 
 def _row(service: str, group: _Group, part: _Slice, *, differs: bool) -> PhaseRow:
     requests = group.select(part.requests)
-    shards = part.shards_by_client.get(group.client, ())
-    outages = group.met(part.outages, shards)
-    earlier_ends = [outage.until for outage in group.met(part.earlier_outages, shards)]
+    outages = group.met(part.outages, part.topics)
+    earlier_ends = [outage.until for outage in group.met(part.earlier_outages, part.topics)]
     return PhaseRow(
         service=service,
         client=group.client,
