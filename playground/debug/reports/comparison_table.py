@@ -44,7 +44,7 @@ DURING_FAULTS = "Success rates and latencies cover the requests sent during the 
 DURING_REBALANCE = (
     "Success rates and latencies cover the requests sent during the faults, or during the quickest rebalance."
 )
-BY_FAULT = "The medians of the faults need not add up to those of the whole run."
+BY_FAULT = "The per-fault medians may not add up to the medians for the whole run."
 MOST_FAULTS = 4
 """A brief table has rows for so many faults. It keeps the worst."""
 NONE = {OVERLOAD: "no overload", OUTAGE: "no outage", "lost_writes": "no lost writes", "stale_reads": "no stale reads"}

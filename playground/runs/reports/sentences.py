@@ -47,7 +47,6 @@ LONG_WAIT = SECOND
 """A report names a wait of this length even if other clients were served meanwhile."""
 
 _REQUEST = re.compile(r"(\S+): (.+) on (c\d+)")
-_TOPIC = re.compile(r"\b(?:offset \d+ of|truncates) ([\w.-]+)-\d+(?![\w-])")
 _OUTCOMES = {
     "pass": "this check failed",
     "fail": "this check failed, as the scenario expects",
@@ -202,18 +201,7 @@ def check_lines(check: CheckResult, verbose: bool = False, with_expectation: boo
         return ["this check passed, but the scenario expects it to fail"]
     purpose = f" It verifies that {guarantee}." if (guarantee := guarantee_words(check)) else ""
     outcome = _OUTCOMES[check.expected if with_expectation else "pass"]
-    return [f"{outcome}.{purpose}", *_with_typed_partitions(violation_lines(check, verbose))]
-
-
-def _with_typed_partitions(lines: list[str]) -> list[str]:
-    """Write partitions as commands accept them, `orders/4`. Findings have the name of Kafka's directory, `orders-4`.
-
-    Only a name that follows an offset or a truncation is certain to be a topic, and not a user's key or value.
-    """
-    for topic in set(_TOPIC.findall("\n".join(lines))):
-        partition = re.compile(rf"(?<!record )(?<![\w.\"`/-])({re.escape(topic)})-(\d+)(?![\w@-])")
-        lines = [partition.sub(r"\1/\2", line) for line in lines]
-    return lines
+    return [f"{outcome}.{purpose}", *violation_lines(check, verbose)]
 
 
 def guarantee_words(check: CheckResult) -> str:

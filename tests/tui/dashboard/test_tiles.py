@@ -181,6 +181,8 @@ def test_what_happened_only_scrolls_and_the_tile_keeps_the_election(board):
         board.do(then=25 * MS)
         story = board.text("story", (120, 6))
         rows = [row.strip("│ ") for row in story.splitlines()[1:-1] if row.strip("│ ")]
+        assert any(" you " in row for row in rows), "The action stays visible."
+        rows = [row for row in rows if " you " not in row]
         kept = [row for row in before if row in rows]
         assert kept == before[len(before) - len(kept) :] == rows[: len(kept)]
         before = rows

@@ -34,7 +34,7 @@ def test_the_downtime_of_a_topic_without_traffic_is_an_outage(before):
     _, result = script(IDLE_TOPIC.format(before) + "expect outage(broker) < 3s", BROKER, "nodes=3")
     assert result.outcome == "fail"
     assert result.figures["broker"].longest_outage == pytest.approx(5 * SECOND, abs=500 * MS)
-    assert "clicks/" in report_of(result).headline[0]
+    assert "in clicks" in report_of(result).headline[0]
 
 
 @pytest.mark.slow
