@@ -50,6 +50,11 @@ def test_the_parts_around_an_enlarged_one_cover_the_screen_without_overlap(zoom,
             assert len(cells) == len(set(cells)) == width * height
 
 
+def sentences(pane):
+    """The rows of the pane, without the count of lines that have scrolled past the last action."""
+    return [re.sub(r" *(\(\d+ lines? skipped\))?[ │]*$", "", row) for row in pane.splitlines()]
+
+
 @pytest.mark.parametrize("size", SMALL_IN_CI)
 async def test_each_zoom_keeps_the_header_and_the_story_and_escape_returns(size):
     app = newcomer()
@@ -65,7 +70,7 @@ async def test_each_zoom_keeps_the_header_and_the_story_and_escape_returns(size)
             story = view.parts[layout.PANE].plain
             assert "wins term 2" in story
             if key != "enter":  # The pane gives up rows, and with them its oldest sentences.
-                assert set(story.splitlines()[1:]) <= set(around.splitlines())
+                assert set(sentences(story)[1:]) <= set(sentences(around))
             header = shown(app).splitlines()[0]
             assert (header[:21], header[-20:]) == (before[:21], before.splitlines()[0][-20:])
             assert "… broker" in view.parts[layout.TABS].plain, "They speak for the tiles that are out of sight."

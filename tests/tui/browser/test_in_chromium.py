@@ -86,7 +86,7 @@ def open_a_link_to_a_walkthrough(page):
     script = 'set services=["raft"]\nset nodes=3\n# <b>The leader</b> crashes.\nkill leader\nwait 10ms\n'
     fragment = f"script={pack(script, 'demo.chaos')}"
     page.reload(fragment)
-    page.until("The cluster runs raft")
+    page.until("The cluster runs Raft")
     page.press("Enter")
     page.until("<b>The leader</b> crashes")
     page.click("share")

@@ -269,7 +269,7 @@ class Row:
 def _hand_over(role: str, former: str, present: str) -> News:
     pair = f"{former} → {present}"
     compact = f"{former}→{present}"
-    wordings = f"{role} {pair}", f"{role} {compact}", f"new {role}", compact, f"{former}→"
+    wordings = f"{role} {pair}", f"{role} {compact}", pair, compact, f"{former}→"
     return News(wordings, "sky", "→", HANDED_OVER)
 
 
