@@ -105,7 +105,7 @@ def simplified_consumers(experiences: Mapping[str, Experience]) -> Iterator[Step
     """Yield a remark for each service, on any cluster, whose consumers have rebalanced where Kafka's would wait."""
     text = (
         "Assumes that consumers can rebalance or leave during a batch, and take revoke_time only in an eager "
-        "rebalance. Kafka's consumers finish the batch first, and always run their listener"
+        "rebalance. Real consumers finish the batch first, and always call their rebalance listener"
     )
     for service, experience in experiences.items():
         if any(group.has_skipped_wait for group in experience.groups):

@@ -107,7 +107,7 @@ def evidence_of(
         which = " of real clients"
     elif any((operation.invoked_at or 0) + FAIR_TIME <= healed_at for operation in operations):
         operations = [operation for operation in operations if (operation.invoked_at or 0) <= healed_at]
-        which = " sent before the recovery phase"
+        which = " (before the recovery phase)"
         end = healed_at
     requests = len(operations)
     succeeded = sum(

@@ -13,7 +13,7 @@ from helpers.releases import playground
         ("coverage raft-leader-crash --seeds 1 --jobs 1", 0, "raft.5.2.campaign"),
         ("shrink primary-backup-lost-write --to small.toml", 0, "small.toml"),
         ("trace raft-leader-crash -o election.svg", 0, ""),
-        ("explore keeper-lock-without-guid", 0, "waits for ever"),
+        ("explore keeper-lock-without-guid", 0, "waits forever"),
         ("share raft-leader-crash", 0, "playground1:"),
         ("completion bash", 0, "_PLAYGROUND_COMPLETE"),
     ],

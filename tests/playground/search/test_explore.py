@@ -63,7 +63,7 @@ def test_a_quorum_of_one_in_phase_1_lets_paxos_choose_two_values_in_ten_steps() 
 @pytest.mark.slow
 def test_a_backup_takes_over_beside_a_primary_that_lives() -> None:
     search = searched(model_named("primary-backup"))
-    assert search.violation == "c1 and c2 were both told that they are the first to write x"
+    assert search.violation == "c1 and c2 were each told that they were the first to write x"
 
 
 @pytest.mark.slow
@@ -83,7 +83,7 @@ def test_without_its_rule_a_cluster_fails_its_own_check(name: str, depth: int, c
 
 def test_a_violation_counts_only_if_a_cluster_repeats_it() -> None:
     model = model_named("keeper-lock-without-guid")
-    assert searched(model).violation == "c1 waits for ever for a lock that nobody holds"
+    assert searched(model).violation == "c1 waits forever for a lock that no client holds"
     search = searched(replace(model, directions=Directions(lambda node, event: (), "children(/lock) > 0")))
     assert (search.violation, search.complete, SearchReport("x", search, 0).code) == ("", False, 3)
 

@@ -194,7 +194,7 @@ def broken_lock(situation: Situation) -> str:
         return f"{' and '.join(holders)} both hold the lock"
     if list(tokens) != sorted(tokens):
         return f"a former lock holder overwrote the next holder's write to the {LEDGER}"
-    return f"{waiting[0]} waits for ever for a lock that nobody holds" if waiting and not situation.messages else ""
+    return f"{waiting[0]} waits forever for a lock that no client holds" if waiting and not situation.messages else ""
 
 
 def steps(guid: bool, node: str, event: Event) -> tuple[str, ...]:
@@ -257,6 +257,6 @@ def models() -> dict[str, Model]:
             "one client whose znode names have no GUID",
             1,
             guid=False,
-            fails="after a lost response, the client creates a second znode and waits for its own first one",
+            fails="after a lost response, the client creates a second znode and waits for the first to be deleted",
         ),
     }

@@ -43,7 +43,7 @@ def two_winners(situation: Situation) -> str:
     won = [
         name for name, response in responses.items() if isinstance(response, ClientResponse) and response.value is True
     ]
-    return f"{' and '.join(won)} were both told that they are the first to write x" if len(won) > 1 else ""
+    return f"{' and '.join(won)} were each told that they were the first to write x" if len(won) > 1 else ""
 
 
 def within(machine: Machine) -> bool:
@@ -61,7 +61,7 @@ def models() -> dict[str, Model]:
     """Both servers take each other for dead, and both acknowledge."""
     return {
         "primary-backup": Model(
-            title="Primary-backup replication with two servers and one client for each",
+            title="Primary-backup replication with two servers and one client per server",
             machines={name: partial(PrimaryBackupMachine, name, SERVERS, PrimaryBackupSettings()) for name in SERVERS},
             spec=cluster,
             commands=("cas x null c1 on c1", "cas x null c2 on c2"),
