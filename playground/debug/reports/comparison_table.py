@@ -92,13 +92,9 @@ class ComparisonTable:
 
     def name_of(self, service: str) -> str:
         """Return a service's name for people: that of the real system, if it imitates the same one in all columns."""
-        first, *others = {
-            run.products.get(service, service)
-            for column in self.columns
-            for run in column.runs[:1]
-            if service in run.services
-        } or {service}
-        return service if others else first
+        first_runs = [run for column in self.columns for run in column.runs[:1]]
+        names = {run.products.get(service, service) for run in first_runs if service in run.services}
+        return names.pop() if len(names) == 1 else service
 
     def cells(self, row: Row) -> list[str]:
         """With one seed any difference may be chance, which a sentence says once."""
