@@ -18,7 +18,7 @@ from playground.status.state import WHOLE
 OUTAGE, PARTLY_DOWN = "_░"
 WIDTH = 78
 SAYS_DOWN = re.compile(
-    r"\b([Dd]own|unavailable) (for|from)|[Ss]till (down|unavailable)|unavailable to|"
+    r"\b([Dd]own|[Uu]navailable) (for|from)|[Ss]till (down|unavailable)|[Uu]navailable to|"
     r"(?<!: requests )(are|remain) delayed|"
     r"more outages|cannot commit|^No (reads|writes|trans)"
 )
@@ -42,7 +42,8 @@ def untold_outages(result):
     """The cells of strips that show an outage, under a step that has no sentence on one. It reads both as text."""
     overview = result.overview
     names = names_of_strips(overview)
-    lines = [line.plain for line in Strips(overview, WIDTH).lines()][-len(names) - 1 : -1]
+    strips = Strips(overview, WIDTH)
+    lines = [line.plain for line in strips.lines() if line.plain[: strips.margin].rstrip() in names]
     entries = timeline_of(overview, verbose=False).entries
     starts = [float(entry.time.split()[0]) * SECOND for entry in entries]
     steps = list(zip(starts, [*starts[1:], overview.until], entries, strict=True))

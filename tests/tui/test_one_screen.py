@@ -62,12 +62,13 @@ async def test_each_zoom_keeps_the_header_and_the_story_and_escape_returns(size)
         await press(pilot, "escape", "x")
         await let_pass(app, pilot, 300_000)
         view, before = app.main.view, shown(app)
-        around = view.parts[layout.PANE].plain
+        log = layout.STORY if size[0] >= layout.LOG_BESIDE else layout.PANE
+        around = view.parts[log].plain
         for key, words in (("enter", " Raft "), ("o", "the run so far"), ("E", "events in Raft")):
             await press(pilot, key)
             assert words in "".join(shown(app).splitlines()[2:])
             assert "\n nodes" not in shown(app)
-            story = view.parts[layout.PANE].plain
+            story = view.parts[log].plain
             assert "wins term 2" in story
             if key != "enter":  # The pane gives up rows, and with them its oldest sentences.
                 assert set(sentences(story)[1:]) <= set(sentences(around))

@@ -109,7 +109,7 @@ def test_a_finger_is_enough_on_an_upright_phone(page):
     page.browser.call("Emulation.setTouchEmulationEnabled", enabled=True)
     page.open(width=390, height=720)
     assert page.browser.texts("#small:not([hidden])") == []
-    for word, shown in (("Pause", "Resume"), ("Kill", "✕n3"), ("+2 more", "╭ Paxos"), ("Library", "Search")):
+    for word, shown in (("Pause", "Resume"), ("Kill", "✕n3"), ("+2 more", "╭ Paxos"), ("Lessons", "Search")):
         page.click_on(word, with_finger=True)
         page.until(shown)
     assert page.browser.texts("#keyboard:not([hidden])") == ["Keyboard"]

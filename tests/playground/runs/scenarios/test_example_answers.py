@@ -5,13 +5,13 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.runs.incidents.group_record import unread_times
 from playground.runs.playing.run import played
 from playground.runs.reports.headline import headline
 from playground.runs.reports.results import results_of
 from playground.runs.scenarios.compared_designs import designs_of
 from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
+from playground.status.group_history import LaneState
 from playground.status.holdings import Held
 from playground.status.words import lasting
 
@@ -191,10 +191,12 @@ def test_an_eager_rebalance_revokes_all_six_partitions_and_a_cooperative_one_a_t
     assert [len(stopped(each)) for each in compared("add-consumer", "broker", seed)] == [6, 2]
 
 
-def test_an_eager_deployment_pauses_every_partition_at_each_restart_and_longer_than_kip_848(seed):
+def test_an_eager_deployment_pauses_every_partition_at_each_restart_and_more_often_than_kip_848(seed):
+    """KIP-848 is not always quicker, because a member learns of a new partition only with its next heartbeat."""
     eager, _, kip_848 = (result.overview.incidents["broker"].groups[0] for result in designs("rolling-deploy", seed))
     assert len([pause for pause in eager.pauses if pause.length]) >= 3 * 6
-    assert unread_times(kip_848.pauses).total() < unread_times(eager.pauses).total()
+    unowned = [[pause for pause in own.pauses if pause.state is LaneState.UNOWNED] for own in (kip_848, eager)]
+    assert len(unowned[0]) < len(unowned[1])
 
 
 def test_a_rolling_restart_loses_nothing_and_leaves_the_last_broker_without_leaders(seed):

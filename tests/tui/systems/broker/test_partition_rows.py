@@ -117,7 +117,7 @@ def check_followers(f, record, row):
         is_in_sync = name in record.in_sync_replicas
         claims = {
             "●": is_in_sync and f.runs(name),
-            "!": is_in_sync and f.runs(name) and not f.talk(record.leader, name),
+            "!": is_in_sync and f.world.node(name).up and not f.talk(record.leader, name),
             "○": not is_in_sync,
             "✕": not f.world.node(name).up,
             "‖": f.world.node(name).paused,
