@@ -121,7 +121,7 @@ def test_a_bug_in_a_machine_is_a_sentence_and_the_terminal_is_as_it_was(terminal
     )
     command = shlex.join([sys.executable, "-c", breaking, "play", "--seed", "7", "--speed", "1"])
     terminal.type(command, "Enter")
-    terminal.wait(lambda screen: "Torepeattherun:playgroundreplay" in "".join(screen.split()))
+    terminal.wait(lambda screen: "Toreplaytherun:playgroundreplay" in "".join(screen.split()))
     terminal.type("echo left with $?", "Enter")
     left = terminal.wait(lambda screen: "left with 70" in screen)
     assert "theplantedbug" in "".join(left.split())
