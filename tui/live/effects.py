@@ -24,7 +24,7 @@ from playground.figures.record import LoadWindow, Outage, ServiceFigures
 from playground.figures.recovery import RecoveryWork
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.commands.fault_spans import fault_spans
-from playground.runs.incidents.group_record import GroupRecord, unread_times
+from playground.runs.incidents.group_record import GroupRecord, has_open_pause, unread_times
 from playground.runs.incidents.ranking import Impact, total_impact
 from playground.runs.incidents.record import Incident
 from playground.runs.narration.story.outcome import Account
@@ -64,7 +64,7 @@ class Effect(Struct, frozen=True):
     @property
     def is_still_paused(self) -> bool:
         """Whether one of the `pauses` has not ended."""
-        return not all(pause.successor for pause in self.pauses)
+        return has_open_pause(self.pauses)
 
     @property
     def longest_pause(self) -> int:

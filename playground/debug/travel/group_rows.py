@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from playground.debug.travel.differences import Column, MetricValue, Row, RunFigures, row_of
 from playground.figures.words.labels import measure_of, written
 from playground.io.escaping import visible
-from playground.runs.incidents.group_record import GroupIncidentKind, GroupRecord, unread_times
+from playground.runs.incidents.group_record import GroupIncidentKind, GroupRecord, has_open_pause, unread_times
 from playground.status.backlog import READ_TWICE
 
 LAG = "unread_for"
@@ -78,7 +78,7 @@ def _readings(run: RunFigures, service: str, group: str) -> dict[str, MetricValu
 
 def _pauses(record: GroupRecord) -> dict[str, MetricValue]:
     times = unread_times(record.pauses)
-    is_open = not all(pause.successor for pause in record.pauses)
+    is_open = has_open_pause(record.pauses)
     whole = len(record.history.lanes)
     paused = f"{len(times):,} of {whole:,}" if times else "none"
     return {

@@ -12,7 +12,7 @@ from algorithms.units import MS, SECOND
 from playground.figures.experience import Experience
 from playground.figures.measure.intervals import joined
 from playground.runs.incidents.fault_index import FaultIndex
-from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord
+from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord, has_open_pause
 from playground.runs.incidents.group_triggers import GroupTriggers
 from playground.runs.incidents.trigger import Trigger
 from playground.status.backlog import (
@@ -131,7 +131,7 @@ class _GroupBuilder:
                 kind=GroupIncidentKind.INTERRUPTION,
                 since=since,
                 until=max(instants),
-                lasts=not all(pause.successor for pause in own_pauses),
+                lasts=has_open_pause(own_pauses),
                 trigger=trigger,
                 pauses=own_pauses,
                 member_events=own_events,

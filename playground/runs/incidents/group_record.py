@@ -81,6 +81,11 @@ class GroupIncident(NamedTuple):
                 return Impact()
 
 
+def has_open_pause(pauses: Iterable[Pause]) -> bool:
+    """Return whether some partition is still waiting for a consumer to read it."""
+    return not all(pause.successor for pause in pauses)
+
+
 def unread_times(pauses: Iterable[Pause]) -> Counter[str]:
     """Add up the pauses of each partition. One that went straight to another member has none."""
     times: Counter[str] = Counter()

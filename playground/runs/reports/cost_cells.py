@@ -16,7 +16,7 @@ from playground.figures.explain.step_load import SHORTEST
 from playground.figures.measure.intervals import joined
 from playground.figures.record import Period
 from playground.io.escaping import visible
-from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, unread_times
+from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, has_open_pause, unread_times
 from playground.runs.incidents.ranking import Weight as Weight
 from playground.runs.incidents.ranking import total_impact
 from playground.runs.reports.group_sentences import unread_phrases
@@ -342,7 +342,7 @@ def _of_group(incidents: Sequence[GroupIncident]) -> Iterator[Fact]:
     wait = max(waits, key=lambda wait: wait.length, default=None)
     if unread_for:
         total = max(incident.partition_count for incident in incidents)
-        is_open = not all(pause.successor for pause in pauses)
+        is_open = has_open_pause(pauses)
         verb = "" if is_open else "were"
         wordings: tuple[str, ...] = (
             unread_phrases(pauses, total, verb)[0],

@@ -8,7 +8,13 @@ from typing import TYPE_CHECKING, NamedTuple
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.io.escaping import visible
-from playground.runs.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord, unread_times
+from playground.runs.incidents.group_record import (
+    GroupIncident,
+    GroupIncidentKind,
+    GroupRecord,
+    has_open_pause,
+    unread_times,
+)
 from playground.runs.narration.story.service_monitor import monitor_of
 from playground.runs.reports.group_sentences import unread_phrases
 from playground.status.backlog import NEVER_READ
@@ -114,7 +120,7 @@ def _facts(group: GroupNews) -> Iterator[tuple[str, str, str]]:
         yield skipped, skipped, f"{group.skipped:,} skipped"
 
     total = len(record.history.lanes)
-    has_ended = all(pause.successor for pause in record.pauses)
+    has_ended = not has_open_pause(record.pauses)
     verb = "were" if has_ended else ""  # The line stays for a while, beside a status that may be healthy again.
     long = unread_phrases(record.pauses, total, verb)
     short = unread_phrases(record.pauses, total, verb, with_noun=False)
@@ -140,7 +146,7 @@ def draw_group_lines(flow: Flow, news: Sequence[GroupNews], *, is_only_group: bo
     colors = flow.canvas.colors
     worst_first = sorted(news, key=lambda group: (group.skipped, group.record.longest_unread), reverse=True)
     for group in worst_first:
-        is_paused = not all(pause.successor for pause in group.record.pauses)
+        is_paused = has_open_pause(group.record.pauses)
         is_stalled = bool(group.stall and group.stall.lasts)
         color = colors.gold if is_paused or is_stalled else colors.dim
         if group.skipped:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from itertools import chain
 
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.machine import counted
@@ -137,10 +138,10 @@ def _reassignment(state: BrokerState, status: Status) -> Response | None:
 
 def _blocked_moves(state: BrokerState, moving: Sequence[PartitionRecord]) -> tuple[str, ...]:
     """Name the brokers that the stuck moves are waiting for, from long to short."""
-    blocked = [record for record in moving if state.move_blockers(record)]
+    blocked = list(filter(None, map(state.move_blockers, moving)))
     if not blocked:
         return *_share(state, len(moving), "cannot move", "cannot move")[:-1], "reassignment is stuck"
-    blockers = _in_order(state, (name for record in blocked for name in state.move_blockers(record)))
+    blockers = _in_order(state, chain.from_iterable(blocked))
     names = listed(blockers, 3)
     wait = "waits" if len(blocked) == 1 else "wait"
     return (
