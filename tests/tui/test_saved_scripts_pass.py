@@ -48,7 +48,7 @@ def random_commands(chance, session):
     return [chance.choice(REQUESTS) + chance.choice(("", " on app1", " on app2"))]
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 30)))
+@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3, 29], long=range(4, 29)))
 def test_a_random_session_can_be_saved_at_any_moment(seed):
     chance = random.Random(seed)
     session = Session(production("ring", "raft", "broker") if seed % 4 == 0 else showcase(), seed)

@@ -133,6 +133,7 @@ def _check_request(script: ScriptState, request: StepRequest) -> tuple[str, int]
 
 def should_say_refused(script: ScriptState, request: StepRequest) -> bool:
     """Return whether the request's step passes with `refused`, and either has that word or depends on it."""
+    script.session.answers.copy_outcomes_from(script.session.world)  # The request may have ended after the last step.
     wrong_with, _ = _check_request(script, replace(request, refused=True))
     wrong_without, _ = _check_request(script, replace(request, refused=False, is_expected=False))
     return not wrong_with and (request.refused or bool(wrong_without))
