@@ -147,7 +147,12 @@ class Experience(NamedTuple):
         return False
 
     def untested(self) -> Experience:
-        """Return a copy without outage figures, for a service that got no request during the faults."""
+        """Return a copy without outage figures, for a service that got no request during the faults.
+
+        Idle topics keep theirs, which come from the state of the servers.
+        """
+        traffic = self.log.context.traffic
+        idle_topics = {name: topic for name, topic in self.figures.topics.items() if traffic.is_idle(topic.shards[0])}
         figures = replace(
             self.figures,
             longest_outage=None,
@@ -158,7 +163,7 @@ class Experience(NamedTuple):
             further_outages=(),
             outage_count=None,
             total_outage=None,
-            topics={},
+            topics=idle_topics,
         )
         return self._replace(figures=figures)
 

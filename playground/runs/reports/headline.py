@@ -123,7 +123,9 @@ def _paragraph(service: str, figures: ServiceFigures, impact: ServiceImpact, res
     if figures.overloads and is_overload_first:
         sentences.append(overload_sentence(figures))
     if has_incidents:
-        sentences += [impact.text(), topic_outages_sentence(figures)]
+        sentences.append(impact.text())
+    if has_incidents or service in overview.idle:  # Idle topics have outages even without any requests.
+        sentences.append(topic_outages_sentence(figures))
     if figures.overloads and not is_overload_first:
         sentences.append(overload_sentence(figures, with_requests=False))
     if remaining:

@@ -9,6 +9,7 @@ from helpers.tiers import cases
 from playground.debug.travel.as_script import header_of
 from playground.io.errors import BadInput
 from playground.runs.playing.run import Run
+from playground.runs.reports.headline import headline
 from playground.runs.reports.results import results_of
 from playground.runs.scenarios.scenario import read_scenario
 from playground.session.load import busy_clients, usual_rate
@@ -80,6 +81,15 @@ def test_a_cluster_whose_only_topic_is_idle_runs_to_its_end():
     _, result = script(BROKER + "set topic.orders.traffic=0\n" + KILL)
     assert result.figures["broker"].requests == 0
     assert not result.failed_steps
+
+
+@pytest.mark.slow
+def test_the_headline_has_the_outage_of_a_topic_even_if_no_topic_has_traffic():
+    idle = "set topic.orders.traffic=0\nset topic.clicks.replicas=1\nset topic.clicks.min_isr=1\n"
+    _, result = script(BROKER + idle + KILL)
+    assert result.figures["broker"].requests == 0
+    assert result.figures["broker"].topics["clicks"].longest_outage >= 4 * SECOND  # Its only replica is down for 4 s.
+    assert "clicks" in headline(result)
 
 
 def test_a_blocked_topic_does_not_delay_another():
