@@ -13,6 +13,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from enum import Enum
+from functools import singledispatch
 
 _SIGN = re.compile(r"\{(?P<name>\w+):?(?P<format>[^{}]*)\}|\[(?P<one>[^][|]*)\|?(?P<several>[^][]*)\]|@|\(s\)")
 
@@ -37,6 +38,12 @@ def filled(template: str, values: Mapping[str, object], subject: str = "", plura
         return subject if sign[0] == "@" else sign["several" if plural else "one"]
 
     return _SIGN.sub(replaced, template)
+
+
+@singledispatch
+def display_form(value: object) -> object:
+    """Return a value as people read it. A type registers a form here if its `str` is fixed for files and scripts."""
+    return tuple(map(display_form, value)) if type(value) is tuple else value
 
 
 def value_names(template: str) -> list[str]:

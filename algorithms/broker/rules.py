@@ -43,7 +43,7 @@ RETENTION = Rule(
 )
 COMPACTION = Rule("broker.compaction", "log compaction", "@ compact[s] {partition} from {before} to {after} bytes.")
 LEAD = Rule(
-    "broker.kip-101.lead", "KIP-101", "@ start[s] to lead {partition} at offset {offset} (leader epoch {epoch})."
+    "broker.kip-101.lead", "KIP-101", "@ become[s] the leader of {partition} at offset {offset} (leader epoch {epoch})."
 )
 CEASE_TO_LEAD = Rule(
     "broker.kip-101.cease_to_lead",
@@ -65,10 +65,12 @@ TRUNCATE_COMMITTED = TRUNCATE_TO_LEADER.worded(
 RESTART_LOG = Rule(
     "broker.kafka.restart_log",
     "Kafka",
-    "@ discard[s] [its|their] copy of {partition} and fetch[es] from offset {offset}: {reason}.",
+    "@ discard[s] [its|their] replica of {partition} and fetch[es] from offset {offset}: {reason}.",
 )
 LOG_BEGINS_LATER = RESTART_LOG.worded("the leader has already deleted all records before offset {offset}")
-TOMBSTONES_MISSED = RESTART_LOG.worded("the leader has purged tombstones up to offset {offset} that this copy lacks")
+TOMBSTONES_MISSED = RESTART_LOG.worded(
+    "the leader has purged tombstones up to offset {offset} that this replica has not fetched"
+)
 RECREATED_TOPIC = Rule(
     "broker.kip-516.log", "KIP-516", "@ erase[s] the old log of {partition}: the topic was deleted and created again."
 )
@@ -114,7 +116,7 @@ ADMIT = Rule(
 REGISTER = Rule(
     "broker.kip-631.register",
     "KIP-631",
-    "Controller[|s] @ register[s] broker {broker} (boot number {incarnation} of that broker).",
+    "Controller[|s] @ register[s] broker {broker} (incarnation {incarnation}).",
 )
 REFUSE_REGISTRATION = Rule(
     "broker.kip-631.duplicate",
@@ -124,7 +126,7 @@ REFUSE_REGISTRATION = Rule(
 FENCE = Rule(
     "broker.kip-631.fence",
     "KIP-631",
-    "Controller[|s] @ fence[s] broker {broker}: by [its|their] clock, no heartbeat has come for a session timeout.",
+    "Controller[|s] @ fence[s] broker {broker}: by [its|their] clock, no heartbeat arrived for a session timeout.",
 )
 FENCE_AFTER_SHUTDOWN = FENCE.worded("Controller[|s] @ fence[s] broker {broker} after its controlled shutdown.")
 UNFENCE = Rule("broker.kip-631.unfence", "KIP-631", "Controller[|s] @ unfence[s] broker {broker}.")
@@ -415,7 +417,7 @@ GIVE_UP = Rule(
 NO_ENTRY = Rule(
     "broker.kip-848.refused",
     "KIP-848, AbstractHeartbeatRequestManager.onErrorResponse",
-    "@ stop[s] consuming, because group {group} answers with {failure}.",
+    "@ stop[s] consuming, because the coordinator of group {group} responds with {failure}.",
 )
 RESET_OFFSET = Rule(
     "broker.kafka.reset_offset",

@@ -7,6 +7,7 @@ can be used again, its id cannot (KIP-516). Kafka's ids are random; here they co
 from __future__ import annotations
 
 from algorithms.machine import Microseconds, Record
+from algorithms.wording import display_form
 
 OFFSETS_TOPIC = "__consumer_offsets"
 """The internal compacted topic of committed offsets and groups."""
@@ -29,6 +30,14 @@ class TopicPartition(Record, frozen=True, order=True, cache_hash=True):
 
     def __str__(self) -> str:
         return f"{self.topic}-{self.partition}"
+
+
+def write_partition(partition: TopicPartition) -> str:
+    """Format a partition as commands accept it: `orders/0`."""
+    return f"{partition.topic}/{partition.partition}"
+
+
+display_form.register(TopicPartition, write_partition)
 
 
 class TopicConfig(Record, frozen=True):

@@ -200,7 +200,7 @@ DISCONNECTED = Rule(
 )
 """Without a connection, a client does not know whether its session lives."""
 SERVER_SILENT = DISCONNECTED.worded("that server has stopped responding")
-NO_ANSWER = DISCONNECTED.worded("that server does not answer")
+NO_ANSWER = DISCONNECTED.worded("that server does not respond")
 TOLD_TO_RECONNECT = DISCONNECTED.worded("a command told the client to reconnect")
 WRITABLE_SERVER = DISCONNECTED.worded("that server is read-only, and {other} can take writes")
 SERVER_WITHOUT_QUORUM = DISCONNECTED.worded("{server} has no quorum")

@@ -54,7 +54,7 @@ STOP_LEADING = CHECK_QUORUM.worded("@ stop[s] leading in ballot {ballot}: {reaso
 PHASE_1A = Rule(
     "paxos.2.2.1a",
     "Paxos Made Simple 2.2, 3",
-    "@ start[s] ballot {ballot} and ask[s] for promises for slot {slot} and all later slots.",
+    "@ start[s] ballot {ballot} and send[s] Prepare requests for slot {slot} and all later slots.",
 )
 """A proposer asks for promises, for all slots at once."""
 OWN_HIGHER_BALLOT = PHASE_1A.worded("[it is|they are] starting a higher ballot")

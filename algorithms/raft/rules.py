@@ -18,11 +18,11 @@ STALE_TERM = Rule(
 )
 """A request from an older term is refused."""
 STALE_CANDIDATE = STALE_TERM.worded("the current term is {term}")
-NEWER_TERM = Rule("raft.5.1.newer_term", "Raft 5.1", "{other} is in the newer term {term}")
+NEWER_TERM = Rule("raft.5.1.newer_term", "Raft 5.1", "{other} has the higher term {term}")
 """A server that hears of a newer term becomes a follower in it."""
 STEP_DOWN = NEWER_TERM.worded("@ step[s] down: {reason}.")
 GIVE_UP_CANDIDACY = NEWER_TERM.worded("@ give[s] up [its|their] candidacy: {reason}.")
-GIVE_UP_PRE_VOTE = NEWER_TERM.worded("@ stop[s] asking for pre-votes: {reason}.")
+GIVE_UP_PRE_VOTE = NEWER_TERM.worded("@ stop[s] requesting pre-votes: {reason}.")
 CAMPAIGN = Rule("raft.5.2.campaign", "Raft 5.2", "@ start[s] an election for term {term}.")
 """A server that hears no leader raises its term and asks for votes."""
 VOTE = Rule("raft.5.2.vote", "Raft 5.2, 5.4", "@ vote[s] for {candidate} in term {term}.")
@@ -30,7 +30,7 @@ VOTE = Rule("raft.5.2.vote", "Raft 5.2, 5.4", "@ vote[s] for {candidate} in term
 ONE_VOTE = Rule("raft.5.2.one_vote", "Raft 5.2", "the vote[|s] for this term [has|have] already gone to {other}")
 """A server votes once in a term."""
 REFUSE_VOTE = ONE_VOTE.worded("@ refuse[s] to vote for {candidate} in term {term}: {reason}.")
-WIN = Rule("raft.5.2.win", "Raft 5.2", "@ win[s] the election for term {term} on reaching {votes} votes.")
+WIN = Rule("raft.5.2.win", "Raft 5.2", "@ win[s] the election for term {term} with {votes} votes.")
 """A candidate with the votes of a majority leads."""
 TALLY = WIN.worded("{count} of {voter_count}")
 JOINT_TALLY = WIN.worded("{old_count} of {old_voter_count} old and {count} of {voter_count} new")
@@ -68,7 +68,7 @@ CHECK_QUORUM = Rule(
     "raft.dissertation.6.2", "dissertation 6.2", "[it|they] heard from only {votes} voters within an election timeout"
 )
 """A leader that hears no majority steps down."""
-PRE_VOTE = Rule("raft.dissertation.9.6", "dissertation 9.6", "@ time[s] out and ask[s] for pre-votes for term {term}.")
+PRE_VOTE = Rule("raft.dissertation.9.6", "dissertation 9.6", "@ time[s] out and request[s] pre-votes for term {term}.")
 """A server asks whether it would win before it raises its term."""
 ANSWER_PRE_VOTE = Rule(
     "raft.dissertation.9.6.answer",

@@ -120,7 +120,7 @@ REFUSED_FOR_NOW = REFUSED.worded("@ will wait {milliseconds:g} ms and then retry
 REFUSED_BY_OWN_TRY = REFUSED.worded(
     "@ will retry [its|their] {request}: {reason}. The cause may be @'s own earlier attempt."
 )
-ANSWERED = REFUSED.worded("{server} answered that {obstacle}")
+ANSWERED = REFUSED.worded("{server} responded that {obstacle}")
 
 TORN_RECORD = "@ discard[s] log record {index}, which was only partly written."
 """The sentence of a rule that each algorithm has under an id of its own."""

@@ -26,14 +26,14 @@ RETRY = Rule(
 RETRY_THE_SAME = RETRY.worded(
     "@ get[s] no response from {server} and [retries|retry] [its|their] {request} on the same node."
 )
-RETRY_LATER = RETRY.worded('@ will retry [its|their] {request}, because {server} answered "{answer}".')
+RETRY_LATER = RETRY.worded('@ will retry [its|their] {request}, because {server} responded "{answer}".')
 RETRY_AT_ONCE = RETRY.worded(
-    '@ [retries|retry] [its|their] {request} on {target}, because {server} answered "{answer}".'
+    '@ [retries|retry] [its|their] {request} on {target}, because {server} responded "{answer}".'
 )
 MARKED_DOWN = Rule(
     "ring.client.down",
     "Cassandra's drivers",
-    "@ mark[s] {server} as down, and will avoid it until it answers a ping.",
+    "@ mark[s] {server} as down, and will avoid it until it responds to a ping.",
 )
 """A client avoids a node that has stopped answering, and pings it until it is back."""
 MARKED_UP = MARKED_DOWN.worded("@ hear[s] from {server} again, and mark[s] it as up.")
@@ -73,7 +73,7 @@ STANDS_IN_ITSELF = STAND_IN.worded(
 HINT = Rule("ring.4.6.hint", "", "@ store[s] the write of {key} as a hint, because the owner {owner} is unresponsive.")
 """The coordinator itself keeps a write for an owner that does not answer."""
 HINT_AFTER_STAND_IN = HINT.worded(
-    "@ store[s] the write of {key} as a hint for {owner}, because the stand-in {stand_in} does not answer in time."
+    "@ store[s] the write of {key} as a hint for {owner}, because the fallback node {stand_in} has timed out."
 )
 HINTS_DELIVERED = Rule("ring.4.6.delivered", "Dynamo 4.6", "@ [has|have] delivered all [its|their] hints to {peer}.")
 """An owner has every hint that was kept for it."""
@@ -173,7 +173,7 @@ OUTBID = Rule(
 SUSPECTED = Rule(
     "ring.swim.4.2.suspected",
     "SWIM 4.2",
-    "@ suspect[s] that {peer} is down: probes get no answer in time, even when sent through other nodes.",
+    "@ suspect[s] that {peer} is down: direct and indirect probes have timed out.",
 )
 """Neither a direct nor an indirect probe of a node was answered."""
 SUSPECTED_BY_RUMOUR = SUSPECTED.worded("@ hear[s] that {peer} is suspected, and suspect[s] it too.")
@@ -183,7 +183,7 @@ DEAD = Rule(
 """A suspected node has not refuted the suspicion in time."""
 DEAD_BY_RUMOUR = DEAD.worded("@ learn[s] through gossip that {peer} has been declared dead.")
 DEAD_BY_SHUTDOWN = DEAD.worded("@ take[s] {peer} for dead, because it has announced its shutdown.")
-DEAD_SINCE_START = DEAD.worded("@ take[s] {peer} for dead: it has not answered since [its|their] own restart.")
+DEAD_SINCE_START = DEAD.worded("@ take[s] {peer} for dead: it has not responded since [its|their] own restart.")
 ALIVE = Rule("ring.swim.4.2.alive", "SWIM 4.2", "@ no longer suspect[s] {peer}.")
 """A node that was suspected or dead has answered, or refuted the suspicion."""
 ALIVE_AGAIN = ALIVE.worded("@ learn[s] that {peer} is alive again.")

@@ -12,7 +12,7 @@ NEXT_SERVER = Rule(
 )
 """A client that gets no answer asks the next server."""
 PHASE_1A = Rule(
-    "synod.2.2.1a", "Paxos Made Simple 2.2, phase 1 (a)", "@ start[s] ballot {ballot} and ask[s] for promises."
+    "synod.2.2.1a", "Paxos Made Simple 2.2, phase 1 (a)", "@ start[s] ballot {ballot} and send[s] Prepare requests."
 )
 """A proposer asks the acceptors to promise a new ballot."""
 P1A = Rule(
@@ -28,9 +28,7 @@ P2C = Rule(
     "accepted in ballot {accepted}.",
 )
 """A proposer must take the value of the highest proposal that was reported to it."""
-FREE_CHOICE = P2C.worded(
-    "@ [is|are] free to propose {value} in ballot {ballot}: no promise from {acceptors} reports an accepted value."
-)
+FREE_CHOICE = P2C.worded("@ may propose {value} in ballot {ballot}, because {acceptors} reported no accepted value.")
 CHOSEN = Rule(
     "synod.2.3.chosen",
     "Paxos Made Simple 2.3",
@@ -46,11 +44,11 @@ FIND_OUT = Rule(
 OVERTAKEN = Rule(
     "synod.2.4",
     "Paxos Made Simple 2.4",
-    "@ learn[s] that {reason}, because ballot {promised} has started. @ will wait, then try a higher one.",
+    "@ learn[s] that {reason}, because ballot {promised} has started. @ will back off and retry with a higher ballot.",
 )
 """A proposer whose ballot was overtaken tries a higher one."""
 OVERTAKEN_WITHOUT_BACKOFF = OVERTAKEN.worded(
-    "@ learn[s] that {reason}, because ballot {promised} has started. @ [tries|try] a higher one at once."
+    "@ learn[s] that {reason}, because ballot {promised} has started. @ [retries|retry] with a higher ballot."
 )
 REJECTED = OVERTAKEN.worded("{other} has rejected ballot {ballot}")
-PASSED = OVERTAKEN.worded("ballot {ballot} has been overtaken")
+PASSED = OVERTAKEN.worded("ballot {ballot} has been preempted")

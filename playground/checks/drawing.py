@@ -160,7 +160,7 @@ def _bars(proof: Proof) -> list[str]:
 def _answered(operation: Operation) -> str:
     """Which server gave the answer, if the history knows it."""
     node = dict(operation.details).get("node")
-    return f"; {node} answered" if node else ""
+    return f"; {node} responded" if node else ""
 
 
 def _known(operation: Operation) -> bool:

@@ -125,6 +125,8 @@ class Evidence(Record, frozen=True):
     """These are shown and decide nothing: for example, a thread of a library that has died."""
     saves: int = 0
     """How often a user's server has saved state, which shows that it is built for restarts."""
+    pending: int = 0
+    """The requests that had no known outcome when the counting ended."""
 
     def plus(self, other: Evidence) -> Evidence:
         faults = Counter(dict(self.faults))
@@ -143,6 +145,7 @@ class Evidence(Record, frozen=True):
             doubts=_first_of_each_kind((*self.doubts, *other.doubts)),
             remarks=_first_of_each_kind((*self.remarks, *other.remarks)),
             saves=self.saves + other.saves,
+            pending=self.pending + other.pending,
         )
 
     def without_needs(self) -> Evidence:
@@ -177,7 +180,9 @@ class Evidence(Record, frozen=True):
         return [*lines, *(remark.sentence for remark in self.remarks)]
 
     def work_lines(self) -> list[str]:
-        work = f"workload: {self.succeeded:,} of {counted(self.requests, 'request')}{self.which} succeeded"
+        work = f"workload: {self.succeeded:,} of {counted(self.requests, 'request')} succeeded{self.which}"
+        if self.pending:
+            work += f" ({self.pending:,} pending or unknown)"
         return [work] if self.requests or self.wants_work else []
 
     def seen_lines(self) -> list[str]:

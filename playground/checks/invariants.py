@@ -257,7 +257,7 @@ class ProtocolInvariants(Generic[S]):
             if effect is first_write:
                 is_written = True
             elif type(effect) is Send and (effect.at_once or not is_written) and self.is_binding(effect.message, turn):
-                self.broken(turn.node, f"answers {effect.target} before its disk has synced", "stable storage")
+                self.broken(turn.node, f"responds to {effect.target} before its disk has synced", "stable storage")
 
     # ------------------------------------------------------------ timers
 

@@ -129,19 +129,28 @@ class Finding(Record, frozen=True):
 
     @property
     def in_words(self) -> str:
-        """The finding as one line for human readers. The nodes are listed only if the sentence names none of them."""
+        """The finding as one line for human readers."""
+        text = self._sentence_with_cause()
+        location = self._location()
+        return f"{location}, {text}" if location else text
+
+    def as_failure_of(self, check: str) -> str:
+        """Format the finding as whole sentences that start with the name of the check that failed."""
+        opening = f"The check `{check}` failed {self._location()}".rstrip()
+        text = f"{opening}: {self.sentence.removesuffix('.')}."
+        if self.cause:
+            text += f" Cause: {self.cause.removesuffix('.')}."
+        return text
+
+    def _location(self) -> str:
+        """Format the time and the place. The nodes are listed only if the sentence names none of them."""
         location = []
         if self.at is not None:
             location.append(f"at {_format_time(self.at)}")
         names_a_node = any(node in self.sentence for node in self.nodes)
         if self.nodes and not names_a_node:
             location.append(f"on {join_with_and(self.nodes)}")
-
-        text = self._sentence_with_cause()
-        if not location:
-            return text
-        opening = " ".join(location)
-        return f"{opening}, {text}"
+        return " ".join(location)
 
 
 class CheckResult(Record, frozen=True):
@@ -301,17 +310,17 @@ def _describe_impossible_read(counterexample: Counterexample, server: object) ->
     actual = "found no value" if read.result is None else f"got the value {abbreviate(read.result)}"
 
     if counterexample.possible:
-        expected = f"the value must have been {format_alternatives(counterexample.possible)}"
+        expected = f"a linearizable read would have returned {format_alternatives(counterexample.possible)}"
     else:
-        expected = "no value was possible"
-    return f"{read.client} read the key {key}{source} and {actual}, but {expected} at that time"
+        expected = "no result would have been linearizable"
+    return f"{read.client} read the key {key}{source} and {actual}, but {expected}"
 
 
 def _describe_impossible_update(counterexample: Counterexample, server: object) -> str:
     """Describe why the counterexample's last operation, which is not a read, cannot have had its result."""
     update = counterexample.last
     key = abbreviate(counterexample.key)
-    responder = f" (answered by {server})" if server else ""
+    responder = f" (response from {server})" if server else ""
 
     if counterexample.spoils_others:
         reason = "whenever it took effect, another of these operations could not have had its result"

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from algorithms.wording import display_form
 from algorithms.wording import join_with_and as join_with_and
 from playground.io.escaping import brief
 
@@ -39,7 +40,7 @@ def format_value(value: object) -> str:
         case Mapping():
             return "{" + ", ".join(f"{format_value(key)}: {format_value(item)}" for key, item in value.items()) + "}"
     if type(value).__str__ is not object.__str__:
-        return str(value)
+        return str(display_form(value))
     if isinstance(value, set | frozenset):
         return f"[{', '.join(sorted(map(format_value, value)))}]"
     if isinstance(value, tuple | list) and not hasattr(value, "_fields"):
@@ -60,6 +61,33 @@ def json_text(value: object) -> str | None:
 def field_words(record: object) -> str:
     """`term 3, leader "n1"`."""
     return ", ".join(f"{spaced(name)} {format_value(value)}" for name, value in stated_fields(record).items())
+
+
+def outline(record: object, most: int) -> str:
+    """Format a record's fields in at most `most` characters. To fit, the longest nested records lose fields first."""
+    fields = stated_fields(record)
+    texts = {name: format_value(value) for name, value in fields.items()}
+    nested = [name for name, value in fields.items() if isinstance(value, msgspec.Struct) and fields_of(value)]
+
+    def joined() -> str:
+        return ", ".join(f"{spaced(name)} {text}" for name, text in texts.items())
+
+    for name in sorted(nested, key=lambda name: -len(texts[name])):
+        if (excess := len(joined()) - most) <= 0:
+            break
+        texts[name] = _shortened_record(fields[name], len(texts[name]) - excess)
+    return brief(joined(), most)
+
+
+def _shortened_record(record: object, most: int) -> str:
+    """Format a record with as many of its first fields as fit, as in `Created (path "/a", ...)`."""
+    kind = type(record).__name__
+    fields = [f"{spaced(name)} {format_value(value)}" for name, value in stated_fields(record).items()]
+    for count in reversed(range(1, len(fields))):
+        text = f"{kind} ({', '.join(fields[:count])}, ...)"
+        if len(text) <= most:
+            return text
+    return kind
 
 
 def spaced(name: str) -> str:

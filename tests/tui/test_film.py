@@ -82,7 +82,7 @@ async def test_space_and_back_move_the_mark_and_the_film_ends_on_the_facts(conte
         assert "receives write 101" in marked(first)
         assert "<b>stored</b>" in first
         ending = (await after("space", "space", "space")).partition("what is wrong")[2]
-        assert ("write 101" in ending, "no value" in ending, "been 101" in ending) == (True, True, True)
+        assert ("write 101" in ending, "no value" in ending, "returned 101" in ending) == (True, True, True)
 
 
 def test_lost_late_and_copied_messages_are_named_at_every_size(content):
@@ -141,4 +141,4 @@ def test_the_page_steps_like_the_screen_and_keeps_text_as_text(content, tmp_path
         assert "<b>stored</b>" in browser.texts("[aria-current]")[0]
         assert ": 101}" in "".join(browser.value(rows))
         browser.press("End")
-        assert "must have been 101" in browser.texts("[aria-current]")[0]
+        assert "would have returned 101" in browser.texts("[aria-current]")[0]

@@ -125,7 +125,7 @@ async def test_a_broken_invariant_opens_by_itself_once() -> None:
         main.paint()
         await pilot.pause()
         assert isinstance(pilot.app.screen, Causes)
-        assert pilot.app.screen.answer.heading.startswith("leader-completeness")
+        assert pilot.app.screen.answer.heading.startswith("The check `leader-completeness`")
         await pilot.press("escape", "full_stop")
         assert pilot.app.screen is main
 
@@ -140,7 +140,7 @@ async def test_a_failure_opens_at_its_fatal_moment_with_the_reasons() -> None:
             await pilot.pause()
             if isinstance(pilot.app.screen, Causes):
                 break
-        assert pilot.app.screen.answer.heading.startswith("linearizable")
+        assert pilot.app.screen.answer.heading.startswith("The check `linearizable`")
         assert main.run.now == check.violations[0].at
 
 

@@ -62,7 +62,7 @@ def steps_on_screen(sitting, page):
     ("follow", "run", "told"),
     [
         ("follow", KILL, "RequestVote"),
-        ("follow", "put x 5\nwait 200ms", "gets its answer"),
+        ("follow", "put x 5\nwait 200ms", "gets its response"),
         ("follow raft", f"put x 5\n{KILL}\nrestart old\nwait 500ms", "RequestVote"),
     ],
     ids=("reaction", "request", "whole run"),

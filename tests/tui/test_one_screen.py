@@ -194,7 +194,7 @@ async def test_the_overview_opens_with_the_strips_and_scrolls_to_the_bars_on_a_s
         await let_pass(app, pilot, 1_000_000)
         await press(pilot, "o")
         charts = app.main.view.parts[layout.CHARTS]
-        assert 0 < charts.plain.index("faults") < charts.plain.index("still down")
+        assert 0 < charts.plain.index("faults") < charts.plain.index("still unavailable")
         assert "ring replicas" not in charts.plain
         await press(pilot, "end")
         assert "ring replicas" in charts.plain

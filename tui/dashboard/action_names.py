@@ -53,7 +53,11 @@ def _of_zone(line: Line, servers: Collection[str], zones: Mapping[str, Collectio
         if not line.faults or not 1 < len(inside) < len(servers):
             continue
         if _cuts_off(line.faults, inside, {*servers}):
-            return [f"cut zone {zone} ({listed(list(members))}) off", f"cut zone {zone} off"]
+            return [
+                f"partitioned zone {zone} ({listed(list(members))})",
+                f"partitioned zone {zone}",
+                f"cut zone {zone} off",
+            ]
         if {*line.nodes} == inside and hasattr(line.faults[0], "node"):
             on_zone = replace(line.faults[0], node=f"zone {zone}")
             return [_phrase(action_line(line.at, [on_zone], list(servers)))]
@@ -111,7 +115,8 @@ def _isolated(cuts: Sequence[LinkFault], servers: Collection[str]) -> list[str]:
 
 
 def _cut_off(names: Sequence[str]) -> Iterator[str]:
-    yield f"cut {listed(names)} off"
+    yield f"partitioned {listed(names)}"
+    yield f"partitioned {', '.join(names)}"
     yield f"cut {', '.join(names)} off"
     if len(names) > 1:
         yield f"cut {len(names)} nodes off"

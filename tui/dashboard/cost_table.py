@@ -23,7 +23,7 @@ from tui.drawing.wrapping import first_fit, lengthened, packed
 if TYPE_CHECKING:
     from playground.runs.reports.cost_cells import Fact
 
-ACTIONS = (17, 48)
+ACTIONS = (17, 52)
 """The least and the most columns for the actions."""
 WITH_TIMES = 24
 """From so many columns on, an action has its time before it."""

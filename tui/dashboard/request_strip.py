@@ -165,7 +165,8 @@ def _downtime(history: RequestHistory) -> tuple[str, ...]:
     if not history.outages:
         return ()
     length = sum(until - since for since, until in history.outages)
-    return f"was down for {lasting(length)}", f"down {lasting(length)}", f"down {length / SECOND:.1f} s", "had outage"
+    time = lasting(length)
+    return f"was unavailable for {time}", f"{time} outage", f"down {length / SECOND:.1f} s", "had outage"
 
 
 def _qualities(picture: Picture, service: str, count: int, span: int) -> list[Quality]:

@@ -1,4 +1,4 @@
-"""Gives a thing one name on the screen: that in its picture. Commands write `orders/2` for p2, and notes `orders-2`."""
+"""Gives a thing one name on the screen: that in its picture. Commands and sentences write `orders/2` for p2."""
 
 from __future__ import annotations
 

@@ -327,7 +327,7 @@ def _unserved(effect: Effect) -> int:
 
 
 def _down(effect: Effect) -> str:
-    """Name everything that was down, as in `down` or `4 of 6 partitions down`."""
+    """Name all that an outage affected, as in `unavailable` or `4 of 6 partitions unavailable`."""
     periods = [outage.period for outage in effect.outages]
     shard_count = max(period.shard_count for period in periods)
     shards = {interval.shard for outage in effect.outages for interval in outage.intervals}

@@ -32,7 +32,7 @@ from algorithms.broker.commands import (
     Transact,
 )
 from algorithms.broker.errors import Error
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import write_partition
 from algorithms.hindsight import Hindsight
 from algorithms.machine import Answer, Failed, Invoke, Record, Unknown
 
@@ -106,7 +106,7 @@ def words(command: Record) -> str:
         case Consume(topics, group):
             return f"consume {' '.join(topics)}" + (f" --group {group}" if group else "")
         case ReadPartition(partition, offset):
-            return f"consume {place(partition)}" + (f" --offset {offset}" if offset >= 0 else "")
+            return f"consume {write_partition(partition)}" + (f" --offset {offset}" if offset >= 0 else "")
         case Transact(records, _, abort):
             return f"{'aborted ' if abort else ''}transaction of {len(records)} records"
         case Poll(group) | CommitOffsets(group):
@@ -125,23 +125,18 @@ def _administration(command: Record) -> str:
         case AlterTopic(topic):
             return f"topic alter {topic}"
         case Reassign(partition, replicas):
-            return f"reassign {place(partition)} {' '.join(replicas) or 'cancel'}"
+            return f"reassign {write_partition(partition)} {' '.join(replicas) or 'cancel'}"
         case ElectLeader(partition, unclean):
-            return f"elect {place(partition)}{' --unclean' if unclean else ''}"
+            return f"elect {write_partition(partition)}{' --unclean' if unclean else ''}"
         case ShutDown(broker):
             return f"stop {broker}"
         case AbortHangingTransaction(partition):
-            return f"abort of what hangs in {place(partition)}"
+            return f"abort of what hangs in {write_partition(partition)}"
         case Seek(partition, offset) | DeleteRecords(partition, offset):
-            return f"{'seek' if isinstance(command, Seek) else 'delete records'} {place(partition)} {offset}"
+            return f"{'seek' if isinstance(command, Seek) else 'delete records'} {write_partition(partition)} {offset}"
         case StoreOffset(partition, offset):
-            return f"store offset {place(partition)} {offset}"
+            return f"store offset {write_partition(partition)} {offset}"
         case PollAlone():
             return "poll without transactions"
         case _:
             return PLAIN.get(type(command), type(command).__name__)
-
-
-def place(partition: TopicPartition) -> str:
-    """`orders/0`."""
-    return f"{partition.topic}/{partition.partition}"

@@ -69,6 +69,7 @@ TEXTS = {
     rules.DECIDED_OFFSETS: "group {group} commits the offsets of producer {producer_id}, epoch {epoch}",
     rules.ABORTED_OFFSETS: "group {group} drops the offsets of producer {producer_id}, epoch {epoch}",
     rules.REBALANCE: "group {group} rebalances: {reason}",
+    rules.NO_ENTRY: "stops consuming, because group {group} answers with {failure}",
     rules.MEMBER_JOINS: "{client} joins",
     rules.MEMBER_LEAVES: "{client} leaves",
     rules.MEMBER_EXPIRED: "the session of {client} has expired",

@@ -163,7 +163,7 @@ def blamed(
     ]
     case = Case(recording, running.scenario.expect.settle, check.name, plant)
     play = partial(spread, fails, jobs=jobs)
-    yield f"{check.name}: {finding.in_words}"
+    yield finding.as_failure_of(check.name)
     for other_faults, title in enumerate(FUTURES):
         yield f"\nFailure rate when the run continues with {title}:"
         yield "     from (s)   event    failed  95% interval"
@@ -219,16 +219,14 @@ def _indented(lines: Iterable[str]) -> Iterator[str]:
 def _conclusion(found: list[FailureRate], points: list[Point]) -> Iterator[str]:
     rise = jump(found)
     if rise is None:
-        is_likely = found[0].share >= 0.5
-        yield (
-            "The failure rate is at least 50% from the start of the run."
-            if is_likely
-            else "The failure is too rare to locate with this number of reruns; increase --futures."
-        )
+        if found[0].share >= 0.5:
+            yield f"No single event is decisive: {found[0].share:.0%} of the reruns from the start already fail."
+        else:
+            yield "The failure is too rare to locate with this number of reruns; increase --futures."
         return
     before, after = rise
     if not any(estimate.failed for estimate in found[:-1]):
-        yield "No rerun from an earlier point failed, so the failure is too rare to measure before the last events."
+        yield "No rerun from an earlier point failed, so the decisive event may be earlier than those below."
     events = counted(after.turns - before.turns, "event")
     yield f"The failure rate jumps from {before.share:.0%} to {after.share:.0%} within {events}:"
     within = points[before.turns : after.turns]

@@ -158,9 +158,10 @@ def _shrink_script(run: Recording | Scenario, end: float, output: Output | None)
 
         lines = fewest_lines(run, failing, must_stop)
         if removed := len(run.lines) - len(lines):
-            tell(f"Removed {removed} of {counted(len(run.lines), 'step')}. The step from line {failing} still fails.")
+            steps = counted(len(run.lines), "step")
+            tell(f"Removed {removed} of {steps}. The step on line {failing} of the original script still fails.")
         elif must_stop():
-            tell(f"Stopped before any step was removed. The step in line {failing} fails.")
+            tell(f"Stopped before any step was removed. The step on line {failing} fails.")
         else:
             tell(f"No steps were removed, because each is needed to reproduce the failure on line {failing}.")
         text = header + "".join(f"{write_step(line.step)}\n" for line in lines)

@@ -170,9 +170,11 @@ class HarmTable:
             yield f'"{UNCLEAR}": too few requests were affected to rule out chance.'
         if any(harm.figure == OUTAGE for harm in self._harms):
             yield "Outages include periods in which only part of the service was unavailable."
+        if not self._harms:
+            return
         yield "Only one seed was run, so the differences may be noise."
         if self._groups[1:]:
-            yield "Each rerun injects the remaining faults at the same nodes and times, even if the leader differs."
+            yield "In each rerun, the other faults keep their times and nodes, even if another node is then the leader."
 
 
 def _label(harm: Harm, is_first: bool) -> str:

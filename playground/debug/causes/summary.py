@@ -144,7 +144,7 @@ def trigger_words(point: Point) -> str:
         kind = f"{point.received.kind}{point.received.contents}" if point.received else type(event.message).__name__
         return f"{node} receives {kind} from {event.source}"
     if isinstance(event, TimerFired):
-        return f'{node}\'s timer "{event.name}" expires'
+        return f'{node}\'s "{event.name}" timer expires'
     if isinstance(event, Asked):
         return caption(parse(point.command)).removesuffix(".") if point.command else f"{node} {point.trigger}"
     return f"{node} starts"

@@ -285,7 +285,7 @@ def of_violation(graph: Graph, check: CheckResult) -> Explanation:
         reasons = _move_faults_to_end([*reasons, *omissions])
 
     all_reasons = _surround_with_other_faults(graph, reasons, at, is_lasting=finding.lasting)
-    return Explanation(graph, f"{check.name}: {finding.in_words}", all_reasons)
+    return Explanation(graph, finding.as_failure_of(check.name), all_reasons)
 
 
 def _surround_with_other_faults(graph: Graph, reasons: list[Reason], at: int, is_lasting: bool) -> list[Reason]:

@@ -22,6 +22,7 @@ from playground.debug.reports.comparison_rows import (
 )
 from playground.debug.travel.balance_readings import BUSIEST, OF_THE_SPREAD
 from playground.debug.travel.differences import NETWORK, OUTAGE, Column, Row, differences, with_common_windows
+from playground.debug.travel.fault_readings import AVAILABILITY
 from playground.debug.travel.fault_rows import FaultRows, rows_by_fault, telling_rows
 from playground.debug.travel.group_rows import LAG, UNREAD_NOTE, group_rows
 from playground.debug.travel.topic_rows import topic_rows
@@ -95,6 +96,11 @@ class ComparisonTable:
         first_runs = [run for column in self.columns for run in column.runs[:1]]
         names = {run.products.get(service, service) for run in first_runs if service in run.services}
         return names.pop() if len(names) == 1 else service
+
+    def _subject(self, row: Row, heading: str) -> str:
+        """Name a row's service in one configuration, as in `etcd (nodes=3)`. A single configuration has no heading."""
+        name = self.name_of(row.service)
+        return f"{name} ({heading})" if heading else name
 
     def cells(self, row: Row) -> list[str]:
         """With one seed any difference may be chance, which a sentence says once."""
@@ -176,7 +182,7 @@ class ComparisonTable:
         if self._omitted_faults:
             yield f"Use -v to see {counted(self._omitted_faults, 'more fault')} with less impact."
         if len(self.seeds) > 1 and any(cell.may_be_chance for row in self.shown_rows() for cell in row.cells):
-            yield f"{CHANCE} means the difference from an earlier column may be noise; try more --seeds."
+            yield f"{CHANCE} marks a difference that may be noise. Use more --seeds to confirm it."
         yield from map(visible, self.full_copies())
         yield from self.same_in_all()
         services = (own for column in self.columns for run in column.runs for own in run.services.values())
@@ -230,6 +236,8 @@ class ComparisonTable:
             label = row.label
             if row.is_zero and row.figure in NONE:
                 label, value = "", NONE[row.figure]
+            elif row.figure == AVAILABILITY:
+                label, value = "", f"{value} of {label}"
             services.setdefault((row.figure, label, value), []).append(self.name_of(row.service))
         having = Counter(row.figure for row in self.all_rows)
         parts: dict[tuple[str, str], str] = {}
@@ -240,6 +248,8 @@ class ComparisonTable:
             else:
                 parts[figure, label] = f"{label} {value}{where}".lstrip()
         opening = "In every run" if self.has_one_design else "In all configurations"
+        if len(self.columns) == 2 and all(len(column.runs) == 1 for column in self.columns):
+            opening = "In both runs"
         return [f"{opening}: {'; '.join(parts.values())}."] if parts else []
 
     def _median_runs(self, row: Row) -> list[tuple[str, ServiceFigures]]:
@@ -270,18 +280,18 @@ class ComparisonTable:
             lasting = [run for run in self._median_runs(row) if run[1].is_lower_bound(OVERLOAD)]
             if lasting:
                 heading, figures = min(lasting, key=lambda run: run[1].availability or 0)
-                yield _under(heading, f"{self.name_of(row.service)}: {lasting_overload(figures)}")
+                yield f"{self._subject(row, heading)}: {lasting_overload(figures)}"
 
     def full_copies(self) -> Iterator[str]:
         """Why a small ring is even whatever its tokens are: under all designs, or beside a row on its balance."""
         with_balance = {row.service for row in self.rows if row.figure in (BUSIEST, *OF_THE_SPREAD)}
         for row in (row for row in self.all_rows if row.figure == "imbalance"):
             full = [heading for heading, own in self._median_runs(row) if has_full_copies(own)]
-            sentence = f"{self.name_of(row.service)}: each node holds every key (no more nodes than replicas)."
+            fact = "each node holds every key (no more nodes than replicas)."
             if len(full) == len(self.columns) > 1:
-                yield sentence
+                yield f"{self.name_of(row.service)}: {fact}"
             elif full and row.service in with_balance:
-                yield _under(join_with_and(full), sentence)
+                yield f"{self._subject(row, join_with_and(full))}: {fact}"
 
     def _tokens(self, with_advice: bool) -> Iterator[str]:
         """Where a ring's tokens have come from, if the table has its balance."""
@@ -305,10 +315,11 @@ class ComparisonTable:
                     runs.append((column.heading, run.services[row.service], run.outages_of(row.service)))
             if runs and not of_all:
                 runs = [max(runs, key=lambda run: run[1].longest_outage or 0)]
-            headings = {}
-            for heading, figures, outages in reversed(runs):
-                headings[next(sentences_of(self.name_of(row.service), figures, outages), "")] = heading
-            yield from (_under(heading, sentence) for sentence, heading in reversed(headings.items()) if sentence)
+            distinct: dict[str, str] = {}  # Configurations with the same outage get one sentence.
+            for heading, figures, outages in runs:
+                if unattributed := next(sentences_of(row.service, figures, outages), ""):
+                    distinct.setdefault(unattributed, next(sentences_of(self._subject(row, heading), figures, outages)))
+            yield from distinct.values()
 
     def _causes_of_lag(self) -> Iterator[str]:
         """Why records lay unread, in the median run of the worst design, if the table has that row."""
@@ -316,14 +327,14 @@ class ComparisonTable:
         for row in (row for row in self.all_rows if row.figure == LAG and row.service in explained):
             heading, figures = max(self._median_runs(row), key=lambda run: run[1].unread_for or 0)
             if (unread := figures.unread) and unread.cause and not figures.outage:
-                yield _under(heading, f"{self.name_of(row.service)}: consumers lag while {unread.cause}.")
+                yield f"{self._subject(row, heading)}: consumers lag while {unread.cause}."
 
     def _unasked(self) -> Iterator[str]:
         """What stayed down or was held back, in the median run of the worst design, if the table has that row."""
         for row in (row for row in self.rows if row.figure in ("stayed_down_for", "held_back_for")):
             heading, figures = max(self._median_runs(row), key=lambda run: getattr(run[1], row.figure) or 0)
             words = of_held_back if row.figure == "held_back_for" else of_stayed_down
-            yield from (_under(heading, sentence) for sentence in words(self.name_of(row.service), figures))
+            yield from words(self._subject(row, heading), figures)
 
     def _misread(self) -> Iterator[str]:
         """Why a group never got records, or got them twice, in the run in which they were most."""
@@ -331,8 +342,7 @@ class ComparisonTable:
             runs = ((column.heading, run.services) for column in self.columns for run in column.runs)
             own = [(heading, services[row.service]) for heading, services in runs if row.service in services]
             heading, figures = max(own, key=lambda run: getattr(run[1], row.figure) or 0)
-            sentences = of_misread(self.name_of(row.service), figures, row.figure)
-            yield from (_under(heading, sentence) for sentence in sentences)
+            yield from of_misread(self._subject(row, heading), figures, row.figure)
 
     def _weaknesses(self) -> Iterator[str]:
         """Why a check may fail under a design that passes."""
@@ -341,7 +351,8 @@ class ComparisonTable:
             excused = finding.checks if finding.is_accepted else ()
             checks.setdefault((finding.service, finding.explanation), {}).update(dict.fromkeys(excused))
         for (service, explanation), excused_checks in checks.items():
-            allowed = f", so {join_with_and(list(excused_checks))} may fail" if excused_checks else ""
+            names = join_with_and([f"`{check}`" for check in excused_checks])
+            allowed = f", so {names} may fail" if excused_checks else ""
             yield f"expected ({self.name_of(service)}): {explanation}{allowed}."
 
     def assumptions(self) -> list[StepWarning]:
@@ -368,7 +379,8 @@ class ComparisonTable:
         """For each design that has not passed: what its first such run found, and the command that repeats it."""
         for column in self.columns:
             if run := next((run for run in column.runs if run.outcome != "pass"), None):
-                sentence = _under(column.heading, f"seed {run.seed}: {'; '.join(run.complaints)}")
+                which = f"{column.heading}, seed {run.seed}" if column.heading else f"seed {run.seed}"
+                sentence = f"{which}: {'; '.join(run.complaints)}"
                 yield f"{MARKS[run.outcome][0]} {visible(sentence)}", run.repeat
 
     def worst_runs(self) -> dict[str, list[str]]:
@@ -399,11 +411,6 @@ def _range_of_medians(row: Row) -> str:
     """Format the lowest and the highest median of a latency, such as `8-9 ms`."""
     medians = [cell.median_value for cell in row.cells]
     return time_range(int(min(medians)), int(max(medians)))
-
-
-def _under(heading: str, sentence: str) -> str:
-    """A sentence about one design. A single design has no heading."""
-    return f"{heading}, {sentence}" if heading else sentence
 
 
 def _outcome(column: Column) -> Outcome:

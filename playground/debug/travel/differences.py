@@ -382,7 +382,7 @@ def _readings(
 
 def _still_down(outages: RecordedOutages, noun: str) -> MetricValue:
     """The shards that were down at the last step."""
-    label = f"{noun}s left down"
+    label = f"{noun}s left unavailable"
     periods = [period for period in outages if period.lasts and not period.client]
     if not periods:
         return MetricValue(0, "none", label)

@@ -30,7 +30,7 @@ The sum of the unread times is first, because it reflects both how many partitio
 KEPT_AT_ZERO = (UNREAD_TOTAL, LAG, "peak_lag", "duplicates", "rebalances")
 REPLACED = (LAG, "peak_lag", READ_TWICE, "rebalances", "partitions_stopped")
 """The metrics of a whole service that the rows of its groups repeat."""
-UNREAD_NOTE = 'A partition is unread while no consumer is reading it; "all partitions" adds up their times.'
+UNREAD_NOTE = 'A partition is unread while no consumer is reading it; "all partitions" is the sum of those times.'
 
 
 def group_rows(columns: Sequence[Column]) -> list[Row]:

@@ -35,9 +35,9 @@ def extent_of(outage: Outage, noun: str) -> str:
 
 
 def what_is_down(outage: Outage, noun: str) -> str:
-    """`4 of 6 partitions down`, `writes down`, or just `down`."""
+    """Name what an outage affects: `4 of 6 partitions unavailable`, `writes unavailable`, or just `unavailable`."""
     what = extent_of(outage, noun) if _share(outage, noun) else outage.only
-    return f"{what} down" if what else "down"
+    return f"{what} unavailable" if what else "unavailable"
 
 
 def _share(outage: Outage, noun: str) -> str:
@@ -52,12 +52,19 @@ def _requests_to(only: str, shards: str) -> str:
 
 
 def of_period(
-    period: Period, noun: str, window: range | None = None, known: Sequence[Cause] = (), above: Cause | None = None
+    period: Period,
+    noun: str,
+    window: range | None = None,
+    known: Sequence[Cause] = (),
+    above: Cause | None = None,
+    *,
+    has_label: bool = False,
 ) -> str:
     """The period as a sentence that begins in lower case.
 
     In the `window` of a step, a beginning with that step goes without saying, and so do the causes that are `known`.
-    `above` is the only cause of the sentence before.
+    `above` is the only cause of the sentence before. If the sentence `has_label`, such as `raft:`, its cause starts a
+    new sentence instead of following a second colon.
     """
     if period.pauses:
         return _of_series(period, noun)
@@ -70,13 +77,13 @@ def of_period(
         remark = f", and are slow on {period.slow_shards:,} more"
     window = window or range(period.since, period.until)
     time = range(window.start if period.is_earlier else period.since, min(window.stop, period.until))
-    return f"{what}{_time(period, with_start)}{remark}{_why(period, time, known, above)}"
+    return f"{what}{_time(period, with_start)}{remark}{_why(period, time, known, above, has_label)}"
 
 
 def of_divided_period(period: Period, parts: Sequence[Period], noun: str) -> str:
-    """Format a period like `of_period`. If its `parts` were down for different reasons, give the main one of each."""
+    """Format a period to follow a label. If its `parts` were down for different reasons, give the main one of each."""
     if len(parts) < 2:
-        return of_period(period, noun)
+        return of_period(period, noun, has_label=True)
     remark = "" if period.is_asked else " (no traffic at the time)"
     text = f"{_subject(period, noun)}{_time(period, with_start=True)}{remark}"
     for part in parts:
@@ -185,7 +192,7 @@ def cause_ending(cause: str, interval: str, *, is_next: bool = False) -> str:
     return f": {visible(cause)}"
 
 
-def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | None) -> str:
+def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | None, has_label: bool) -> str:
     """The end of the sentence: each cause with its own time, unless one has held nearly throughout."""
     phases = told_phases(period, known)
     if not phases:
@@ -201,6 +208,8 @@ def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | Non
         interval = " ".join(when)
         if above is not None and not text and phase.cause.is_like(above):
             text = f". {interval.capitalize()}, the cause is the same as above" if interval else SAME_CAUSE
+        elif has_label and not interval and not text:
+            text = f". Cause: {visible(in_words(phase.cause))}"
         else:
             text += cause_ending(in_words(phase.cause), interval, is_next=bool(text))
         reached = phase.until

@@ -104,15 +104,16 @@ def evidence_of(
     healed_at = run.recording_before_settling.until
     if real:
         operations = [operation for operation in operations if operation.client in real]
-        which = " of real clients"
+        which = " for real clients"
     elif any((operation.invoked_at or 0) + FAIR_TIME <= healed_at for operation in operations):
         operations = [operation for operation in operations if (operation.invoked_at or 0) <= healed_at]
-        which = " (before the recovery phase)"
+        which = " before the recovery phase"
         end = healed_at
     requests = len(operations)
     succeeded = sum(
         operation.outcome in ("ok", "refused") and (operation.ended_at or 0) <= end for operation in operations
     )
+    pending = sum(operation.ended_at is None or operation.ended_at > end for operation in operations)
     if not requests:  # A history has only the requests that its checks can use.
         clients = list(result.clients) or programs.clients()
         requests = sum(client.requests for client in clients)
@@ -120,7 +121,9 @@ def evidence_of(
     has_adapter = any(run.session.system(service.name).adapter for service in spec.services)
     wants_work = has_adapter if real else bool(busy_clients(spec))
     wants_faults = wants_faults or run.scenario.chaos is not None
-    evidence = Evidence(tuple(counts.items()), requests, succeeded, wants_faults, wants_work, which, runs=1)
+    evidence = Evidence(
+        tuple(counts.items()), requests, succeeded, wants_faults, wants_work, which, runs=1, pending=pending
+    )
     for gateway in programs.gateways():
         evidence = evidence.plus(Evidence(remarks=tuple(gateway.remarks())))
     for check in result.checks:

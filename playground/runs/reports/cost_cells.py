@@ -208,22 +208,22 @@ def _ongoing_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
     time = at_least(max(period.longest for period in ongoing))
     still_down = f"{subject.number}still down"
     down_now = f"{subject.number}down now"  # By itself, "still" would suggest that it was down before the action.
-    wordings: tuple[str, ...] = (f"{subject.names[0]}down for {time} so far",)
-    wordings += tuple(f"{name}down now, {time}" for name in subject.names)
+    wordings: tuple[str, ...] = tuple(f"{name}unavailable for {time} so far" for name in subject.names)
+    wordings += (f"{subject.number}unavailable now, {time}",)
     terse: tuple[str, ...] = (f"{down_now}, {time}", down_now)
 
     times = _times_of(periods)
     if everything.total > subject.total:
         shards = everything.names[-1]
         wordings = (
-            f"{shards}went down, {still_down}, {time}",
-            f"{shards}down, {still_down}, {time}",
-            f"{shards}down, {still_down}",
+            f"{shards}affected, {subject.number}still unavailable, {time}",
+            f"{everything.number}affected, {subject.number}still unavailable, {time}",
+            f"{everything.number}affected, {subject.number}still unavailable",
         )
         terse = (f"{everything.number}down, {still_down}", f"{everything.number}down, now {subject.total}")
     elif len(times) > len(_times_of(ongoing)):
         outages = f"{counted(len(times), 'outage')}, {at_least(sum(map(len, times)))}"
-        wordings = (f"{outages} total, {subject.names[0]}still down", f"{outages}, {still_down}")
+        wordings = (f"{outages} total, {subject.names[0]}still unavailable", f"{outages}, ongoing")
         terse = (f"{counted(len(times), 'outage')}, {still_down}", still_down)
     return Fact(Weight.STILL_DOWN, wordings, is_open=True, terse=terse)
 
@@ -236,12 +236,12 @@ def _ended_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
         outages = f"{counted(len(times), 'outage')}, {lasting(sum(map(len, times)))}"
         wordings: tuple[str, ...] = (f"{outages} total", outages)
         if subject.total:
-            wordings = (f"{subject.names[-1]}went down in {outages} total", f"{subject.names[-1]}in {outages}")
+            wordings = (f"{subject.names[-1]}affected by {outages} total", f"{subject.names[-1]}in {outages}")
         return Fact(Weight.OUTAGE, wordings, is_open=is_open, terse=(outages,))
 
     time = downtime_text(periods)
-    wordings = (f"{subject.names[0]}{subject.was} down for {time}",)
-    wordings += tuple(f"{name}{subject.was} down {time}" for name in subject.names)
+    wordings = tuple(f"{name}{subject.was} unavailable for {time}" for name in subject.names)
+    wordings += (f"{subject.number}{subject.was} unavailable for {time}", f"{subject.number}unavailable {time}")
     terse = (f"{subject.number}{subject.was} down {time}", f"{subject.number}down {time}")
     return Fact(Weight.OUTAGE, wordings, is_open=is_open, terse=terse)
 

@@ -318,7 +318,7 @@ def _down(services: Sequence[ServiceFigures]) -> Iterator[str]:
     subjects.sort(key=lambda subject: subject[1])  # In "reads from A, B and C", B and C would be misread.
     if subjects:
         is_plural = len(subjects) > 1 or subjects[0][1]
-        yield f"{join_with_and([words for words, _ in subjects])} {'are' if is_plural else 'is'} still down"
+        yield f"{join_with_and([words for words, _ in subjects])} {'are' if is_plural else 'is'} still unavailable"
 
 
 def _what_is_down(figures: ServiceFigures) -> Iterator[tuple[str, bool]]:

@@ -143,7 +143,7 @@ class ServiceImpact:
         if further:
             longest = max(it.length for outage in alongside for it in outage.intervals if it.shard in further)
             more = counted(len(further), f"more {self._figures.shard_noun}")
-            clause += f"; {more} {'was' if len(further) == 1 else 'were'} down for up to {lasting(longest)}"
+            clause += f"; {more} {'was' if len(further) == 1 else 'were'} unavailable for up to {lasting(longest)}"
         times = joined(range(outage.period.since, outage.period.until) for outage in self._of_service)
         total = sum(map(len, times))
         has_unnamed = len(others) > (len(alongside) if further else 0)
@@ -277,7 +277,7 @@ def _rates_by_client(failed: Sequence[Request], sent: Sequence[Request]) -> str:
 def _time_of(period: Period, verb: str) -> str:
     since = instant(period.since)
     if period.lasts:
-        return f"from {since}, and {verb} still down at the end"
+        return f"from {since}, and {verb} still unavailable at the end"
     if period.is_open:
         return f"for at least {at_least(period.shortest)}, starting at {since}"
     if in_tenths(period.shortest) == in_tenths(period.longest):

@@ -30,7 +30,7 @@ STYLES = {
     Quality.OUTAGE: "bold red",
     Quality.NOT_ASKED: "dim",
 }
-GROUP_MEANINGS = {Quality.PARTLY_DOWN: "some partitions unread or down", Quality.OUTAGE: "all of them"}
+GROUP_MEANINGS = {Quality.PARTLY_DOWN: "some partitions unread or unavailable", Quality.OUTAGE: "all of them"}
 """The signs that mean something else in the strip of a consumer group."""
 LONG_LABEL = 48
 SHORT_LABEL = 12

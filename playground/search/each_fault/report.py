@@ -240,8 +240,8 @@ class FaultReport:
             worst = survey.worst
             fault = faults_in_words([worst.fault], survey.tried)
             outages = worst.run.outages_of(worst.service)
-            for sentence in islice(of_requests(survey.name_of(worst.service), worst.figures, outages), 1):
-                yield f"Worst case ({fault}) for {sentence}"
+            subject = f"Worst case for {survey.name_of(worst.service)} ({fault})"
+            yield from islice(of_requests(subject, worst.figures, outages), 1)
             if worst.strands_consumers and (unread := worst.figures.unread):
                 yield of_unread(survey.name_of(worst.service), unread, worst.figures)
 

@@ -10,7 +10,7 @@ from typing import Any
 from algorithms.machine import Note, Received, Record, TimerFired, counted
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
-from playground.io.wording import field_words
+from playground.io.wording import outline
 from playground.runs.narration.captions.commands import sentence
 from playground.search.model_checking.model import Model
 from playground.search.model_checking.search import Search, SearchProgress
@@ -23,6 +23,8 @@ from playground.status.words import lasting
 
 UNDECIDED = 3
 """The exit code if the search ended at its limit."""
+LONGEST_FIELDS = 150
+"""The most characters of a message's fields in a step of a counterexample."""
 
 
 def models() -> dict[str, Model]:
@@ -113,7 +115,7 @@ class SearchReport:
         limits = [_limit(model.crashes, "crash", "crashes")]
         if model.timeouts is not None:
             limits.append(_limit(model.timeouts, "timeout", "timeouts"))
-        text = f"The model {time}, and allows {' and '.join(limits)}."
+        text = f"The model {time} and allows {' and '.join(limits)}."
         if model.prelude:
             text += f" The search starts after {counted(len(model.prelude), 'fixed step')}."
         return text
@@ -172,10 +174,11 @@ def _move_words(move: Move) -> str:
     crashes = " and crashes before its disk has synced" if move.kind == CRASH_IN_TURN else ""
     match move.event:
         case Received(source, message):
-            fields = brief(field_words(message), 200)
+            fields = outline(message, LONGEST_FIELDS)
             return f"{move.node} receives {type(message).__name__} from {source}{fields and f' ({fields})'}{crashes}"
         case TimerFired(name):
-            return f'{move.node} handles the timer "{name}"{crashes}'
+            expiry = f'{move.node}\'s "{name}" timer expires'
+            return f"{expiry}, and {move.node} crashes before its disk has synced" if crashes else expiry
         case _:
             return "time advances by one tick" if move.kind == TICK else f"{move.node} crashes and restarts"
 

@@ -78,8 +78,8 @@ def totals_text(summary: Summary) -> str:
     has_doubts = any(total.outcomes.get("known") or total.emptiness for total in summary.totals)
     if runs >= 30 and all(total.passed == total.runs for total in summary.totals) and not has_doubts:
         lines.append(f"With 95% confidence, the failure rate is below 1 in {int(1 / (1 - 0.05 ** (1 / runs))):,} runs.")
-    took = f"{counted(runs, 'run')} in {span(summary.wall_seconds)} on {summary.workers}"
-    return "\n".join([*lines, f"Sweep {_state_of(summary)}: {took}, using {span(cpu)} of CPU time."])
+    took = f"{counted(runs, 'run')} in {span(summary.wall_seconds)}"
+    return "\n".join([*lines, f"Sweep {_state_of(summary)}: {took} ({summary.workers}, {span(cpu)} of CPU time)."])
 
 
 def _state_of(summary: Summary) -> str:

@@ -141,5 +141,6 @@ def _describe_group(cause: str, group: Group) -> str:
     outcome = "failed"
     if group.first.details.is_undecided:
         outcome = "was undecided" if is_one else "were undecided"
-    which = "it" if is_one else "the first of them"
-    return f"{counted(group.runs, 'seed')} {outcome} ({visible(cause)}). To reproduce {which}: {group.first.repeat}"
+    which = "it" if is_one else "the first"
+    seeds = counted(group.runs, "seed")
+    return f"{seeds} {outcome} with the cause `{visible(cause)}`. To reproduce {which}: {group.first.repeat}"

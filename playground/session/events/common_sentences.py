@@ -53,7 +53,7 @@ LOSSES = Chapter("lost messages", (LOST, *LOST_BECAUSE.values()), examples={"mes
 
 REFUSED = UNCITED.worded("The request[|s] from @ [is|are] refused: {failure}.")
 UNKNOWN = UNCITED.worded("@ cannot tell whether [its request|their requests] took effect: {failure}.")
-CLEARER = {"timed out": "no answer came in time", "no healthy worker": "no worker is healthy"}
+CLEARER = {"timed out": "the request timed out", "no healthy worker": "no worker is healthy"}
 """By the reason in an outcome, which is part of a digest too."""
 
 REFUSALS = Chapter("requests that do not succeed", (REFUSED, UNKNOWN), of_clients=(REFUSED, UNKNOWN))

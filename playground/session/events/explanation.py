@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from playground.checks.verdict import Finding
 from playground.session.events.log import merged
 from playground.session.events.log_line import LogLine, Sort
+from playground.session.events.sentences import sentence
 
 LAST = 20
 """How many events a report shows for the first violation."""
@@ -24,7 +25,7 @@ ROUTINE = (Sort.COMMIT, Sort.CLIENT, Sort.LOST)
 
 FAULTS = (Sort.DOWN, Sort.UP, Sort.TROUBLE, Sort.HEALED)
 
-NAME = re.compile(r"[A-Za-z_][\w.-]*\d")
+NAME = re.compile(r"[A-Za-z_][\w./-]*\d")
 """A name with a number, such as a node, a key or a partition, in the sentence of a finding."""
 
 
@@ -68,7 +69,9 @@ def _chosen(lines: Sequence[LogLine], names: Sequence[re.Pattern[str]], limit: i
     """`limit` of the lines, of which the first count most, in the order of time."""
 
     def is_named(line: LogLine) -> bool:
-        return not _is_fault(line) and any(name.search(line.text) for name in names)
+        if _is_fault(line):
+            return False
+        return any(name.search(line.text) or name.search(sentence(line)) for name in names)
 
     shares: tuple[tuple[int, Callable[[LogLine], bool]], ...] = (
         (limit // 2, _is_fault),

@@ -6,6 +6,7 @@ import re
 from functools import cache, lru_cache
 
 from algorithms.machine import Note, Words
+from algorithms.wording import display_form
 from nodes.faults import Fault
 from playground.io.wording import join_with_and
 from playground.session.events.fault_sentences import fault_words
@@ -51,7 +52,15 @@ def fault_sentence(fault: Fault) -> str:
 def _worded(system: str, node: str, words: Words) -> str:
     if system and (own := log_of(system).reworded.get(words.rule)):
         words = Words(words.rule.worded(own), words.values)
-    return words.sentence(subject(node), " " in node)
+    return _for_display(words).sentence(subject(node), " " in node)
+
+
+def _for_display(words: Words) -> Words:
+    """Return a copy whose values, including those of nested clauses, have their `display_form`."""
+    values = {}
+    for name, value in words.values.items():
+        values[name] = _for_display(value) if isinstance(value, Words) else display_form(value)
+    return Words(words.rule, values)
 
 
 def _by_template(system: str, sort: Sort, node: str, text: str) -> str | None:

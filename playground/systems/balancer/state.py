@@ -133,7 +133,7 @@ class BalancerState(ServiceState):
             return Status(health, f"no worker for {name}", f"{name} can talk to none of its workers.")
         if unnoticed := [worker for worker in missing if worker not in out]:
             them = "them" if unnoticed[1:] else "it"
-            sentence = f"{name} gets no answer from {listed(unnoticed, 3)}, but keeps {them} in rotation."
+            sentence = f"{name} gets no response from {listed(unnoticed, 3)}, but keeps {them} in rotation."
             episode = "health check" if self.settings.health_checks else ""
             return Status(Health.DEGRADED, self.servers.short_absence(missing), sentence, episode)
         if backlog := self.backlog(name):

@@ -49,7 +49,9 @@ class BalancerNarrator(Narrator):
 
     def narrate(self, state: BalancerState, turn: Turn | None) -> None:
         if turn is not None and cites(turn, rules.FAIL_OVER):
-            self.say(f"{turn.node} gets no answer and turns to the next balancer.", (turn.node,), Health.DEGRADED)
+            self.say(
+                f"{turn.node} gets no response and fails over to the next balancer.", (turn.node,), Health.DEGRADED
+            )
         if not state.balancers:
             return
         name, balancer = next(iter(state.balancers.items()))

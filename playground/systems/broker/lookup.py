@@ -27,7 +27,7 @@ from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
 from algorithms.broker.storage import LOG, Checkpoint
-from algorithms.broker.topics import INTERNAL, TRANSACTIONS_TOPIC, TopicPartition
+from algorithms.broker.topics import INTERNAL, TRANSACTIONS_TOPIC, TopicPartition, write_partition
 from algorithms.broker.transactions.transaction import Transaction
 from algorithms.broker.view import BrokerClientView
 from algorithms.machine import Record
@@ -289,7 +289,8 @@ class HangingTransaction(NamedTuple):
 
     def __str__(self) -> str:
         who = f"producer {self.producer_id}, epoch {self.producer_epoch}"
-        return f"{self.partition}@{self.offset}: the transaction of {who} is open, and no coordinator will end it"
+        where = write_partition(self.partition)
+        return f"{where}@{self.offset}: the transaction of {who} is open, and no coordinator will end it"
 
 
 def hanging_transactions(world: World, service: str) -> tuple[HangingTransaction, ...]:

@@ -35,7 +35,7 @@ from algorithms.broker.messages import (
     TransferDone,
 )
 from algorithms.broker.settings import BrokerSettings
-from algorithms.broker.topics import INTERNAL
+from algorithms.broker.topics import INTERNAL, write_partition
 from algorithms.connections import Disconnected
 from algorithms.machine import Record
 from algorithms.raft.messages import AppendEntries, Message
@@ -71,7 +71,6 @@ from playground.systems.broker.faults.kinds import faults_for
 from playground.systems.broker.faults.live import LiveBrokerFaults, operator_of
 from playground.systems.broker.faults.sequences import SEQUENCE_KINDS, FaultsWithSequences
 from playground.systems.broker.language.consumers import USUAL_GROUP, client_settings, consumers
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.language.welcome import farewell, welcome
 from playground.systems.broker.lookup import (
     brokers,

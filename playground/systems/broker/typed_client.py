@@ -8,7 +8,7 @@ from typing import Literal
 
 from algorithms.broker import commands
 from algorithms.broker.errors import Error
-from algorithms.broker.topics import TopicConfig, TopicPartition, is_topic_name
+from algorithms.broker.topics import TopicConfig, TopicPartition, is_topic_name, write_partition
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
 from playground.io.ranges import COUNT, NODES
@@ -21,7 +21,7 @@ from playground.runs.playing.service_client import (
     checked_text,
 )
 from playground.systems.broker import lookup
-from playground.systems.broker.language.verbs import OFFSETS, write_partition
+from playground.systems.broker.language.verbs import OFFSETS
 from playground.systems.broker.settings import PARTITIONS
 from playground.systems.broker.typed_consumer import Consumer, TopicRecord, record_of, settings_of
 

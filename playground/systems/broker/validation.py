@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from algorithms.broker import commands
 from algorithms.broker.discovery import TRANSACTION, partition_of
-from algorithms.broker.topics import INTERNAL, TopicConfig, TopicPartition
+from algorithms.broker.topics import INTERNAL, TopicConfig, TopicPartition, write_partition
 from algorithms.machine import Record
 from nodes.random_streams import RandomStream
 from nodes.world import World
@@ -141,7 +141,8 @@ def _must_hang(partition: TopicPartition, service: str, world: World) -> None:
     replica = lookup.leading_replica(world, service, partition)
     hanging = any(transaction.partition == partition for transaction in lookup.hanging_transactions(world, service))
     if replica is not None and replica.producers.open_count and not hanging:
-        raise BadInput(f"the transaction in {partition} is in progress; its coordinator or its timeout will end it")
+        where = write_partition(partition)
+        raise BadInput(f"the transaction in {where} is in progress; its coordinator or its timeout will end it")
 
 
 def _must_be_in(group: str, client: str, service: str, world: World) -> None:

@@ -37,7 +37,7 @@ def refusal(ask: Ask, service: str) -> str:
         known = dict.fromkeys(request.verb for request in REQUESTS.values())
         return f'{service} has no command "{verb}"; valid commands: {", ".join(known)}, shut down'
     if ask.reach != Reach():
-        return f"{service} has no --n, --r and --w: a quorum stores each write, and one server answers each read"
+        return f"{service} has no --n, --r and --w: a quorum stores each write, and one server serves each read"
     return ""
 
 

@@ -93,13 +93,13 @@ class PrimaryTracer(Tracer):
         holders = filter(None, map(self.trail.machine, self.holders()))
         is_alone = self.is_write and all(holder.is_primary for holder in holders)  # A dead predecessor is no backup.
         if not self.is_write:
-            text = f"{node} answers from its own state: {holds(self.key, response.value)}."
+            text = f"{node} responds from its own state: {holds(self.key, response.value)}."
         elif is_alone:
-            text = f"{node} decides to answer although no backup has the {self._noun}."
+            text = f"{node} decides to respond although no backup has the {self._noun}."
         elif silent := [name for name, backup in backups.items() if backup.version < self._holders.get(node, 0)]:
-            text = f"{node} decides to answer without waiting for {listed(silent)}."
+            text = f"{node} decides to respond without waiting for {listed(silent)}."
         else:
-            text = f"{they(sorted(backups), 'has', 'have')} saved the {self._noun} too, so {node} decides to answer."
+            text = f"{they(sorted(backups), 'has', 'have')} saved the {self._noun} too, so {node} decides to respond."
         self.trail.tell_once(("answers", node), text, node, tone="waiting" if is_alone else "plain")
         for rival in () if self.is_write else self._leading():
             value = self.trail.machine(rival).state_machine.store.apply(self._command)

@@ -78,7 +78,7 @@ class SynodSteps(QuorumReaction):
             if answer.request_id == self.trail.request_id:
                 continue  # The follower of a request tells its answer.
             if not isinstance(answer.result, Ok):
-                self.trail.tell(f"{client} has had no answer in time, and gives up.", client, tone="waiting")
+                self.trail.tell(f"{client} has had no response in time, and gives up.", client, tone="waiting")
             elif answer.result.value is None:
                 self.trail.tell(f"{client} is told that no chosen value was found.", client)
             else:
@@ -86,7 +86,7 @@ class SynodSteps(QuorumReaction):
 
     def _tell_request(self, turn: Turn, server: str, request: Record) -> None:
         asked = f"to propose {shown(request.value)}" if isinstance(request, ProposeRequest) else "what is chosen"
-        again = " has no answer yet, so it" if any(notes(turn, rules.NEXT_SERVER)) else ""
+        again = " has no response yet, so it" if any(notes(turn, rules.NEXT_SERVER)) else ""
         self.merge(turn, (server, request), lambda _: f"{turn.node}{again} asks {server} {asked}.")
 
     # ------------------------------------------------------------ proposers
@@ -148,7 +148,7 @@ class SynodSteps(QuorumReaction):
             self.merge(turn, Inquire, sentence)
         chosen = server.learner.chosen
         if chosen is not None and any(sends(turn, SynodResponse)) and not any(notes(turn, rules.CHOSEN)):
-            text = f"{turn.node} has already learned that {shown(chosen)} is chosen, so it answers without a ballot."
+            text = f"{turn.node} has already learned that {shown(chosen)} is chosen, so it responds without a ballot."
             self.merge(turn, (SynodResponse, turn.node), lambda _: text)
 
     def _tell_choice(self, turn: Turn, server: SynodMachine, note: Note) -> None:
@@ -198,7 +198,7 @@ class SynodSteps(QuorumReaction):
         if asking and self._has_unnoticed_choice():
             return "A quorum has accepted the same ballot, but no running server has learned that yet."
         clients = [name for name in trail.running(SynodClient) if trail.machine(name).view().waiting]
-        return f"{they(clients, 'waits', 'wait')} for an answer." if clients else ""
+        return f"{they(clients, 'waits', 'wait')} for a response." if clients else ""
 
     def _has_unnoticed_choice(self) -> bool:
         servers = self._working().values()
@@ -218,7 +218,7 @@ class SynodSteps(QuorumReaction):
     def success(self, outcome: Record) -> tuple[str, str]:
         chosen = outcome.value if isinstance(outcome, Ok) else None
         if chosen is None:
-            return "nothing", "No acceptor that answered has accepted a value."
+            return "nothing", "No acceptor that responded has accepted a value."
         is_other = isinstance(self.trail.command, Propose) and self.trail.command.value != chosen
         return shown(chosen), f"That value is chosen{f', and not {self.label}' if is_other else ''}."
 

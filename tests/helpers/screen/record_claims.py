@@ -70,7 +70,7 @@ STEPS = {
     "Nobody else has it": lambda w: w.copies == 1,
     "With acks=1, it does not wait for a follower": answers_at_once,
     "No other replica is in sync": lambda w: w.replica(w.subject).leading.in_sync_replicas == (w.subject,),
-    "With acks=0 it waits for no answer, and cannot notice a loss": lambda w: w.outcome.offset < 0,
+    "With acks=0 it waits for no response, and cannot notice a loss": lambda w: w.outcome.offset < 0,
     "<n> gets the record, but cannot store it on disk": lambda w, name: w.lacks(name),
     "It counts only if its transaction commits": is_transactional,
     "Follower <n> gets the record that it has fetched from <n>, and appends it": has,
@@ -92,7 +92,7 @@ STEPS = {
     "The controller makes <n> the leader of <*>/<#>": lambda w, name, topic, number: any(
         it.leading and (key.topic, key.partition) == (topic, number) for key, it in w.f.state(name).replicas.items()
     ),
-    "<n> answers: <*>": lambda w, name, _: w.f.service != "broker" or has_received(w, ProduceResponse, name),
+    "<n> responds: <*>": lambda w, name, _: w.f.service != "broker" or has_received(w, ProduceResponse, name),
     "<n> drops the (record|write): <*>": lambda w, name, _: w.lacks(name),
     "Consumer <n>( of the group <*>)? processes the record, which it has fetched": has_read,
     "<n> gets the record a second time <*>": has_read,

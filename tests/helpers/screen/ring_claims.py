@@ -268,20 +268,20 @@ STEPS = {
     "(Walking clockwise from there, it meets|Bucket .* leads to) <ns>: <*>": lambda w, names, _: any(
         tuple(names) == w.f.state(each).hash_ring.homes(w.token, w.f.settings.n) for each in w.f.up
     ),
-    "<n> (sends the write to|asks) <ns>, and waits for [WR]=<#> of <*> to answer": asks,
-    "<n> has too few answers in time, so it turns to (itself and |itself, )?<ns>": lambda w, name, names: (
+    "<n> (sends the write to|asks) <ns>, and waits for [WR]=<#> of <*> to respond": asks,
+    "<n> has too few responses in time, so it turns to (itself and |itself, )?<ns>": lambda w, name, names: (
         operation_of(w, name).asked_others and {*names} <= {*operation_of(w, name).silent}
     ),
     "<n> does not ask <ns>, which it considers down": lambda w, name, names: (
         {*names} <= {*(own := operation_of(w, name)).owners, *own.next_owners} - {*own.asked}
     ),
     "<ns> stands? in": lambda w, names: {*names} == {*operation_of(w, w.subject).stand_ins},
-    "<n> has too few answers in time, so it turns to itself": lambda w, name: (
+    "<n> has too few responses in time, so it turns to itself": lambda w, name: (
         operation_of(w, name).asked_others and name in operation_of(w, name).asked
     ),
     "That is <#> of W=<#>": lambda w, count, needed: count <= w.copies and count < needed == w.f.settings.w,
     "That is <#> of R=<#>": lambda w, count, needed: count <= needed == w.f.settings.r,
-    "<ns> {has} confirmed it: W=2 is reached, so <n> answers( without waiting for <ns>)?": lambda w, names, _, rest: (
+    "<ns> {has} confirmed it: W=2 is reached, so <n> responds( without waiting for <ns>)?": lambda w, names, _, rest: (
         len(names) >= 2 and all(w.has(name) or w.hint(name) for name in names) and not set(names) & set(rest or ())
     ),
     "That promises 2 replicas on disk, enough to survive the loss of 1": lambda w: w.copies >= 2,
@@ -299,7 +299,7 @@ STEPS = {
     "<n> sees too few replicas( and stand-ins)? alive and rejects the (write|read)": lambda w, name: responds(
         w, name, "Unavailable"
     ),
-    "<n> stops waiting: too few of the replicas that it needs have answered": lambda w, name: responds(
+    "<n> stops waiting: too few of the replicas that it needs have responded": lambda w, name: responds(
         w, name, "Timeout"
     ),
     "<ns> lacks? the write": lambda w, names: w.lacks(*names),
@@ -307,11 +307,11 @@ STEPS = {
     # Reads. The only value that a token ever has is 1.
     "<n> has 1": lambda w, name: w.has(name) or w.hint(name),
     "<n> has nothing": lambda w, name: w.lacks(name),
-    "<n> finds no version, and answers nothing( without waiting for <ns>)?": lambda w, name, _: answers(w, name, []),
-    "<n> takes the newest of these versions, and answers <#>( without waiting for <ns>)?": lambda w, name, value, _: (
+    "<n> finds no version, and returns nothing( without waiting for <ns>)?": lambda w, name, _: answers(w, name, []),
+    "<n> takes the newest of these versions, and returns <#>( without waiting for <ns>)?": lambda w, name, value, _: (
         answers(w, name, [value])
     ),
-    "That answer misses a write that <ns> had before the read began": lambda w, _: (
+    "That response misses a write that <ns> had before the read began": lambda w, _: (
         w.copies and answers(w, w.f.turn.node, [])
     ),
     "<n> was behind, so <n> sends it what it lacked .read repair.": lambda w, name, by: name in sent(w, by, "Store"),

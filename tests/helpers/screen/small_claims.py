@@ -99,7 +99,7 @@ def queues(f):
 BALANCER = {
     "no balancer|No balancer is running": lambda f: not router(f),
     "(no worker for )?<n>( can talk to none of its workers)?": lambda f, name: not f.reach(name, f.machine(name).pool),
-    "<n> gets no answer from <ns>, but keeps (it|them) in rotation": lambda f, name, names: (
+    "<n> gets no response from <ns>, but keeps (it|them) in rotation": lambda f, name, names: (
         not f.reach(name, names) and not any(out(f, name, [each]) for each in names)
     ),
     "overloaded": lambda f: sum(queues(f)) >= 5 * len(queues(f)) > 0,
@@ -120,7 +120,7 @@ BALANCER = {
         count == len(f.reach(name, f.machine(name).pool)) for name in names
     ),
     "a balancer is missing": lambda f: len(f.running) < len(f.servers),
-    "<n> gets no answer and turns to the next balancer": lambda f, name: f.has_timed_out(name),
+    "<n> gets no response and fails over to the next balancer": lambda f, name: f.has_timed_out(name),
 }
 
 
@@ -163,11 +163,11 @@ STEPS = {
     "<n> hears no primary, and takes over|The replicas promote <n> to primary": lambda w, *names: w.f.leads(
         names[0] or names[1]
     ),
-    "<ns> {has} saved the write too, so <n> decides to answer": lambda w, names, _: w.has(*names),
-    "<n> decides to answer without waiting for <ns>": lambda w, name, names: (
+    "<ns> {has} saved the write too, so <n> decides to respond": lambda w, names, _: w.has(*names),
+    "<n> decides to respond without waiting for <ns>": lambda w, name, names: (
         w.has(name) and all(w.f.machine(name).backups[each].version < w.f.state(name).version for each in names)
     ),
-    "<n> decides to answer although no backup has the write": lambda w, name: (
+    "<n> decides to respond although no backup has the write": lambda w, name: (
         w.has(name) and all(map(w.f.leads, filter(w.has, w.f.up)))
     ),
     "A write is lost if a server that lacks it takes over": lambda w: w.copies < len(w.f.voters),

@@ -119,7 +119,7 @@ def commits(w, name, index, _):
 
 STEPS = {
     # The client and the network.
-    "<n> gets its answer( after <t>)?: <*>": lambda w, *_: w.has_succeeded,
+    "<n> gets its response( after <t>)?: <*>": lambda w, *_: w.has_succeeded,
     "<n> takes the write for sent": lambda w, _: w.has_succeeded,
     "The request fails( after <t>)?, and has changed nothing: <*>": lambda w, *_: (
         type(w.outcome) is Failed and not w.copies
@@ -140,7 +140,7 @@ STEPS = {
         or all(any(may_lose(w.f, source, it, why) for source in sources if source != it) for it in targets)
     ),
     "<n> sends (the (write|read)|it) to (the (leader|primary), )?<n>(, which hosts its session)?": acts,
-    "<n> (has no answer from <n> after <t>|has had no success for <t>), so it sends the same <*>": lambda w, *_: (
+    "<n> (has no response from <n> after <t>|has had no success for <t>), so it sends the same <*>": lambda w, *_: (
         w.outcome is None
     ),
     "<n> is (not the (leader|primary)|a replica),? and (points to <*>|knows of none)": lambda w, name, _: (
@@ -192,7 +192,7 @@ STEPS = {
     ),
     "No (server|broker) has (the write|it) now": lambda w: not w.copies,
     "<ns> {has} learned of the commit, and applied the write too": lambda w, names: w.holds(*names),
-    "<n> (has caught up, and applies {entry} too|learns of the commit, applies the write, and only then answers)": has,
+    "<n> (has caught up, and applies {entry} too|learns of the commit, applies the write, and only then responds)": has,
     "<ns> {has} the write, uncommitted": lambda w, names: w.holds(*names),
     "Only servers that are down may have the write, uncommitted": lambda w: w.lacks(*w.f.up),
     "<n> learns of the commit, applies the write, but cannot write to its disk": lambda w, name: w.holds(name),

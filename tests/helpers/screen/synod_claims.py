@@ -42,7 +42,7 @@ def is_chosen(w, value):
 
 
 STEPS = {
-    "<n>( has no answer yet, so it)? asks <n> (to propose <*>|what is chosen)": lambda w, client, *_: (
+    "<n>( has no response yet, so it)? asks <n> (to propose <*>|what is chosen)": lambda w, client, *_: (
         client in w.f.session.spec.clients
     ),
     "Phase 1a: <n> begins ballot <*> and sends Prepare, since it needs promises from 3 of the 5 acceptors": (
@@ -68,7 +68,7 @@ STEPS = {
         lambda w, name, higher, own: order(own) < order(higher) and name == own.partition(".")[2]
     ),
     "<ns> learns? that <*> is chosen: (each|it) has Accepted for ballot .* from 3 of the 5 acceptors": know,
-    "<n> has already learned that <*> is chosen, so it answers without a ballot": lambda w, name, value: know(
+    "<n> has already learned that <*> is chosen, so it responds without a ballot": lambda w, name, value: know(
         w, [name], value
     ),
     "<ns> knows? of no chosen value, so (they ask|it asks) the acceptors what they have accepted .Inquire.": (

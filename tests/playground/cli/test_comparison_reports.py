@@ -206,7 +206,7 @@ def test_a_comparison_in_production_names_the_real_system_except_in_json(run):
     script = f"use production\n{RAFT}compare nodes=3,5\nwait 2s\nkill any 2 of all\nwait 2s"
     report = run(script, "--seeds 1").out
     assert "\n  etcd  " in report
-    assert "nodes=3, etcd: unavailable" in report
+    assert "etcd (nodes=3): unavailable" in report
     cells = texts_in(parsed(), "td")
     assert ("etcd" in cells, "raft" in cells) == (True, False)
     designs = json.loads(run(script, "--seeds 1 --json -").out)["designs"]

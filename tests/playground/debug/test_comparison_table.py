@@ -62,7 +62,7 @@ def test_harm_keeps_its_row_if_it_is_rare_or_the_same_in_all_and_is_never_put_do
     same = [column(name, quiet, lost={3: 2}, broken={3: ("lost-write",)}) for name in "ab"]
     assert rows(*same) == {"lost writes": ["0 (2)"] * 2, "lost-write": ["fails in 1 of 5"] * 2}
     assert ComparisonTable(same).same_in_all() == [
-        "In all configurations: requests succeeded 100%; no outage; no stale reads."
+        "In all configurations: 100% of requests succeeded; no outage; no stale reads."
     ]
 
 
@@ -159,7 +159,7 @@ def test_a_short_outage_of_all_shards_does_not_look_worse_than_a_lasting_one_of_
     short = sharded | {"outage": Outage(0, MS, False, (), 6)}
     period = Period(0, MS, MS, MS, ("0", "1"), 6, lasts=True)
     lasting = sharded | {"outage": Outage(0, MS, True, ("0", "1"), 6), "periods": (period,)}
-    assert rows(design("a", short), design("b", lasting)) == {"partitions left down": ["none", "2 of 6"]}
+    assert rows(design("a", short), design("b", lasting)) == {"partitions left unavailable": ["none", "2 of 6"]}
 
 
 @pytest.mark.parametrize("elections", [0, 1])

@@ -72,7 +72,7 @@ def test_a_kill_does_not_explain_the_timeouts_of_a_node_that_was_cut_off_before(
     recording = after(*started(tmp_path, "raft"), [first, "kill {2}"])
     assert assert_named_faults_matter(recording) == [recording.interventions[0].text]
     text = as_text([arranged(*latest_reaction(recording, Keyframes(), "raft"))])
-    assert "Still in force from 0.500 s: Cut" in text
+    assert "Still in force from 0.500 s: Partitioned" in text
     assert "times out" not in text
 
 
@@ -112,7 +112,7 @@ def test_trace_draws_the_reaction_to_the_faults_unless_it_is_given_a_beginning(t
 def test_a_follower_that_is_cut_off_with_its_leader_times_out_because_that_has_stepped_down(tmp_path):
     session, nodes = started(tmp_path, "raft")
     story = [each.said for each in why(after(session, nodes, ["partition {0} {1} | *"]), nodes[1]).story]
-    assert story[0].startswith("Cut")
+    assert story[0].startswith("Partitioned")
     assert any(f"{nodes[0]} steps down" in each for each in story)
 
 
@@ -145,7 +145,7 @@ def test_a_slow_link_shows_its_hints_and_whose_life_a_helper_confirms(tmp_path):
     text = words_after(session, "ring")
     assert "as a hint" in text
     assert "no running node has a hint" not in text.rpartition("as a hint")[0]
-    assert re.search(r"n[134]: n[25] has answered me", text)
+    assert re.search(r"n[134]: n[25] has responded to me", text)
 
 
 def test_a_handoff_that_ends_in_the_diagram_begins_there(tmp_path):
@@ -194,7 +194,9 @@ def test_a_partition_moves_because_of_its_own_leaders_silence_and_a_new_controll
         story = " ".join(each.said for each in answer.story)
         assert re.search(rf"becomes the active controller.*fences broker {previous}.*leader from {previous}", story)
         assert {each.source for each in arranged(*of_answer(answer, True)).arrows()} == {previous}
-    leads = next(it for it in graph.points[point.number :] if "starts to lead" in str(it) and it.node != point.node)
+    leads = next(
+        it for it in graph.points[point.number :] if "becomes the leader of" in str(it) and it.node != point.node
+    )
     assert point in [each.point for each in of_event(graph, leads.at, (leads.node,), "broker").reasons]
 
 

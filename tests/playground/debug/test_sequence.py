@@ -136,7 +136,9 @@ def test_why_tells_no_loss_before_the_cut_that_caused_it():
         session.do(command)
         session.run_until(session.world.now + ACTED)
     answer = why(session.recording(), f"role({leader})")
-    before, _, after = Layout(arranged(*of_answer(answer, is_short=True)), 200).text().partition(f"Cut {leader} off")
+    before, _, after = (
+        Layout(arranged(*of_answer(answer, is_short=True)), 200).text().partition(f"Partitioned {leader}")
+    )
     assert "lost" not in before
     assert "lost" in after
 

@@ -96,7 +96,7 @@ def test_the_short_answer_is_a_few_sentences_from_the_fault_on(name, subject):
     story = json.loads(as_json(answer))["summary"]
     assert 3 <= len(story) <= MOST_LINES
     assert [each["at"] for each in story] == sorted(each["at"] for each in story)
-    assert any(each["text"].startswith(("Killed", "Cut")) for each in story)
+    assert any(each["text"].startswith(("Killed", "Cut", "Partitioned")) for each in story)
     assert [each["text"] for each in story if not each["text"].endswith(".") or re.search(r"#\d|→", each["text"])] == []
 
 
@@ -112,12 +112,12 @@ def test_a_heartbeat_leads_to_the_decision_that_it_passes_on():
     lines = after(("kill n3", 901_000), "n4", "broker")
     assert lines[0] == "Killed n3."
     assert any("fences broker n3" in each and "leader from n3 to n4" in each for each in lines), lines
-    assert not any("election" in each or "orders-3" in each for each in lines), lines
+    assert not any("election" in each or "orders/3" in each for each in lines), lines
 
 
 @pytest.mark.slow
 def test_a_leader_steps_down_because_of_the_cut():
-    assert after(("isolate n3", 1_000_000), "role(n3, raft)", "raft")[0].startswith("Cut n3 off")
+    assert after(("isolate n3", 1_000_000), "role(n3, raft)", "raft")[0].startswith("Partitioned n3")
 
 
 @pytest.mark.slow
@@ -146,7 +146,7 @@ def struck(fault):
 def test_a_line_about_a_cut_is_explained_by_the_cut_and_not_by_an_earlier_turn():
     run, leader, _ = struck("isolate")
     line = LogLine(0, 1_000_000, Sort.NOTE, leader, "The leader is cut off.", service="raft")
-    assert [each.said[:6] for each in of_line(Graph.of(run), line).story] == [f"Cut {leader}"]
+    assert [each.said.split()[:2] for each in of_line(Graph.of(run), line).story] == [["Partitioned", leader]]
     assert "from follower to pre-candidate" in why(run, f"role({leader}, raft)").heading
 
 

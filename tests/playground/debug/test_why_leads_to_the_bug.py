@@ -124,7 +124,7 @@ def test_a_saved_run_remembers_what_may_fail(tmp_path, capsys):
     assert _main(["why", saved]) == 2
     advised = shlex.split(capsys.readouterr().err.partition("run this: playground ")[2])
     assert _main(advised) == 0
-    assert capsys.readouterr().out.startswith(f"{advised[-1]}: ")
+    assert capsys.readouterr().out.startswith(f"The check `{advised[-1]}` failed")
     assert _main(["why", saved, "linearizable"]) == 0
 
 
@@ -157,7 +157,7 @@ def test_why_explains_the_run_whose_repeat_line_it_is_given(tmp_path, capsys):
     assert _main(["run", str(file), "--profile", "leaders", "--plant", "vote-not-saved", "--seed", "4"]) == 1
     report = capsys.readouterr().out
     assert _main(["why", report.splitlines()[-1]]) == 0
-    name, time, finding = re.match(r"(\S+): at (\S+ s), (.+)", capsys.readouterr().out).groups()
+    name, time, finding = re.match(r"The check `(\S+)` failed at (\S+ s): (.+)\.", capsys.readouterr().out).groups()
     line = report.partition(f"✗ {name}: this check failed.")[2].splitlines()[1]
     assert f"violation at {time}: {finding}" in re.sub(r" \(the first of \d+\)", "", line)
 

@@ -37,7 +37,7 @@ def told(figures):
 
 def test_the_first_lines_say_what_stayed_down_and_the_run_still_passes():
     _, result = script("kill n1 n2\nwait 2s", *RAFT)
-    assert re.match(r"Raft was unavailable .* still down at the end\.", headline(result))
+    assert re.match(r"Raft was unavailable .* still unavailable at the end\.", headline(result))
     assert "No guarantee was broken." in " ".join(report(result).split())
     assert result.exit_code == 0
 
@@ -45,11 +45,11 @@ def test_the_first_lines_say_what_stayed_down_and_the_run_still_passes():
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "states"),
-    [("kill n1 n2", ["still down", "still down"]), ("kill c1 c2", ['the group "billing" is behind'])],
+    [("kill n1 n2", ["still unavailable", "still unavailable"]), ("kill c1 c2", ['the group "billing" is behind'])],
 )
 def test_a_report_of_several_services_tells_those_that_are_down_from_those_that_are_behind(fault, states):
     _, result = script(f"{fault}\nwait 3s", 'services=["raft","broker"]', *SMALL)
-    assert re.findall('still down|the group "billing" is behind', headline(result)) == states
+    assert re.findall('still unavailable|the group "billing" is behind', headline(result)) == states
 
 
 @pytest.mark.slow

@@ -59,7 +59,10 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
         assert outage in report(result, verbose=True)
     tile, broker = monitor.services["broker"].told(), result.figures["broker"]
     extent = f"{len(broker.outage.shards)} of 6 partitions"
-    assert (tile.extent[0], tile.stalled) == (f"{extent} down", pytest.approx(broker.longest_outage, abs=SECOND / 10))
+    assert (tile.extent[0], tile.stalled) == (
+        f"{extent} unavailable",
+        pytest.approx(broker.longest_outage, abs=SECOND / 10),
+    )
     assert in_junit["broker.outage_extent"] == extent
     outcome = monitor.services["broker"].outcome()
     assert outcome.wordings[0].startswith(extent)
@@ -77,7 +80,10 @@ def test_an_outage_that_spreads_is_told_with_both_extents():
         r"2 of 6 partitions \(.*?\) are unavailable from 1\.\d s to the end.*\) (is|are) unavailable from 5", told
     )
     tile = monitor.services["broker"].told()
-    assert (tile.extent[0], tile.stalled) == ("5 of 6 partitions down", pytest.approx(2 * SECOND, abs=SECOND / 5))
+    assert (tile.extent[0], tile.stalled) == (
+        "5 of 6 partitions unavailable",
+        pytest.approx(2 * SECOND, abs=SECOND / 5),
+    )
 
 
 @pytest.mark.slow

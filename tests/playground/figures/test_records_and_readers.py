@@ -104,7 +104,7 @@ def test_a_comparison_never_leaves_out_records_that_are_not_read():
     ]
     table = ComparisonTable(columns)
     assert "never read" in [row.label for row in table.rows]
-    assert any(note.startswith("A, broker: ") and "never received" in note for note in table.notes())
+    assert any(note.startswith("broker (A): ") and "never received" in note for note in table.notes())
 
 
 @pytest.mark.slow

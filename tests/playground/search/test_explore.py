@@ -56,14 +56,14 @@ def test_copies_of_a_request_make_no_new_states_without_end() -> None:
 @pytest.mark.slow
 def test_a_quorum_of_one_in_phase_1_lets_paxos_choose_two_values_in_ten_steps() -> None:
     search = searched(model_named("synod-small-quorums"))
-    assert search.violation == "two values are chosen: red in ballot 1.n1, blue in ballot 1.n2"
+    assert search.violation == "two values are chosen: red in ballot 1.n1 and blue in ballot 1.n2"
     assert len(search.path()) == search.progress.depth == 10
 
 
 @pytest.mark.slow
 def test_a_backup_takes_over_beside_a_primary_that_lives() -> None:
     search = searched(model_named("primary-backup"))
-    assert search.violation == "c1 and c2 were each told that they were the first to write x"
+    assert search.violation == "c1 and c2 both succeeded in creating the key x"
 
 
 @pytest.mark.slow
@@ -254,9 +254,9 @@ def test_the_last_turn_and_the_order_of_arrival_make_no_other_state() -> None:
 def test_the_command_tells_the_way_to_a_violation(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["explore", "synod-small-quorums"]) == 0
     out = capsys.readouterr().out
-    assert "✓ Expected violation found. Two values are chosen: red in ballot 1.n1, blue in ballot 1.n2." in out
+    assert "✓ Expected violation found. Two values are chosen: red in ballot 1.n1 and blue in ballot 1.n2." in out
     assert '   8  n1 receives Accept from n2 (ballot 1.n2, value "blue")\n' in out
-    assert "        n1 starts ballot 1.n1 and asks for promises [" in out
+    assert "        n1 starts ballot 1.n1 and sends Prepare requests [" in out
     assert _main(["explore", "synod-small-quorums", "--json"]) == 0
     steps = json.loads(capsys.readouterr().out)["steps"]
     assert len(steps) == 10
@@ -279,7 +279,7 @@ def test_a_violation_happens_in_a_real_cluster_too(tmp_path: Path, capsys: pytes
     way = str(tmp_path / "way.json")
     assert _main(["explore", "synod-small-quorums", "--save", way]) == 0
     assert _main(["replay", way, "--events"]) == 0
-    assert "✗ n1 and n3: agreement: blue was chosen in ballot 1.n2 by n1 and n2" in capsys.readouterr().out
+    assert "✗ n1 and n3: agreement: blue was chosen at " in capsys.readouterr().out
 
 
 def test_an_unexpected_verdict_and_a_limit_have_exit_codes_of_their_own() -> None:

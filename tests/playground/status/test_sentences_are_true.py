@@ -99,7 +99,7 @@ def lost_in_a_fail_over(name="asynchronous"):
     hunt = Hunt(kind, **settings)
     hunt.do("cut n1 -- n2 n3 n4 n5")
     hunt.follow()
-    hunt.run(100 * MS, until="gets its answer")
+    hunt.run(100 * MS, until="gets its response")
     assert hunt.follower.steps[-1].tone != "good" or hunt.wrong
     hunt.do("kill n1", then=3_000 * MS)
     return hunt
@@ -236,7 +236,7 @@ def test_a_write_that_began_while_all_were_down_knows_of_the_backups():
     hunt.follow()
     hunt.run(50 * MS)
     hunt.do("restart all", then=1_000 * MS)
-    assert (hunt.wrong, "gets its answer" in steps_of(hunt)) == ([], True)
+    assert (hunt.wrong, "gets its response" in steps_of(hunt)) == ([], True)
 
 
 def test_an_isolation_is_one_step_although_it_drops_packets():
@@ -244,7 +244,7 @@ def test_an_isolation_is_one_step_although_it_drops_packets():
     hunt.follow()
     hunt.run(100 * MS, until="appends the write")
     hunt.do(f"isolate {hunt.session.leader('raft')}")
-    assert (steps_of(hunt).count("Cut "), "one way" in steps_of(hunt)) == (1, False)
+    assert (steps_of(hunt).count("Partitioned "), "one way" in steps_of(hunt)) == (1, False)
 
 
 @pytest.mark.slow
@@ -253,7 +253,7 @@ def test_a_coordinator_does_not_wait_only_for_those_that_it_has_asked():
     hunt.do("kill n2", then=1_500 * MS)
     for _ in range(4):
         hunt.follow()
-        hunt.run(300 * MS, until="gets its answer")
+        hunt.run(300 * MS, until="gets its response")
         assert "without waiting for n2" not in steps_of(hunt)
 
 

@@ -26,7 +26,7 @@ def invariants(bug: Mutation, scenario: str) -> str:
     ("bug", "scenario", "sentence"),
     [
         ("vote-dropped-on-stepping-down", "raft-one-way-leader", "takes back its vote"),
-        ("old-term-committed", "raft-figure-8", "by counting its copies"),
+        ("old-term-committed", "raft-figure-8", "by counting its replicas"),
         ("joint-phase-skipped", "raft-grows-from-three-to-five", "may decide"),
         ("log-cut-before-the-snapshot", "raft-snapshot-laggard", "could not boot after a crash"),
         ("read-without-asking", "raft-deposed-leader-read-index", "no quorum has confirmed"),

@@ -48,7 +48,7 @@ OLD_BEHAVIOUR = [
         "cooperative-revoke-commits-unasked",
         ("algorithms.broker.client.commits:Commits.give_up", "self._session.settings.enable_auto_commit", "True"),
         "committed-offsets",
-        "though nobody asked it to",
+        "although auto commit is off",
     ),
     (
         "cleanup-refused-by-read-only-server",

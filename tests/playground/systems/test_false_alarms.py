@@ -68,7 +68,7 @@ WITHOUT_EXEMPTION = {
     "broker-transactions-read-again-after-a-reset": (
         ("broker.checks.processing:Processing._may_read_again", "record.offset in offsets", "False"),
         "processed-once",
-        "processed offset 0 of orders-0 twice",
+        "processed offset 0 of orders/0 twice",
     ),
     "broker-only-replica-waits-for-its-disk": (
         ("broker.checks.replication:Replication._compare", "known is None and", "False and"),
@@ -93,7 +93,7 @@ WITHOUT_EXEMPTION = {
     "broker-coordinator-paused-in-a-rebalance": (
         ("broker.checks.groups:GroupRules._look_for_orphans", "self._cannot_rebalance(name) or", ""),
         "no-orphaned-partition",
-        "has owned orders-1 for 7 s",
+        "has owned orders/1 for 7 s",
     ),
     "broker-poll-and-stop-in-one-turn": (
         ("broker.checks.processing:Processing.turn", "group = effect.command.group", "pass"),

@@ -138,12 +138,14 @@ def test_failed_stale_and_lost_stand_there_before_any_action_and_at_every_size()
 
 def test_an_outage_changes_its_tense_when_it_ends_and_stays_under_its_action(board):
     board.do("kill n1 n2 n3", then=600 * MS)
-    assert re.match(r"down for [56]\d\d ms so far", latest_cell(board, "raft"))
+    assert re.match(r"unavailable for [56]\d\d ms so far", latest_cell(board, "raft"))
     board.do("restart n1 n2 n3", then=SECOND)
     outage = board.run.monitor.services["raft"].meter.figures(board.run.now).longest_outage
     kill, restart = table_of(board).rows
     assert (kill["action"][6:], restart["action"][6:]) == ("killed n1, n2 and n3", "restarted n1, n2 and n3")
-    assert microseconds(re.match(rf"was down (?:for )?({TIME})", kill["raft"])[1]) == pytest.approx(outage, abs=50 * MS)
+    assert microseconds(re.match(rf"was (?:unavailable for|down) ({TIME})", kill["raft"])[1]) == pytest.approx(
+        outage, abs=50 * MS
+    )
     assert re.match(rf"recovered after {TIME}; n\d elected", restart["raft"])
 
 
@@ -179,7 +181,7 @@ def test_a_fault_at_the_very_start_has_its_row():
     with closing(Watched(run=new_cluster_run(spec_of("raft", ()), 1, AUTOMATIC, paused=True))) as board:
         board.do("kill n1 n2 n3", then=1_500 * MS)
         board.do("calm", then=500 * MS)
-        assert re.match(r"was down for 1\.\d s", table_of(board).rows[0]["raft"])
+        assert re.match(r"was unavailable for 1\.\d s", table_of(board).rows[0]["raft"])
 
 
 def test_requests_whose_outcome_is_unknown_count_as_failed():
@@ -207,15 +209,15 @@ def test_a_lost_write_stands_under_the_action_after_which_it_was_found():
 def test_a_client_that_is_cut_off_is_named(board):
     board.do("isolate app1", then=3_500 * MS)
     assert re.search(r"(still unavailable to app1|app1 still waiting), 3\.\d s", latest_cell(board, "raft"))
-    assert "down" not in latest_cell(board, "raft")
+    assert not re.search("down|unavailable for", latest_cell(board, "raft"))
 
 
 @pytest.mark.parametrize(
     ("commands", "name"),
     [
-        (["isolate n2"], "cut n2 off"),
-        (["cut n2 -- n1 n3 n4 n5"], "cut n2 off"),
-        (["partition n2 n5 | n1 n3 n4"], "cut n2 and n5 off"),
+        (["isolate n2"], "partitioned n2"),
+        (["cut n2 -- n1 n3 n4 n5"], "partitioned n2"),
+        (["partition n2 n5 | n1 n3 n4"], "partitioned n2, n5"),
         (["cut n5 -> n1"], "cut link n5→n1"),
         (["cut n1 -- n2 n3"], "cut n1's links"),
         (["kill n3", "kill n1"], "killed n3 and n1"),
@@ -232,7 +234,7 @@ def test_a_zero_is_dim_and_an_outage_is_red(board):
     board.do("kill n1 n2 n3", then=500 * MS)
     page = board.canvas(COSTS, (80, 3)).page
     lines = page.plain().splitlines()
-    inks = [page.styles[y][lines[y].index(words)].color.name for y, words in ((1, "down"), (2, "0 lost"))]
+    inks = [page.styles[y][lines[y].index(words)].color.name for y, words in ((1, "unavailable"), (2, "0 lost"))]
     assert inks == [LOOK.palette.vermilion, LOOK.palette.dim]
 
 
@@ -268,8 +270,11 @@ def test_in_every_frame_the_line_and_the_table_count_the_same_partitions_as_down
         for _ in range(80):
             board.do(then=25 * MS)
             screen = board.frame((120, 35))
-            in_table = count_in(screen, r"(?:partitions? )?(?:still down|down now|down for \S+ m?s so far)")
-            assert count_in(screen, r"of 6 partitions (?:is|are) down") == in_table
+            in_table = count_in(
+                screen,
+                r"(?:partitions? )?(?:still (?:down|unavailable)|(?:down|unavailable) (?:now|for \S+ m?s so far))",
+            )
+            assert count_in(screen, r"of 6 (?:partitions )?(?:is |are )?unavailable") == in_table
             counts.add(in_table)
     assert max(counts) > 0
 
@@ -304,7 +309,10 @@ def times_that_fell(service, seed):
         for _ in range(40):
             board.do(then=40 * MS)
             time = max(
-                map(microseconds, re.findall(rf"down(?: for| now,|,)? ({TIME})", latest_cell(board, service))),
+                map(
+                    microseconds,
+                    re.findall(rf"(?:down|unavailable)(?: for| now,|,)? ({TIME})", latest_cell(board, service)),
+                ),
                 default=0,
             )
             if time < longest:

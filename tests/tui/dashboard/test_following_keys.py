@@ -42,7 +42,7 @@ async def test_f_follows_a_write_step_by_step_and_g_reads_it_back():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "f")
-        headers = await walk(app, pilot, "gets its answer")
+        headers = await walk(app, pilot, "gets its response")
         assert [each.rpartition("following a write: ")[2].strip() for each in headers] == [
             f"step {number}" for number in range(1, len(headers) + 1)
         ]
@@ -50,7 +50,7 @@ async def test_f_follows_a_write_step_by_step_and_g_reads_it_back():
         assert re.findall(r"esc: (\w+ \w+)", shown(app)) == ["stop following"], "Escape has one meaning."
         assert (app.main.view.viewpoint.zoom, "Now the write is safe" in shown(app)) == (TILE, True)
         await press(pilot, "G")
-        await walk(app, pilot, "gets its answer")
+        await walk(app, pilot, "gets its response")
         assert "x is 5" in shown(app)
         await press(pilot, "escape", "space")
         assert (app.main.run.following, app.main.view.viewpoint.zoom) == (None, "")
@@ -77,7 +77,7 @@ async def test_the_story_goes_on_after_the_leader_is_killed_and_after_a_step_bac
         await press(pilot, "x")
         assert texts(app)[-1] == f"kill {leader}"
         assert f"x: restart {leader}" in shown(app)
-        await walk(app, pilot, "gets its answer")
+        await walk(app, pilot, "gets its response")
         steps = app.main.run.following.followed.steps
         assert any("wins the election" in each.text for each in steps)
         await press(pilot, "less_than_sign")
@@ -145,7 +145,7 @@ async def test_a_typed_walk_gets_the_keys_and_ends_on_the_words_of_the_tile_with
         outcome = app.main.run.monitor.services["raft"].outcome()
         assert newest(app).text.startswith(f"{outcome.wordings[0]}. ")
         cell = "; ".join(fact.wordings[0] for fact in app.main.view.still().costs()[-1].cells["raft"])
-        assert cell.startswith("was down ")
+        assert cell.startswith("was unavailable ")
         assert f"Impact: {cell}." in " ".join(shown(app).replace("│", " ").split())
         assert "next" not in shown(app).lower().replace("0: next tab", "")
         assert "is still down" in " ".join(shown(app).replace("│", " ").split())

@@ -65,7 +65,7 @@ def test_five_actions_are_named_and_the_worst_is_marked_at_every_size():
         for size in BOARDS:
             marked = marked_action(table_lines(board, size))
             assert "paused n2" in marked[:20]
-            assert "down" in marked
+            assert "unavailable" in marked or "down" in marked
             text = ""
             for board.view.actions_back in reversed(range(len(rows))):
                 text += "\n".join(table_lines(board, size))
@@ -82,7 +82,7 @@ def test_the_first_action_keeps_its_impact_however_many_follow():
                 board.frame((120, 35))
         marked = marked_action(table_lines(board, (120, 35)))
         assert "killed n1" in marked
-        assert "was down" in marked
+        assert "was unavailable" in marked
 
 
 @pytest.mark.slow
@@ -91,7 +91,7 @@ def test_a_cell_begins_with_all_the_partitions_that_went_down():
         board.do("partition n2 n5 | n1 n3 n4", then=2 * SECOND)
         periods = board.run.monitor.services["broker"].meter.figures(board.run.now).periods
         shards = {shard for period in periods for shard in period.shards}
-        assert len(shards) > count_in(latest_cell(board, "broker"), "still down") > 0
+        assert len(shards) > count_in(latest_cell(board, "broker"), "still (?:down|unavailable)") > 0
         for width, _ in BOARDS:
             assert table_of(board, width).rows[0]["broker"].startswith(f"{len(shards)} ")
 
@@ -239,7 +239,7 @@ async def test_a_selected_cell_opens_its_report_once_and_a_replay_starts_from_it
     async with app.run_test(size=(120, 36)) as pilot:
         killed_at = app.main.run.now
         await act(app, pilot, ("escape 3 x", 1_500), ("m 0", 600))
-        await click_on(pilot, "partitions were down")
+        await click_on(pilot, "partitions were unavailable")
         await press(pilot, "f2", "f2")
         report = app.main.view.parts[CELL_REPORT].plain
         assert "orders/" in report

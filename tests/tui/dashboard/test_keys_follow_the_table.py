@@ -36,8 +36,9 @@ async def test_the_diagram_opens_on_the_worst_cell_unless_a_cell_or_a_tile_is_ch
         answer(app, f"restart {follower}")
         await let_pass(app, pilot, SECOND)
         await press(pilot, "0")
-        await click_on(pilot, "partitions were down")
-        assert "▸" in next(line for line in app.main.view.parts[PANE].plain.splitlines() if "were down" in line)
+        await click_on(pilot, "partitions were unavailable")
+        lines = app.main.view.parts[PANE].plain.splitlines()
+        assert "▸" in next(line for line in lines if "were unavailable" in line)
         assert await drawn_by_d(pilot) == ("broker", killed_at)
 
         await press(pilot, "shift+left")

@@ -17,7 +17,7 @@ ROWS_OF_NODES = ((80, 1), (120, 2), (200, 4))
 def test_the_line_has_the_worst_fact_of_the_latest_row_and_then_a_later_request():
     with alone("raft") as board:
         board.do("kill leader", then=800 * MS)
-        assert re.search(r"killed n\d → Raft: was down for \d+ ms", board.text(LAST_ACTION, (120, 1)))
+        assert re.search(r"killed n\d → Raft: was unavailable for \d+ ms", board.text(LAST_ACTION, (120, 1)))
         board.do("put x 7", then=100 * MS)
         assert re.search("x = 7 → Raft: ok", board.text(LAST_ACTION, (120, 1)))
 

@@ -105,7 +105,7 @@ def test_stale_reads_stay_under_the_partition_that_caused_them():
         board.do("kill n1 n2 n3 n4 n5", then=2 * SECOND)
         board.do("calm", then=3 * SECOND)
         split, kill, _ = (row["ring"] for row in table_of(board).rows)
-        assert ("stale" in split, "stale" in kill, "down" in kill) == (True, False, True)
+        assert ("stale" in split, "stale" in kill, "unavailable" in kill) == (True, False, True)
 
 
 @pytest.mark.slow

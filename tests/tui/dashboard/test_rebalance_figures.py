@@ -27,4 +27,4 @@ def test_a_cell_leads_with_the_harm_once_clients_have_suffered():
         assert re.search("3( partitions)? reassigned", latest_cell(board, "broker"))
         board.do("add consumer")
         board.do("kill n1", then=3 * SECOND)
-        assert re.match(r"\d partitions were down", latest_cell(board, "broker"))
+        assert re.match(r"\d partitions were unavailable", latest_cell(board, "broker"))

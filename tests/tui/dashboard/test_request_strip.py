@@ -59,7 +59,7 @@ def test_an_outage_without_failed_requests_is_named_beside_its_bars():
         assert not board.run.monitor.services["raft"].totals().failed
         for text in (border(board, 40), border(board, 67)):
             assert "▂" in text
-            assert re.search(r"down (for )?[\d.]+ m?s", text)
+            assert re.search(r"(unavailable for|down) [\d.]+ m?s|[\d.]+ m?s outage", text)
 
 
 def test_no_failures_are_not_claimed_during_an_outage():

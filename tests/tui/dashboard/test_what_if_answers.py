@@ -85,8 +85,8 @@ def effect(outage=0, is_open=False, unread=(), served=100, latency=9 * MS, parti
 @pytest.mark.parametrize(
     ("old", "new", "words"),
     [
-        (effect(200), effect(1200), "Down for 1.2 s instead of 200 ms."),
-        (effect(200), effect(6000, is_open=True), "Down for at least 6 s instead of 200 ms."),
+        (effect(200), effect(1200), "Unavailable for 1.2 s instead of 200 ms."),
+        (effect(200), effect(6000, is_open=True), "Unavailable for at least 6 s instead of 200 ms."),
         (effect(900), effect(lost_writes=1), "Lost acknowledged writes rise from 0 to 1, but no outage"),
         (effect(), effect(latency=4 * MS), "Median latency is 4 ms instead of 9 ms."),
         (effect(unread=[Unread("g", "p0", 0, 800 * MS, False)]), effect(), "Consumers keep up instead of lagging"),
@@ -299,7 +299,7 @@ async def test_a_question_leads_to_its_answer_then_to_both_runs_and_then_into_th
         await let_pass(app, pilot, 1_200 * MS)
         answer(app, "kill leader")
         await press(pilot, "W", "enter")
-        stated = re.search(r"Down for (\d+) ms instead of (\d+) ms\.", shown(app))
+        stated = re.search(r"Unavailable for (\d+) ms instead of (\d+) ms\.", shown(app))
         assert int(stated[1]) >= 400 > int(stated[2])
         await press(pilot, "W", "m", "7", "enter")
         assert "What if nodes were set to 7?" in shown(app)

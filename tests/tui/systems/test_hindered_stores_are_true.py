@@ -117,8 +117,10 @@ def test_a_read_is_stale_if_only_nodes_that_are_down_have_the_write():
     hunt.do("put zq1z 1", then=50 * MS)
     hunt.do(f"kill {' '.join(replicas_of(hunt))}", then=800 * MS)
     hunt.follow("get {}")
-    hunt.run(2_000 * MS, until="gets its answer")
-    assert "finds no version, and answers nothing without waiting for n4. That answer misses a write" in steps_of(hunt)
+    hunt.run(2_000 * MS, until="gets its response")
+    assert "finds no version, and returns nothing without waiting for n4. That response misses a write" in steps_of(
+        hunt
+    )
     assert (hunt.wrong, hunt.follower.steps[-1].tone) == ([], "bad")
 
 

@@ -46,7 +46,7 @@ def test_a_primary_that_has_given_up_on_backups_says_so_when_it_answers():
     hunt.do("partition n1 n2 | n3 n4 n5")
     hunt.follow()
     hunt.run(200 * MS)
-    assert "n1 decides to answer without waiting for n3, n4 and n5." in steps_of(hunt)
+    assert "n1 decides to respond without waiting for n3, n4 and n5." in steps_of(hunt)
 
 
 def test_no_replica_is_about_to_take_over_without_a_majority():

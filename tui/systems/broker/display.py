@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from algorithms.broker.machine import BrokerMachine
+from algorithms.broker.topics import write_partition
 from algorithms.broker.view import BrokerView
 from algorithms.machine import Ok, Record
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
@@ -12,7 +13,7 @@ from playground.systems.broker.lookup import newest_image
 from playground.systems.broker.state.service import BrokerState
 from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.what_if import questions
-from tui.systems.broker.words import MESSAGES, outcome_words, place
+from tui.systems.broker.words import MESSAGES, outcome_words
 from tui.systems.display import NOTHING, Display, Inspection
 
 
@@ -45,7 +46,7 @@ def inspect(view: Record) -> Inspection:
 def short_names(state: BrokerState) -> dict[str, str]:
     """What the tile and the story call each partition."""
     keys = (record.partition for record in state.partitions)
-    return {name: state.names([key]) for key in keys for name in (str(key), place(key))}
+    return {name: state.names([key]) for key in keys for name in (str(key), write_partition(key))}
 
 
 def former_members(session: Session, service: str) -> list[str]:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
-from algorithms.broker.topics import INTERNAL, TopicPartition
+from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
 from playground.io.escaping import visible
 from playground.status.causes import NO_SPACE, Cause, Reason
 from playground.status.state import WHOLE
@@ -15,7 +15,6 @@ from playground.systems.broker.state.causes import why_down
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
-from tui.systems.broker.words import place
 
 NO_LEADER = ("no leader",)
 
@@ -56,7 +55,7 @@ class Partition(NamedTuple):
     @property
     def name(self) -> str:
         """`orders/0`."""
-        return place(self.record.partition)
+        return write_partition(self.record.partition)
 
     @property
     def followers(self) -> list[str]:
@@ -85,7 +84,10 @@ def partitions_of(state: BrokerState, with_internal: bool, down: Collection[str]
     """In the order of their creation, those of internal topics last. `down` is the scene's."""
     records = [record for key, record in state.image.partitions.items() if with_internal or key.topic not in INTERNAL]
     records.sort(key=lambda record: record.partition.topic in INTERNAL)
-    return [_partition(state, record, is_down=WHOLE in down or place(record.partition) in down) for record in records]
+    return [
+        _partition(state, record, is_down=WHOLE in down or write_partition(record.partition) in down)
+        for record in records
+    ]
 
 
 def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Partition:
@@ -100,7 +102,7 @@ def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Pa
         present = list(filter(servers.runs, record.replicas))
     trouble = _trouble(state, record)
     if is_down and not trouble:
-        cause = state.held_up(state.timeline, state.contacts, state.causes[False]).get(place(key))
+        cause = state.held_up(state.timeline, state.contacts, state.causes[False]).get(write_partition(key))
         templates = HELD_UP.get(cause.reason, UNANSWERED) if cause else UNANSWERED
         trouble = tuple(template.format(leader=leader) for template in templates)
     return Partition(

@@ -87,7 +87,8 @@ class Table:
         more = f"and {counted(len(hidden), 'more partition')}"
         brief = f"and {len(hidden)} more"
         if down := sum(row.partition.is_down for row in hidden):
-            return first_fit((f"{more}, {down} of them down",), width) or f"{brief}, {down} down"
+            wordings = f"{more}, {down} of them unavailable", f"{brief}, {down} unavailable"
+            return first_fit(wordings, width) or f"{brief}, {down} down"
         readers = [row.reader for row in hidden if row.reader]
         unseen = [name for name in readers if all(row.reader != name for row in shown)]
         if unseen:

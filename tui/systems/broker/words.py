@@ -9,7 +9,7 @@ from algorithms.broker.commands import OffsetsCommitted, Polled, Produced, Produ
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import MetadataQuorum, Request, Response
 from algorithms.broker.messages.consumer_group import JOINING, partitions_of
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Record, counted
 from playground.systems.broker.narration.messages.data import record_count
 from playground.systems.broker.narration.received import format_record
@@ -26,14 +26,9 @@ PLAIN_NAMES = {"AlterPartition": "ISR change", "AlterPartitionReassignments": "r
 """For the requests whose names in Kafka do not say what they do."""
 
 
-def place(partition: TopicPartition) -> str:
-    """`orders/0`."""
-    return f"{partition.topic}/{partition.partition}"
-
-
 def places(partitions: Iterable[TopicPartition]) -> str:
     """`orders/0 orders/1 and 3 more`."""
-    names = [place(partition) for partition in partitions]
+    names = [write_partition(partition) for partition in partitions]
     more = f" and {len(names) - MAX_NAMES} more" if len(names) > MAX_NAMES else ""
     return " ".join(names[:MAX_NAMES]) + more
 
@@ -87,10 +82,10 @@ def _data_words(message: Record) -> str:
             return f"{record_count(entry.batch for entry in batches)} to {where}, acks {'all' if acks < 0 else acks}"
         case kafka.ProduceResponse(partitions=partitions):
             return "at " + " ".join(
-                f"{place(response.partition)}:{response.base_offset}" for response in partitions[:MAX_NAMES]
+                f"{write_partition(response.partition)}:{response.base_offset}" for response in partitions[:MAX_NAMES]
             )
         case kafka.FetchRequest(replica=replica, partitions=partitions):
-            reads = [f"{place(fetch.partition)}:{fetch.fetch_offset}" for fetch in partitions]
+            reads = [f"{write_partition(fetch.partition)}:{fetch.fetch_offset}" for fetch in partitions]
             what = f"{reads[0]}" if len(reads) == 1 else counted(len(reads), "partition")
             return f"{'replica fetch' if replica else 'fetch'} {what}"
         case kafka.FetchResponse(partitions=partitions):
@@ -104,7 +99,7 @@ def _data_words(message: Record) -> str:
         case kafka.OffsetForLeaderEpochRequest(partitions=partitions):
             return f"where does epoch {partitions[0].leader_epoch} end?" if partitions else ""
         case kafka.AlterPartitionRequest(partitions=[first, *_]):
-            return f"{_name(message)} {place(first.partition)} {','.join(first.in_sync_replicas)}"
+            return f"{_name(message)} {write_partition(first.partition)} {','.join(first.in_sync_replicas)}"
         case _:
             return ""
 
@@ -178,7 +173,7 @@ def outcome_words(outcome: Record) -> str:
             more = f" and {len(records) - MAX_RECORDS} more" if len(records) > MAX_RECORDS else ""
             return f"{counted(len(records), 'record')}: " + ", ".join(map(format_record, records[:MAX_RECORDS])) + more
         case OffsetsCommitted(_, offsets):
-            where = " ".join(f"{place(position.partition)}:{position.offset}" for position in offsets)
+            where = " ".join(f"{write_partition(position.partition)}:{position.offset}" for position in offsets)
             return f"committed {where}" if offsets else "nothing to commit"
         case _:
             return ""
@@ -186,4 +181,4 @@ def outcome_words(outcome: Record) -> str:
 
 def _produced(produced: Produced) -> str:
     at = f"at offset {produced.offset}" if produced.offset >= 0 else "offset unknown (acks 0)"
-    return f"{place(produced.partition)} {at}"
+    return f"{write_partition(produced.partition)} {at}"

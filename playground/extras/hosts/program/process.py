@@ -251,7 +251,7 @@ class Process:
         remedy = how_to_get_more_time() if self._time.allowance is Allowance.LONG else f"if it needs longer, {usual}"
         if len(stuck.stacks) > 1:  # In real time, another thread may end the loop.
             advice = f"if it waits for one there, add time.sleep(0.01) to the loop; {remedy}"
-            raise self.refusal(Refuse(f"{reason}, so virtual time cannot pass and no other thread can run", advice))
+            raise self.refusal(Refuse(f"{reason}, so simulated time cannot pass and no other thread can run", advice))
         return sentence(EndlessTurn(f"it {reason}; {remedy}"))
 
 

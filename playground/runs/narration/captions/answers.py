@@ -58,7 +58,7 @@ def step_answer(ask: Ask, outcome: Record | None, system: System) -> tuple[str, 
 def answer_caption(ask: Ask, outcome: Record | None, system: System) -> AnswerCaption:
     """Words the outcome of a request. A refusal is a proper answer, and a result counts it as one."""
     if outcome is None:
-        return AnswerCaption("no answer yet", tone="waiting")
+        return AnswerCaption("no response yet", tone="waiting")
     if isinstance(outcome, Declined):
         return AnswerCaption("refused", tone="waiting")
     if isinstance(outcome, Unknown):

@@ -92,7 +92,7 @@ NOUNS = {
     "recovery": "the number of {0}",
     "imbalance": "the greatest load of a node in percent of the mean",
     "moved-share": "the percentage of the data that has moved",
-    "under-replicated-for": "the longest time with a missing copy",
+    "under-replicated-for": "the longest time with a missing replica",
     "busiest-share": "the busiest server's percentage of the requests",
     "ballot": "the ballot{of}",
     "zxid": "the latest zxid{of}",

@@ -391,7 +391,7 @@ class Follower(BaseFollower):
         if tracer.is_write and status == ONLY_SENT:
             summary = f"{trail.client} takes the write for sent."
         else:
-            summary = f"{trail.client} gets its answer{after}: {status}."
+            summary = f"{trail.client} gets its response{after}: {status}."
         # Explains a response from a node that is down by now.
         crashed_sender_note = describe_crashed_sender(self._crashed_sender)
         text = f"{summary} {explanation}".rstrip() + crashed_sender_note

@@ -1,9 +1,9 @@
 """Describes the faults that a user or a scenario injects, as sentences for the event log.
 
 One command can expand into many faults: isolating a node cuts each of its links in both directions. `can_share_line`
-decides which consecutive faults belong together, and `action_line` turns such a group into one `Line`, such as "Cut n1
-off from n2 and n3." Most sentences come from the template that `wording_of` returns for the fault. Partitions, cuts and
-triggers (faults that wait for an event on a node) are formatted here.
+decides which consecutive faults belong together, and `action_line` turns such a group into one `Line`, such as
+"Partitioned n1 from n2 and n3." Most sentences come from the template that `wording_of` returns for the fault.
+Partitions, cuts and triggers (faults that wait for an event on a node) are formatted here.
 
 `Monitor` calls this module for the event log, and the `follow` command for its steps. `servers` always lists the nodes
 that are not clients. `listed(names, limit)` joins names as in "n1, n2 and n3", and abbreviates a list beyond the limit.
@@ -182,11 +182,11 @@ def _describe_two_way_partition(groups: tuple[tuple[str, ...], ...], servers: Se
     if bridges:
         near_side = _side([name for name in smaller if name not in bridges], servers)
         far_side = _side([name for name in larger if name not in bridges], servers)
-        return f"Cut {near_side} off from {far_side}, with {_side(bridges, servers)} as a bridge between them."
+        return f"Partitioned {near_side} from {far_side}. Both sides can still reach {_side(bridges, servers)}."
 
     covers_all_servers = all(name in smaller or name in larger for name in servers)
     far_side = _format_rest_of_cluster(smaller, larger, servers) if covers_all_servers else _side(larger, servers)
-    return f"Cut {_side(smaller, servers)} off from {far_side}."
+    return f"Partitioned {_side(smaller, servers)} from {far_side}."
 
 
 def _servers_among(names: Sequence[str], servers: Sequence[str]) -> list[str]:
@@ -236,7 +236,7 @@ def _describe_cut(links: Sequence[_Link], servers: Sequence[str]) -> str:
     sides = _find_two_sides(links)
     if sides and len(links) > _LINKS_PER_PAIR:
         near_side, far_side = sides
-        return f"Cut {_side(near_side, servers)} off from {_side(far_side, servers)}."
+        return f"Partitioned {_side(near_side, servers)} from {_side(far_side, servers)}."
     return f"Cut {_format_links(links, servers)}."
 
 

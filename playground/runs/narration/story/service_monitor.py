@@ -311,7 +311,7 @@ class ServiceMonitor:
         count = total if WHOLE in down else len(down)
         verb = "is" if count == 1 else "are"
         shards = f"{count} of {counted(total, self.meter.shard_noun)}"
-        return f"{shards} {verb} down", f"{shards} down", f"{count} of {total} {verb} down"
+        return f"{shards} {verb} unavailable", f"{shards} unavailable", f"{count} of {total} unavailable"
 
     def _who_waits(self) -> tuple[str, ...]:
         """Describe the affected clients. A client is "not being served" only during an outage of all its requests."""
@@ -527,7 +527,9 @@ def _with_outage(status: Status, outage: Outage, noun: str) -> Status:
     if not outage.is_partial or status.health is Health.OK:
         return status
     brief = f"{len(outage.shards)} of {outage.shard_count}" if outage.shards else outage.only
-    words = (what_is_down(outage, noun), f"{brief} down") if status.health is Health.DEGRADED else ()
+    words: tuple[str, ...] = ()
+    if status.health is Health.DEGRADED:
+        words = what_is_down(outage, noun), f"{brief} unavailable", f"{brief} down"
     return replace(status, stalled=outage.length, extent=words)
 
 

@@ -89,7 +89,7 @@ class BalancerChecker:
         self._effects(observation, account)
         self._pool(observation, account)
         if account.answers.get(request) == 0 and TRY + request not in account.timers:
-            self.findings.add(NO_SILENT_LOSS, f"{node} has dropped request {request} without an answer", (node,))
+            self.findings.add(NO_SILENT_LOSS, f"{node} has dropped request {request} without a response", (node,))
         if account.jobs and WORK not in account.timers:
             self.findings.add(
                 QUEUES_DRAIN, f"{node} is idle although it has {counted(account.jobs.total(), 'job')}", (node,)
@@ -136,7 +136,7 @@ class BalancerChecker:
                     account.answers[request] += 1
                     if account.answers[request] == 2:
                         self.findings.add(
-                            ANSWERED_ONCE, f"{turn.node} has answered request {request} twice", (turn.node, client)
+                            ANSWERED_ONCE, f"{turn.node} has responded to request {request} twice", (turn.node, client)
                         )
                 case _:
                     pass

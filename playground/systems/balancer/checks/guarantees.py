@@ -201,7 +201,7 @@ class GuaranteeChecker:
         if worker not in front.missed:
             self._fail(POOL_HOLDS, turn, f"sends a job to {worker}, which is not in its pool")
         elif front.missed[worker] > settings.unhealthy_after:
-            self._fail(POOL_HOLDS, turn, f"sends a job to {worker}, which has not answered its probes")
+            self._fail(POOL_HOLDS, turn, f"sends a job to {worker}, which has not responded to its probes")
         if len(tries.workers) == 1:
             return
         front.retries += 1
@@ -223,7 +223,7 @@ class GuaranteeChecker:
             worker = tries.workers[min(tries.unrefused) - 1]
             self._fail(TRUE_ANSWERS, turn, f"reports request {response.id} as failed, but {worker} may still serve it")
         elif status == "no healthy worker" and min(front.missed.values()) <= machine.settings.unhealthy_after:
-            self._fail(POOL_HOLDS, turn, "finds no healthy worker, though one answers its probes")
+            self._fail(POOL_HOLDS, turn, "finds no healthy worker, though one responds to its probes")
 
     # ------------------------------------------------------------ clients
 
@@ -247,7 +247,7 @@ class GuaranteeChecker:
         if request.id in self._arrived and not self._amnesia.happened:
             self._fail(TRUE_ANSWERS, turn, f"reuses the id {request.id}, so a balancer may ignore it as a duplicate")
         if not any(type(effect) is SetTimer and effect.name == request.id for effect in turn.effects):
-            self._fail(TRUE_ANSWERS, turn, f"sets no timeout for request {request.id}, so it may wait for ever")
+            self._fail(TRUE_ANSWERS, turn, f"sets no timeout for request {request.id}, so it may wait forever")
         self._responses[request.id] = {}
         if isinstance(request.command, Pool):
             self._pools[request.id] = len(self._pools)

@@ -15,6 +15,7 @@ from algorithms.broker.log.producers import SEQUENCES
 from algorithms.broker.messages import ProduceRequest
 from algorithms.broker.replication.produce import is_lenient
 from algorithms.broker.state import State
+from algorithms.broker.topics import write_partition
 from algorithms.machine import Append
 from nodes.observation import Turn
 from nodes.world import World
@@ -46,7 +47,8 @@ class Appends:
         if state.now <= state.settings.producer_id_expiration and state.settings.truncation == "leader_epoch":
             for partition, log in appended.items():
                 if wrong := _out_of_order(log, is_lenient(state, log.batches[-1])):
-                    what = f"appends a batch of producer {log.batches[-1].producer_id} to {partition} {wrong}"
+                    where = write_partition(partition)
+                    what = f"appends a batch of producer {log.batches[-1].producer_id} to {where} {wrong}"
                     self._broken(turn.node, what, "KIP-98")
         source = source_of(turn)
         number = request.correlation_id
@@ -67,7 +69,8 @@ class Appends:
         for number in [*requests]:
             for batch in () if number in client.producer.sender.requests else requests.pop(number):
                 if not batch.is_done and not batch.perhaps_written:
-                    what = f"believes that its batch for {batch.partition} was not written, but the leader appended it"
+                    where = write_partition(batch.partition)
+                    what = f"believes that its batch for {where} was not written, but the leader appended it"
                     self._broken(node, what, "KIP-98")
         if not requests or client_of(self._world, node, self._service) is not client:
             del self.awaited[node]

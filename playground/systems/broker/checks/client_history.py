@@ -25,7 +25,7 @@ from algorithms.broker.commands import (
     Transacted,
 )
 from algorithms.broker.messages import FetchResponse, ListOffsetsResponse, OffsetFetchResponse
-from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
+from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition, write_partition
 from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Received, Record, Unknown
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
@@ -157,10 +157,11 @@ class Collector:
         A client that does not learn a record's offset (acks=0, a late retry) does not learn the topic's id either.
         """
         partition, topic_id = log
+        name = write_partition(partition)
         if topic_id == NO_TOPIC_ID:
-            return str(partition)
-        first = self._first.setdefault(partition.topic, topic_id)
-        name = str(partition) if topic_id == first else f"{partition} (topic id {topic_id})"
+            return name
+        if topic_id != self._first.setdefault(partition.topic, topic_id):
+            name += f" (topic id {topic_id})"
         self.logs[name] = log
         return name
 

@@ -36,7 +36,7 @@ from algorithms.broker.messages import (
     TxnOffsetCommitRequest,
 )
 from algorithms.broker.records import RecordBatch
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.connections import Disconnected
 from algorithms.machine import Answer, CancelTimer, Effect, Failed, Received, Send, SetTimer, Started, TimerFired
 from nodes.observation import Turn
@@ -80,11 +80,10 @@ class Attempts:
             if before is None or before == partition_batch.batch:
                 continue
             if before.records != partition_batch.batch.records:
-                wrong = f"retries a batch for {partition_batch.partition} with different records"
+                wrong = f"retries a batch for {write_partition(partition_batch.partition)} with different records"
             elif batch in self._unanswered or batch in self._turned_away:
-                wrong = (
-                    f"gives a new sequence number to a batch for {partition_batch.partition} that may have been written"
-                )
+                where = write_partition(partition_batch.partition)
+                wrong = f"gives a new sequence number to a batch for {where} that may have been written"
         return wrong
 
     def take_end(self, turn: Turn) -> None:
@@ -218,7 +217,7 @@ def _follow(turn: Turn, client: _Client) -> list[tuple[str, str]]:
     response = received(turn)
     is_stale = isinstance(response, Response) and response.client_id != client.machine.session.client_id
     if is_stale and CancelTimer(f"request {response.correlation_id}") in turn.effects:
-        found.append(("takes an answer that is meant for another", "lives"))
+        found.append(("accepts a response that is meant for another", "lives"))
     if client.asked:
         _take_ends(client, turn)
         ending = transactions._ending
@@ -288,7 +287,7 @@ def _waits_in_vain(machine: BrokerClient, timers: set[str]) -> str:
     if machine.transactions._is_asking and not is_retrying:
         return "the next step of its transaction"
     if consumer._commits.is_under_way and "commit" not in purposes:
-        return "the answer to its commit"
+        return "the response to its commit"
     if not consumer.group or not consumer.state_word:
         return ""
     membership = consumer._membership
@@ -304,7 +303,7 @@ def _waits_in_vain(machine: BrokerClient, timers: set[str]) -> str:
     is_asking = consumer._needs_offsets or "offsets" in purposes or "consumer again" in timers
     for position in consumer._fetcher.positions.values():
         if position.position == UNKNOWN and not (position.is_resetting or is_asking or consumer._fetcher.lost):
-            return f"the committed offset of {position.partition}"
+            return f"the committed offset of {write_partition(position.partition)}"
     return ""
 
 
@@ -363,7 +362,10 @@ def _adds(turn: Turn, client: _Client, request: Request) -> Wrong:
 def _produces(turn: Turn, client: _Client, request: ProduceRequest) -> Wrong:
     for entry in request.batches:
         if entry.batch.is_transactional and entry.partition not in client.added:
-            return f"writes to {entry.partition} before the coordinator has added it to the transaction", "KIP-98"
+            return (
+                f"writes to {write_partition(entry.partition)} before the coordinator has added it to the transaction",
+                "KIP-98",
+            )
     wrong = client.attempts.sends(request)
     return (wrong, "KIP-98") if wrong else None
 
@@ -404,8 +406,9 @@ def _commits(turn: Turn, client: _Client, request: OffsetCommitRequest) -> Wrong
         polled_from, first = client.unfinished.get(entry.partition, (None, 0))
         is_undelivered = bool(position.buffer) and position.buffer[0][0].offset < entry.offset
         if is_undelivered or (is_busy and polled_from is position and first < entry.offset):
+            where = write_partition(entry.partition)
             return (
-                f"commits offset {entry.offset} of {entry.partition} before the application has got there",
+                f"commits offset {entry.offset} of {where} before the application has got there",
                 "KIP-62",
             )
     return None
@@ -446,7 +449,10 @@ def _syncs(turn: Turn, client: _Client, request: SyncGroupRequest) -> Wrong:
     for assignment in request.assignments:
         for partition in assignment.partitions:
             if owners.setdefault(partition, assignment.member_id) != assignment.member_id:
-                return f"assigns {partition} to both {owners[partition]} and {assignment.member_id}", "KIP-62"
+                return (
+                    f"assigns {write_partition(partition)} to both {owners[partition]} and {assignment.member_id}",
+                    "KIP-62",
+                )
     if not isinstance(joined, JoinGroupResponse) or joined.protocol != "cooperative_sticky":
         return None
     for partition, owner in owners.items():
@@ -456,7 +462,7 @@ def _syncs(turn: Turn, client: _Client, request: SyncGroupRequest) -> Wrong:
             if partition in member.subscription.owned_partitions
         }
         if claims and claims.get(owner) != max(claims.values()):
-            return f"assigns {partition} to {owner} while another member still has it", "KIP-429"
+            return f"assigns {write_partition(partition)} to {owner} while another member still has it", "KIP-429"
     return None
 
 

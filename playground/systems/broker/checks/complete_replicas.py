@@ -16,7 +16,7 @@ from algorithms.broker.messages.data import FetchPartition
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from nodes.observation import Turn
 from playground.checks.invariants import sent
 from playground.systems.broker.checks.metadata_changes import Broken
@@ -74,7 +74,8 @@ class CompleteReplicas:
                     is_in_vain = asked == last and asked.last_fetched_epoch > told.diverging.epoch
                     self._repeated[key] = asked, times + 1 if is_in_vain else 0
                     if is_in_vain and times + 1 == REPEATS:
-                        what = f"does not truncate leader epoch {asked.last_fetched_epoch} of {told.partition}"
+                        where = write_partition(told.partition)
+                        what = f"does not truncate leader epoch {asked.last_fetched_epoch} of {where}"
                         self._broken(turn.node, f"{what}, which its leader lacks", "KIP-279")
 
     def look(self, state: State) -> None:
@@ -83,7 +84,9 @@ class CompleteReplicas:
         now = self._topic_ids[state.name] = {replica: replica.topic_id for replica in state.replicas.values()}
         for replica, topic_id in now.items():
             if before.get(replica, topic_id) != topic_id:
-                self._broken(state.name, f"uses the log of a deleted topic for {replica.partition}", "KIP-516")
+                self._broken(
+                    state.name, f"uses the log of a deleted topic for {write_partition(replica.partition)}", "KIP-516"
+                )
 
     def asked_to_delete(self, turn: Turn, state: State, request: DeleteRecordsRequest) -> None:
         """Records that an in-sync replica still has would come back with the next election."""
@@ -94,7 +97,7 @@ class CompleteReplicas:
         for name in replica.leading.in_sync_replicas:
             theirs = self._copy(state.image, name, replica)
             if theirs is not None and theirs.log.start_offset < request.offset <= theirs.log.end_offset:
-                what = f"confirms that {request.partition} begins at offset {request.offset}"
+                what = f"confirms that {write_partition(request.partition)} begins at offset {request.offset}"
                 self._broken(turn.node, f"{what}, but the in-sync replica {name} has older records", "KIP-107")
 
     def _must_be_complete(self, image: Image, record: PartitionRecord, names: Iterable[str]) -> None:
@@ -108,7 +111,7 @@ class CompleteReplicas:
         for name in names:
             theirs = self._copy(image, name, replica) if name != leader.name else None
             if theirs is not None and not _agrees(theirs.log, replica.log, replica.high_watermark):
-                what = f"has committed {partition} up to offset {replica.high_watermark}"
+                what = f"has committed {write_partition(partition)} up to offset {replica.high_watermark}"
                 self._broken(
                     leader.name, f"{what}, but {name} may be elected and lacks some of those records", "KIP-497"
                 )

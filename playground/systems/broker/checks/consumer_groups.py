@@ -25,7 +25,7 @@ from algorithms.broker.messages.consumer_group import (
 )
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from nodes.observation import Turn
 from playground.systems.broker.checks.coordinator_logs import committed_when_sent, last_record, replica_for
 
@@ -43,7 +43,8 @@ def _two_owners(group: ConsumerGroup) -> Iterator[str]:
     for member in group.members:
         for assignment in (*member.assigned, *member.revoking):
             if (other := owners.setdefault(assignment.partition, member)) is not member:
-                yield f"lets both {other.client} and {member.client} own {assignment.partition} in group {group.group}"
+                where = write_partition(assignment.partition)
+                yield f"lets both {other.client} and {member.client} own {where} in group {group.group}"
 
 
 def _wrong_target(group: ConsumerGroup) -> Iterator[str]:
@@ -77,9 +78,11 @@ def _wrong_step(last: ConsumerGroup, now: ConsumerGroup, request: object) -> Ite
             yield f"moves {member.client} from member epoch {earlier.epoch} to {member.epoch} in group {now.group}"
         for assignment in earlier.held:
             if assignment not in member.held and not _gives_up(request, member, assignment):
-                yield f"frees {assignment.partition} in group {now.group} before {member.client} has given it up"
+                where = write_partition(assignment.partition)
+                yield f"frees {where} in group {now.group} before {member.client} has given it up"
         if member.revoking and member.epoch == now.assignment_epoch:
-            yield f"moves {member.client} to epoch {member.epoch} before it has given up {member.revoking[0].partition}"
+            where = write_partition(member.revoking[0].partition)
+            yield f"moves {member.client} to epoch {member.epoch} before it has given up {where}"
 
 
 def _subscriptions(group: ConsumerGroup) -> list[tuple[str, tuple[str, ...]]]:

@@ -14,6 +14,7 @@ from algorithms.broker.quorum import MetadataMachine
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
+from algorithms.broker.topics import write_partition
 from playground.checks.invariants import Derived
 
 
@@ -31,13 +32,17 @@ def roles(state: State) -> Iterator[Derived]:
             continue
         leads = record.leader == state.name
         leading = replica.leading
-        yield Derived(f"leader epoch of {partition}", replica.leader_epoch, record.leader_epoch)
+        yield Derived(f"leader epoch of {write_partition(partition)}", replica.leader_epoch, record.leader_epoch)
         in_sync = leading.in_sync_replicas if leading is not None else None
-        yield Derived(f"in-sync replicas of {partition}", in_sync, record.in_sync_replicas if leads else None)
+        yield Derived(
+            f"in-sync replicas of {write_partition(partition)}", in_sync, record.in_sync_replicas if leads else None
+        )
         if not state.is_shut_down:
             sources = [leader for leader, fetcher in state.fetchers.items() if partition in fetcher.partitions]
             yield Derived(
-                f"leader to fetch {partition} from", sources, [record.leader] if record.leader and not leads else []
+                f"leader to fetch {write_partition(partition)} from",
+                sources,
+                [record.leader] if record.leader and not leads else [],
             )
 
 
@@ -97,7 +102,7 @@ def producers(replica: Replica) -> Iterator[Derived]:
                 aborted.append((first, producer))
             if batch.base_offset >= replica.high_watermark and _has_written(replica, batch):
                 stable = min(stable, first)
-    where = replica.partition
+    where = write_partition(replica.partition)
     yield Derived(
         f"producer epochs in {where}", {producer_id: kept.epoch_of(producer_id) for producer_id in epochs}, epochs
     )

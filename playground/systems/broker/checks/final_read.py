@@ -20,6 +20,7 @@ from playground.checks.findings import Excuse
 from playground.checks.log_anomalies import FOREVER, LogFacts, Operation, Send
 from playground.systems.broker.checks.client_history import Collector
 from playground.systems.broker.checks.lost_decisions import lost_decision, lost_epoch, transactions_in
+from playground.systems.broker.checks.record_names import topic_of
 from playground.systems.broker.checks.replication import Replication
 from playground.systems.broker.checks.retained import Log, log_of
 from playground.systems.broker.lookup import (
@@ -242,7 +243,7 @@ def with_cleaned(history: list[Operation], logs: dict[str, list[tuple[int, str]]
     """A transaction with an unknown outcome names only the topics of its records. One of these records that is in no
     log may have been cleaned away, so it is placed in a partition of its topic that has been cleaned, if there is one.
     """
-    cleaned = {name.rpartition("-")[0]: name for name in logs if known.starts.get(name) or name in known.compacted}
+    cleaned = {topic_of(name): name for name in logs if known.starts.get(name) or name in known.compacted}
     if not cleaned:
         return history
     stored = {value for log in logs.values() for _, value in log}

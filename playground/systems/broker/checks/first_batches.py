@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple, Protocol, runtime_checkable
 
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import counted
 
 REMEMBERED = 10_000
@@ -36,8 +36,9 @@ class Skipped(NamedTuple):
 
     def __str__(self) -> str:
         batch = self.batch
+        where = write_partition(batch.partition)
         return (
-            f"{batch.partition} lacks the first {counted(batch.sequence, 'record')} of {self.client}, which went on as"
+            f"{where} lacks the first {counted(batch.sequence, 'record')} of {self.client}, which went on as"
             f" if nothing were missing: its first batch was refused, and its next one was acknowledged"
         )
 

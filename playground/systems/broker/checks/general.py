@@ -26,6 +26,7 @@ from algorithms.broker.records import RecordBatch, batch_size
 from algorithms.broker.replica import Replica
 from algorithms.broker.replication.fetch import fetch
 from algorithms.broker.state import State
+from algorithms.broker.topics import write_partition
 from algorithms.lives import Life
 from algorithms.machine import Append, Received, Send
 from algorithms.raft.machine import RaftMachine
@@ -44,7 +45,8 @@ def _fetches(turn: Turn, state: State, disk: Held, request: FetchRequest) -> str
         replica = state.replicas.get(entry.partition)
         if replica is not None and entry.fetch_offset > (end := _written_end(disk, replica.log)):
             offset = entry.fetch_offset
-            return f"that it has {entry.partition} up to offset {offset}, but has written it only up to {end}"
+            where = write_partition(entry.partition)
+            return f"that it has {where} up to offset {offset}, but has written it only up to {end}"
     return None
 
 
@@ -60,12 +62,17 @@ def _produced(turn: Turn, state: State, disk: Held, response: ProduceResponse) -
         replica = state.leading(entry.partition) if entry.error is Error.NONE else None
         if replica is not None and entry.base_offset >= (end := _written_end(disk, replica.log)):
             offset = entry.base_offset
-            return f"that it has offset {offset} of {entry.partition}, but its log on disk ends before {end}"
+            where = write_partition(entry.partition)
+            return f"that it has offset {offset} of {where}, but its log on disk ends before {end}"
         if replica is not None and is_for_all and replica.topic_id == entry.topic_id:
             if entry.base_offset >= replica.high_watermark:
-                return f"that offset {entry.base_offset} of {entry.partition} is committed, but it is not"
+                return (
+                    f"that offset {entry.base_offset} of {write_partition(entry.partition)} is committed, but it is not"
+                )
             if not state.enough_in_sync(replica):
-                return f"that {entry.partition} has committed a record, but too few replicas are in sync"
+                return (
+                    f"that {write_partition(entry.partition)} has committed a record, but too few replicas are in sync"
+                )
     return None
 
 
@@ -74,7 +81,7 @@ def _serves(turn: Turn, state: State, disk: Held, response: FetchResponse) -> st
     for entry in response.partitions:
         is_early = entry.batches and entry.batches[-1].next_offset > entry.high_watermark
         if is_early and response.client_id.rpartition(".")[0] not in state.image.brokers:
-            return f"about records in {entry.partition} that are not committed"
+            return f"about records in {write_partition(entry.partition)} that are not committed"
     return None
 
 
@@ -94,7 +101,10 @@ def served_to_any_reader(state: State, request: FetchRequest) -> str | None:
     fetch(spare, "", replace(request, read_committed=False, max_wait=0, min_bytes=1, partitions=asked))
     answers = (effect.message for effect in spare.effects if type(effect) is Send)
     found = (partition for answer in answers if type(answer) is FetchResponse for partition in answer.partitions)
-    return next((f"records of {entry.partition} that are not committed" for entry in found if entry.batches), None)
+    return next(
+        (f"records of {write_partition(entry.partition)} that are not committed" for entry in found if entry.batches),
+        None,
+    )
 
 
 def _registers(turn: Turn, state: State, disk: Held, request: BrokerRegistrationRequest) -> str | None:
@@ -131,8 +141,8 @@ def persistent(state: State) -> Mapping[str, object]:
     for partition, replica in state.replicas.items():
         log = replica.log
         end = log.batches[-1].next_offset if log.batches else log.start_offset
-        found[f"start of {partition}"] = min(log.start_offset, end)
-        found[f"log of {partition}"] = {batch.base_offset: batch for batch in log.batches}
+        found[f"start of {write_partition(partition)}"] = min(log.start_offset, end)
+        found[f"log of {write_partition(partition)}"] = {batch.base_offset: batch for batch in log.batches}
     if isinstance(voter := state.quorum.machine, RaftMachine):
         found["term and vote in the metadata quorum"] = voter.state.current_term, voter.state.voted_for
     return found
@@ -144,15 +154,17 @@ def derived(state: State) -> Iterator[Derived]:
     yield from duties.snapshot(state.image)
     for partition, replica in state.replicas.items():
         log = replica.log
-        yield Derived(f"size of {partition}", log.size, sum(map(batch_size, log.batches)))
+        yield Derived(f"size of {write_partition(partition)}", log.size, sum(map(batch_size, log.batches)))
         in_segments = sum(segment.batches for segment in log.segments)
-        yield Derived(f"number of batches in the segments of {partition}", in_segments, len(log.batches))
+        yield Derived(
+            f"number of batches in the segments of {write_partition(partition)}", in_segments, len(log.batches)
+        )
         yield from _of_producers(state, replica)
         if _is_regular(log):
             readable = [batch for batch in log.batches if batch.base_offset >= log.start_offset]
             cached = {batch.base_offset: log.epochs.epoch_at(batch.base_offset) for batch in readable}
             rebuilt = {batch.base_offset: batch.partition_leader_epoch for batch in readable}
-            yield Derived(f"leader epochs of {partition}", cached, rebuilt)
+            yield Derived(f"leader epochs of {write_partition(partition)}", cached, rebuilt)
 
 
 def _of_producers(state: State, replica: Replica) -> Iterator[Derived]:
@@ -161,7 +173,9 @@ def _of_producers(state: State, replica: Replica) -> Iterator[Derived]:
     kept = replica.producers
     if log.start_offset or sum(len(batch.records) for batch in log.batches) != log.end_offset:
         if kept.newest_offset >= log.end_offset:
-            yield Derived(f"newest batch of a producer in {replica.partition}", kept.newest_offset, None)
+            yield Derived(
+                f"newest batch of a producer in {write_partition(replica.partition)}", kept.newest_offset, None
+            )
         return
     may_have_expired = state.now > state.settings.producer_id_expiration
     if not may_have_expired and state.settings.truncation == "leader_epoch":
@@ -170,7 +184,7 @@ def _of_producers(state: State, replica: Replica) -> Iterator[Derived]:
     spare.rebuild(log.batches, 0)
     rebuilt = _summary(spare, log.end_offset, may_have_expired)
     for what, value in _summary(kept, log.end_offset, may_have_expired).items():
-        yield Derived(f"{what} in {replica.partition}", value, rebuilt[what])
+        yield Derived(f"{what} in {write_partition(replica.partition)}", value, rebuilt[what])
 
 
 def _summary(producers: Producers, end: int, may_have_expired: bool) -> Mapping[str, object]:

@@ -48,7 +48,7 @@ from algorithms.broker.messages.group import NO_GENERATION
 from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.broker.transactions.markers import write_markers
 from algorithms.machine import Send
 from nodes.observation import Turn
@@ -137,7 +137,7 @@ class GroupInvariants:
                 fetch_offsets(spare, group, "", OffsetFetchRequest("", 0, group.name, (partition,), True))
                 answers = (effect.message for effect in spare.effects if type(effect) is Send)
                 if any(isinstance(response, Response) and response.error is Error.NONE for response in answers):
-                    what = f"would report the offset of group {group.name} in {partition} as stable"
+                    what = f"would report the offset of group {group.name} in {write_partition(partition)} as stable"
                     self._broken(state.name, f"{what}, though an open transaction may change it", "KIP-447")
 
     def _try_an_abort(self, state: State, replica: Replica, group: Group, batch: RecordBatch) -> None:
@@ -173,7 +173,11 @@ class GroupInvariants:
         for partition, groups in state.groups.coordinated.items():
             replica = state.leading(partition)
             if replica is None:
-                self._broken(state.name, f"coordinates the groups in {partition}, but no longer leads it", "KIP-62")
+                self._broken(
+                    state.name,
+                    f"coordinates the groups in {write_partition(partition)}, but no longer leads it",
+                    "KIP-62",
+                )
                 continue
             for group in groups.values():
                 if stuck := self._why_stuck(state, group):
@@ -230,7 +234,7 @@ def _summary(group: Group) -> dict[str, Any]:
     members = {name: (member.instance_id, member.assignment) for name, member in group.members.items()}
     offsets = {str(partition): committed.offset for partition, committed in group.offsets.items()}
     pending_offsets = {
-        f"{partition} of producer {producer}": commit.committed.offset
+        f"{write_partition(partition)} of producer {producer}": commit.committed.offset
         for producer, pending in group.pending.items()
         for partition, commit in pending.items()
     }
@@ -341,7 +345,8 @@ def _is_overtaken(replica: Replica, batch: RecordBatch, record: KeyValue) -> boo
 def _is_loading(state: State, group: str) -> str | None:
     replica = replica_for(state, GROUP, group)
     if replica and replica.leading and replica.high_watermark < replica.leading.epoch_start_offset:
-        return f"the state of group {group}, which it has loaded from uncommitted records of {replica.partition}"
+        where = write_partition(replica.partition)
+        return f"the state of group {group}, which it has loaded from uncommitted records of {where}"
     return None
 
 
@@ -415,5 +420,6 @@ def _tells_offsets(turn: Turn, state: State, request: OffsetFetchRequest, respon
         return None
     for partition in request.partitions:
         if partition in group.offsets and group.offsets[partition] not in response.offsets:
-            return f"the offsets of group {group.name}, but leaves out the committed offset of {partition}"
+            where = write_partition(partition)
+            return f"the offsets of group {group.name}, but leaves out the committed offset of {where}"
     return _is_loading(state, request.group)

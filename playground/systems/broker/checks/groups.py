@@ -41,7 +41,7 @@ from algorithms.broker.messages.consumer_group import ConsumerGroup
 from algorithms.broker.messages.external import CONSUMER, ExternalOffset, ExternalSubscription
 from algorithms.broker.messages.group import NO_GENERATION, CommittedOffset
 from algorithms.broker.state import State
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Answer, Asked, Invoke, Received, Record, Send
 from algorithms.units import SECOND
 from nodes.observation import Booted, Observation, Turn
@@ -217,7 +217,7 @@ class GroupRules:
         """
         machine = lookup.client_of(self._world, client, self._service)
         if machine is not None and not machine.session.settings.enable_auto_commit:
-            sentence = f"{client} committed offsets of group {group}, though nobody asked it to and auto commit is off"
+            sentence = f"{client} committed offsets of group {group} automatically, although auto commit is off"
             self._findings.add(COMMITTED_OFFSETS, sentence, (client,))
 
     def _note_request(self, event: Received) -> None:
@@ -297,7 +297,8 @@ class GroupRules:
             if record.offset >= highest_watermark:
                 value = record.value
                 offset = record.offset
-                sentence = f"{client} read the uncommitted record {value} at offset {offset} of {record.partition}"
+                where = write_partition(record.partition)
+                sentence = f"{client} read the uncommitted record {value} at offset {offset} of {where}"
                 self._findings.add(COMMITTED_READS, sentence, (client,))
 
     # ------------------------------------------------------------ ownership
@@ -325,7 +326,8 @@ class GroupRules:
             member = consumer.instance_id or client
             owner, owning_member = self._owners.setdefault(key, (client, member))
             if owning_member != member:
-                sentence = f"{owner} and {client} both own {entry.partition} in generation {consumer.generation}"
+                where = write_partition(entry.partition)
+                sentence = f"{owner} and {client} both own {where} in generation {consumer.generation}"
                 # A coordinator that has lost the record of a generation reuses its number.
                 is_generation_record = partial(_is_generation, consumer.group, consumer.generation)
                 excuse = self._replication.power_losses.of_any(is_generation_record)
@@ -343,7 +345,7 @@ class GroupRules:
             for partition in member.assignment:
                 owner = owners.setdefault(partition, member)
                 if owner is not member and (_is_real_consumer(member, group) or _is_real_consumer(owner, group)):
-                    overlap = f"{owner.member_id} and {member.member_id} both own {partition}"
+                    overlap = f"{owner.member_id} and {member.member_id} both own {write_partition(partition)}"
                     sentence = f"{overlap} in generation {group.generation} of group {group.name}"
                     cause = f"the group's leader {group.leader} has assigned the partition twice"
                     self._findings.add(ONE_OWNER, sentence, _clients_of(owner, member), cause)
@@ -363,7 +365,8 @@ class GroupRules:
             for partition in owned:
                 owner = owners.setdefault(partition, member)
                 if owner is not member:
-                    sentence = f"{owner.client} and {member.client} both own {partition} in group {group.name}"
+                    where = write_partition(partition)
+                    sentence = f"{owner.client} and {member.client} both own {where} in group {group.name}"
                     cause = "the coordinator has assigned the partition before its last owner gave it up"
                     self._findings.add(ONE_OWNER, sentence, _clients_of(owner, member), cause)
 
@@ -390,7 +393,8 @@ class GroupRules:
                 self._orphaned_since[key] = since
 
     def _report_orphan(self, group: Group, leader: Member | None, partition: TopicPartition, timeout: int) -> None:
-        sentence = f"no member of the stable group {group.name} has owned {partition} for {timeout // SECOND} s"
+        where = write_partition(partition)
+        sentence = f"no member of the stable group {group.name} has owned {where} for {timeout // SECOND} s"
         if leader is None:
             cause = f"the coordinator has not assigned it in epoch {group.generation}"
             self._findings.add(NO_ORPHANS, sentence, (), cause)
@@ -474,7 +478,8 @@ class GroupRules:
 
     def _report_move_backwards(self, coordinator: str, group: str, log: Log, previous: int, offset: int) -> None:
         partition, _ = log
-        sentence = f"the committed offset of group {group} in {partition} went back from {previous} to {offset}"
+        where = write_partition(partition)
+        sentence = f"the committed offset of group {group} in {where} went back from {previous} to {offset}"
         cause = self._backward_commits.get((group, log), "")
         # A power loss may have taken the commit from the offsets topic, or the record it refers to from the partition.
         losses = self._replication.power_losses

@@ -25,7 +25,7 @@ from algorithms.broker.messages.administration import PartitionAlteration
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import LeaderState, Replica
 from algorithms.broker.state import State
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Append
 from nodes.observation import Observation, Turn
 from nodes.world import World
@@ -93,7 +93,7 @@ class BrokerInvariants(ProtocolInvariants[State]):
                 continue
             awaited = leading.maximal_isr()
             if dropped := [broker for broker in asked.in_sync_replicas if broker not in awaited]:
-                why = f"the controller may have added it to the ISR of {asked.partition}"
+                why = f"the controller may have added it to the ISR of {write_partition(asked.partition)}"
                 self.broken(turn.node, f"stops waiting for {dropped[0]}, though {why}", "KIP-497")
             else:
                 self._proposals.setdefault(turn.node, []).append(asked)
@@ -145,7 +145,8 @@ class BrokerInvariants(ProtocolInvariants[State]):
         """A decision of the last coordinator that is not committed yet may still be lost."""
         coordinated = state.transactions.coordinated.get(replica.partition)
         if coordinated is not None and coordinated.epoch == replica.leader_epoch and not coordinated.is_loading:
-            what = f"coordinates transactions on the basis of records in {replica.partition} that are not committed"
+            where = write_partition(replica.partition)
+            what = f"coordinates transactions on the basis of records in {where} that are not committed"
             self.broken(name, what, "KIP-98")
 
     def _marked(self, turn: Turn, state: State, response: WriteTxnMarkersResponse) -> None:
@@ -163,7 +164,8 @@ class BrokerInvariants(ProtocolInvariants[State]):
             ]
             for partition in dropped:
                 if partition in state.image.partitions and self._lacks(partition, now.producer_id, now.producer_epoch):
-                    what = f"stops trying to write the transaction marker of {now.transactional_id} to {partition}"
+                    where = write_partition(partition)
+                    what = f"stops trying to write the transaction marker of {now.transactional_id} to {where}"
                     self.broken(turn.node, what, "KIP-98")
 
     def _lacks(self, partition: TopicPartition, producer_id: int, epoch: int) -> bool:
@@ -186,7 +188,7 @@ class BrokerInvariants(ProtocolInvariants[State]):
                 # Both, because a late fetch lowers what the leader knows, and a power loss what the follower has.
                 end = max(leading.followers[other].log_end_offset, theirs.log.end_offset)
                 if end < needed and not self._has_restarted_since(name, replica, other):
-                    what = f"asks to add {other} to the ISR of {replica.partition}"
+                    what = f"asks to add {other} to the ISR of {write_partition(replica.partition)}"
                     self.broken(name, f"{what}, though {other} has only {end} of {needed} records", "KIP-497")
 
     def _has_restarted_since(self, leader: str, replica: Replica, joiner: str) -> bool:
@@ -219,7 +221,8 @@ def must_write_new_markers(turn: Turn, state: State, request: WriteTxnMarkersReq
             markers = (batch for batch in reversed(replica.log.batches) if batch.control)
             own = (_identity(marker) for marker in markers if marker.producer_id == request.producer_id)
             if next(own, ()) == next(own, None):
-                what = f"ends a transaction of producer {request.producer_id} in {partition} with an old marker"
+                where = write_partition(partition)
+                what = f"ends a transaction of producer {request.producer_id} in {where} with an old marker"
                 broken(turn.node, what, "KIP-890")
 
 

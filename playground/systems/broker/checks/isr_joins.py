@@ -10,6 +10,7 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import AlterPartitionRequest, FetchRequest
 from algorithms.broker.messages.administration import PartitionAlteration
 from algorithms.broker.state import State
+from algorithms.broker.topics import write_partition
 from algorithms.machine import Received, Send
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
@@ -61,7 +62,7 @@ class Joiners:
                 continue
             reached = replica.leading.followers[name].log_end_offset
             if reached < end:
-                what = f"{leader.name} adds {name} to the ISR of {alteration.partition}"
+                what = f"{leader.name} adds {name} to the ISR of {write_partition(alteration.partition)}"
                 sentence = f"{what}, though {name}'s log ends at offset {reached}"
                 cause = f"{name} lags: the leader's log ended at {end} {(self._world.now - at) / SECOND:.1f} s ago"
                 self._findings.add(CAUGHT_UP, sentence, (leader.name, name), cause)

@@ -31,7 +31,7 @@ from algorithms.broker.metadata import (
     TopicRecord,
 )
 from algorithms.broker.state import State
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Send, TimerFired
 from algorithms.replicated.messages import Carried
 from nodes.observation import Turn
@@ -153,7 +153,9 @@ class Decisions:
                 image.apply(record, index)
             for entry in image.partitions.values():
                 if wrong := _wrong_partition(image, entry) or self._wrongly_eligible(image, entry, index):
-                    self._broken(state.name, f"commits metadata in which {entry.partition} {wrong}", "KIP-631")
+                    self._broken(
+                        state.name, f"commits metadata in which {write_partition(entry.partition)} {wrong}", "KIP-631"
+                    )
             for before, after in changes:
                 self._changed(image, before, after)
 
@@ -165,7 +167,8 @@ class Decisions:
                 yield from _wrong_change(before, record)
                 is_allowed = _allows_unclean(state, image, partition) or partition in self._may_be_unclean
                 if _is_unclean(before, record) and not is_allowed:
-                    yield f"elects {record.leader} for {partition}, though it is neither in sync nor eligible"
+                    where = write_partition(partition)
+                    yield f"elects {record.leader} for {where}, though it is neither in sync nor eligible"
             case RegisterBrokerRecord(broker, incarnation) if broker in image.brokers:
                 if incarnation <= image.brokers[broker].incarnation:
                     yield f"registers incarnation {incarnation} of {broker}, which is not newer than the one it knows"
@@ -225,7 +228,8 @@ class Decisions:
                 self._broken(turn.node, f"accepts a request that {effect.target} sent before it restarted", "KIP-631")
             for result in response.partitions if type(response) is AlterPartitionResponse else ():
                 if result.partition in late and result.error is Error.NONE:
-                    what = f"accepts an ISR change for {result.partition} that is based on outdated metadata"
+                    where = write_partition(result.partition)
+                    what = f"accepts an ISR change for {where} that is based on outdated metadata"
                     self._broken(turn.node, what, "KIP-497")
 
 
@@ -248,12 +252,13 @@ def _is_unclean(before: PartitionRecord, after: PartitionRecord) -> bool:
 def _wrong_change(before: PartitionRecord, after: PartitionRecord) -> Iterator[str]:
     partition = after.partition
     if after.partition_epoch <= before.partition_epoch:
-        yield f"changes {partition} without a new partition epoch"
+        yield f"changes {write_partition(partition)} without a new partition epoch"
     if after.leader_epoch < before.leader_epoch + (after.leader != before.leader):
-        yield f"changes the leader of {partition} without a new leader epoch"
+        yield f"changes the leader of {write_partition(partition)} without a new leader epoch"
     removed = [replica for replica in before.replicas if replica not in after.replicas and replica not in before.adding]
     if removed and len(after.in_sync_replicas) < len(after.replicas):
-        yield f"removes {removed[0]} from the replicas of {partition} before all the new replicas are in sync"
+        where = write_partition(partition)
+        yield f"removes {removed[0]} from the replicas of {where} before all the new replicas are in sync"
 
 
 def _wrong_partition(image: Image, record: PartitionRecord) -> str:

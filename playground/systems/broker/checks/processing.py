@@ -12,7 +12,7 @@ from algorithms.broker.commands import Consumed, OffsetsCommitted, Poll, Polled,
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import EndTxnRequest, FetchResponse, ListOffsetsResponse
 from algorithms.broker.settings import BrokerSettings
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Answer, Asked, Failed, Invoke, Received, Send, Started
 from nodes.observation import Turn
 from nodes.world import World
@@ -150,7 +150,7 @@ class Processing:
         for group, record, (first, before), (second, at) in () if self._has_real_clients else self._twice:
             may_have_expired = at - before >= settings.offsets_retention // 2
             if not may_have_expired and (group, record.partition) not in self._sought:
-                where = f"offset {record.offset} of {record.partition}"
+                where = f"offset {record.offset} of {write_partition(record.partition)}"
                 who = f"two transactions of {first}" if first == second else f"transactions of {first} and {second}"
                 sentence = f"group {group} processed {where} twice: {who} consumed it, and both committed"
                 found.add(PROCESSED_ONCE, sentence, tuple(dict.fromkeys((first, second))), at=at)

@@ -6,6 +6,7 @@ an offset gets the name of the send that was acknowledged there.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 
 from playground.checks import log_anomalies
@@ -110,9 +111,14 @@ class _Names:
         return self._at.get((partition, min(retried, default=before), value), value)
 
 
+def topic_of(partition: Partition) -> str:
+    """Return the topic of a partition in a history, which is named like `orders/0` or `orders-0 (topic id 2)`."""
+    return re.sub(r"[/-]\d+( \(.*\))?$", "", partition)
+
+
 def _may_be_in(send: Send, partition: Partition) -> bool:
     """A send without an offset may name only its topic, or a partition without the topic's id."""
-    return partition == send.partition or partition.startswith((f"{send.partition}-", f"{send.partition} ("))
+    return send.partition in (partition, topic_of(partition)) or partition.startswith(f"{send.partition} (")
 
 
 def _name(value: str, number: int) -> str:

@@ -52,7 +52,7 @@ class _Election(NamedTuple):
     def without(self, offset: int) -> str:
         """The election as the cause of a lost record."""
         how = " by an unclean election" if self.unclean else ""
-        return f"{self.leader} became the leader in epoch {self.epoch}{how}, although its log lacked offset {offset}"
+        return f"{self.leader} became the leader in epoch {self.epoch}{how}, but its log was missing offset {offset}"
 
 
 class Replication:

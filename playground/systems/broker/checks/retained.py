@@ -20,7 +20,7 @@ from algorithms.broker.records import RecordBatch, Value
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
 from algorithms.broker.storage import LOG, retained_bytes
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Append, Note, Received, Started, TimerFired, Trim
 from nodes.observation import Turn
 from playground.checks.findings import Findings
@@ -297,7 +297,7 @@ class RetainedLogs:
         is_due = (size and size <= log.size) or (time and min(times, default=state.clock) < state.clock - time)
         if log.start_offset > replica.high_watermark or not is_due:
             why = "they are not committed" if is_due else "they are within the limits of age and size"
-            what = f"the records of {replica.partition} before offset {log.start_offset}"
+            what = f"the records of {write_partition(replica.partition)} before offset {log.start_offset}"
             sentence = f"retention deleted {what}, though {why}"
             self._findings.add(COMMITTED_STAYS, sentence, (turn.node,))
 
@@ -329,7 +329,7 @@ class RetainedLogs:
         lost = [batch for batch in committed if batch.partition_leader_epoch >= pardoned]
         if lost:
             more = f", and {len(lost) - 1} more batches after it" if len(lost) > 1 else ""
-            where = f"offset {lost[0].base_offset} of {log[0]}"
+            where = f"offset {lost[0].base_offset} of {write_partition(log[0])}"
             sentence = f"the batch with {words(lost[0])} was committed at {where}, but the log dropped it{more}"
             excuses = [self.power_losses.of_batch(log, batch) for batch in lost]
             excuse = excuses[0] if all(excuses) else None
@@ -345,7 +345,7 @@ class RetainedLogs:
             self._findings.add(COMMITTED_STAYS, f"the compaction of {journal.log[0]} {wrong}", (node,))
         for key, (offset, value) in (*_contents(committed).items(), *_contents(decided).items()):
             if offset not in there:
-                where = f"offset {offset} of {journal.log[0]}"
+                where = f"offset {offset} of {write_partition(journal.log[0])}"
                 sentence = f"{value} at {where} was committed as the last record of key {key}, but the log dropped it"
                 self._findings.add(
                     COMMITTED_STAYS, sentence, (node,), "compaction must keep the last record of each key"

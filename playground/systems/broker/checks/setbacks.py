@@ -84,7 +84,7 @@ class Setbacks:
         if type(request) is MetadataRequest and not self._tried[kind]:
             self._tried[kind] = 1
             stale = MetadataResponse(f"{request.client_id} earlier", request.correlation_id)
-            return Received(send.target, stale), "an answer to its earlier life arrives"
+            return Received(send.target, stale), "a response to its previous incarnation arrives"
         if kind not in REFUSALS or (tried := self._tried[kind]) > len(REFUSALS[kind][1]):
             return None
         assert isinstance(request, Request), f"{request} is no request."
@@ -95,7 +95,7 @@ class Setbacks:
             return TimerFired(f"request {request.correlation_id}"), f"its {kind.__name__} times out"
         response, errors = REFUSALS[kind]
         refusal = response(request.client_id, request.correlation_id, errors[tried - 1])
-        return Received(send.target, refusal), f"its {kind.__name__} is answered with {refusal.error.name}"
+        return Received(send.target, refusal), f"its {kind.__name__} is rejected with {refusal.error.name}"
 
     def while_busy(self) -> tuple[TimerFired, str] | None:
         """A setback for a consumer whose application has just begun to process a poll."""

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from algorithms.broker.replica import Replica
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.units import SECOND
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -93,8 +93,11 @@ class Readers:
     def _found(self, place: _Place, replica: Replica, waited: int) -> None:
         partition = replica.partition
         leader = replica.leader
-        sentence = f"{place.consumer} has been at offset {place.offset} of {partition} for {waited // SECOND} s"
-        cause = f"{leader} leads {partition}, is reachable and has records up to {replica.high_watermark}"
+        where = write_partition(partition)
+        sentence = f"{place.consumer} has been at offset {place.offset} of {where} for {waited // SECOND} s"
+        cause = (
+            f"{leader} leads {write_partition(partition)}, is reachable and has records up to {replica.high_watermark}"
+        )
         self._findings.add(STALLED, sentence, (place.node, leader), cause)
 
 

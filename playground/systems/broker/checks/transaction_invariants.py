@@ -27,7 +27,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.broker.transactions.transaction import (
     COMPLETE_ABORT,
     COMPLETE_COMMIT,
@@ -165,7 +165,7 @@ class TransactionInvariants:
         for partition, coordinated in state.transactions.coordinated.items():
             replica = state.leading(partition)
             if replica is None:
-                what = f"coordinates the transactions in {partition}, but no longer leads it"
+                what = f"coordinates the transactions in {write_partition(partition)}, but no longer leads it"
                 self._broken(state.name, what, "KIP-98")
                 continue
             is_written = replica.high_watermark >= replica.log.end_offset
@@ -242,7 +242,8 @@ def _adds(
     )
     for partition in added:
         if partition not in now.partitions:
-            return f"that {partition} is part of its transaction, but has no committed record of that"
+            where = write_partition(partition) if partition else "the group's offsets partition"
+            return f"that {where} is part of its transaction, but has no committed record of that"
     return None
 
 
@@ -273,11 +274,13 @@ def _confirms_markers(
         if replica is None or entry.error is not Error.NONE:
             continue
         if replica.producers.epoch_of(request.producer_id) < request.producer_epoch:
-            return f"that {entry.partition} has the marker of producer {request.producer_id}, but has not written it"
+            where = write_partition(entry.partition)
+            return f"that {where} has the marker of producer {request.producer_id}, but has not written it"
         for batch in replica.log.batches[replica.log.place_of(replica.high_watermark) :]:
             identity = batch.producer_id, batch.producer_epoch, batch.base_sequence
             is_it = batch.control and identity == (request.producer_id, request.producer_epoch, request.sequence)
             if is_it and state.settings.transaction_version == 2:
                 producer = request.producer_id
-                return f"that {entry.partition} has the marker of producer {producer}, but it is not committed"
+                where = write_partition(entry.partition)
+                return f"that {where} has the marker of producer {producer}, but it is not committed"
     return None

@@ -12,12 +12,12 @@ from msgspec.structs import replace
 
 from algorithms.broker.commands import Consume, CreateTopic, ElectLeader, StopConsuming
 from algorithms.broker.settings import BrokerSettings
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Record
 from cluster_playground.keywords import old_keywords
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Group, Named, OnNodes, PlaceSelector, Who
-from playground.systems.broker.language.verbs import Reassign, write_partition
+from playground.systems.broker.language.verbs import Reassign
 from playground.systems.servers.language.verbs import ShutDown
 
 if TYPE_CHECKING:

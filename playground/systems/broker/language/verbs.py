@@ -9,7 +9,7 @@ from lark import Token
 
 from algorithms import kv
 from algorithms.broker import commands
-from algorithms.broker.topics import TopicConfig, TopicPartition
+from algorithms.broker.topics import TopicConfig, TopicPartition, write_partition
 from algorithms.machine import Record, counted
 from playground.io.amounts import whole_in, write_duration, write_size
 from playground.io.escaping import brief
@@ -288,11 +288,6 @@ def read_partition(text: str) -> TopicPartition:
 
 
 # ---------------------------------------------------------------- as text
-
-
-def write_partition(partition: TopicPartition) -> str:
-    """Write `orders/0`."""
-    return f"{partition.topic}/{partition.partition}"
 
 
 def _partition(partition: TopicPartition) -> str:

@@ -164,7 +164,7 @@ class Copies:
                 self._delete(node, "by compaction")
                 return
             is_retried = replica.leader != node and replica.leader in self.offsets
-            why = "it must fetch the leader's copy" if is_retried else "the leader's log does not have it"
+            why = "it must fetch it from the leader" if is_retried else "the leader's log does not have it"
             self._drop(node, NOT_KEPT if has_started else why)
 
     def _gained(self, node: str, replica: Replica, offsets: tuple[int, ...]) -> None:

@@ -13,6 +13,7 @@ from __future__ import annotations
 from algorithms.broker import rules
 from algorithms.broker.groups.group import Group
 from algorithms.broker.records import RecordBatch, batch_size
+from algorithms.broker.topics import write_partition
 from algorithms.machine import Note, Record, counted
 from algorithms.units import MS, SECOND
 from nodes.observation import Turn
@@ -21,7 +22,6 @@ from playground.io.amounts import write_bytes, write_duration
 from playground.session.plugin.system import Section
 from playground.status.timeline import Timeline
 from playground.systems.broker import lookup
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.state.service import BrokerState
 

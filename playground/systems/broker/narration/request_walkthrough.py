@@ -190,7 +190,7 @@ class ProduceTracer(Tracer):
 
     def _report_any_error(self, source: str, message: Record) -> None:
         if (error := self._error_in(message)) is not Error.NONE:
-            text = f"{source} answers: {reason_for_all_attempts(error.value)}."
+            text = f"{source} responds: {reason_for_all_attempts(error.value)}."
             self.trail.tell_once(("error", error), text, source, tone="waiting")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
@@ -217,7 +217,7 @@ class ProduceTracer(Tracer):
         copies = self._copies
         if not isinstance(outcome, Produced) or copies is None or outcome.offset < 0:
             # An unknown offset is taken to mean acks=0.
-            return ONLY_SENT, "With acks=0 it waits for no answer, and cannot notice a loss."
+            return ONLY_SENT, "With acks=0 it waits for no response, and cannot notice a loss."
         return f"offset {outcome.offset}", self._describe_durability(copies)
 
     def _describe_durability(self, copies: Copies) -> str:
@@ -379,7 +379,9 @@ class ReadTracer(Tracer):
     def _report_response(self, node: str, response: FetchResponse) -> None:
         for partition in response.partitions:
             if partition.error is not Error.NONE:
-                self.trail.tell_once(partition.error, f"{node} answers: {partition.error.value}.", node, tone="waiting")
+                self.trail.tell_once(
+                    partition.error, f"{node} responds: {partition.error.value}.", node, tone="waiting"
+                )
                 continue
 
             fetch_offset = self.index or 0

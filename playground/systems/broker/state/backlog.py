@@ -23,7 +23,7 @@ from msgspec.structs import replace
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.commands import Consumed, Seek
 from algorithms.broker.replica import Replica
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Answer, Asked
 from nodes.observation import Turn
 from playground.status.backlog import LONG_UNREAD, Unread
@@ -32,7 +32,6 @@ from playground.status.lag_history import LagHistory, LagRecorder
 from playground.status.phases import Phases
 from playground.status.slow_threshold import LONG
 from playground.status.state import Past
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of, leading_replica
 from playground.systems.broker.state.batches import Batch, polled_in
 from playground.systems.broker.state.held_back import HeldBack

@@ -16,14 +16,13 @@ from algorithms.broker import rules
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client.positions import UNKNOWN
 from algorithms.broker.commands import CommitOffsets, Consumed, Poll, Polled, Seek, StoreOffset, Transacted
-from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
+from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition, write_partition
 from algorithms.broker.view import ConsumedPartition
 from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unknown
 from nodes.observation import Observation, Turn, Watch
 from playground.io.amounts import write_bytes
 from playground.status.backlog import BEFORE_START, NEVER_READ, READ_TWICE, REPLAYED, DeliveryAnomaly, Misread
 from playground.status.words import lasting
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import brokers, client_of, leading_replica
 from playground.systems.broker.narration.ledger import AcknowledgedRecord, BrokerLedger
 

@@ -14,12 +14,11 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from algorithms.broker.replica import Replica
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.phases import Phase
 from playground.status.state import Past
 from playground.status.unavailability import Unavailability
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of, leading_replica
 from playground.systems.broker.state.unavailability import AllPartitions
 

@@ -9,12 +9,11 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.replica import NEVER, Following, LeaderState
 from algorithms.broker.replication.throttling import rates_of
 from algorithms.broker.state import State
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from playground.status.bottlenecks import Bottleneck
 from playground.status.causes import NEW_REPLICA, Cause, Missing, Reason
 from playground.status.slow_threshold import HOPS, VERY_LONG
 from playground.status.state import WHOLE, Past
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of
 
 

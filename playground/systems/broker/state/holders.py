@@ -8,10 +8,9 @@ from typing import TYPE_CHECKING
 
 from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.metadata import PartitionRecord
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from nodes.observation import Turn
 from playground.status.holdings import Held, Holders, Holding
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of, has_restarted
 from playground.systems.broker.state.partitions import PartitionState
 

@@ -11,13 +11,12 @@ from msgspec.structs import replace
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.groups.group import REBALANCING
 from algorithms.broker.replica import Replica
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from playground.status.causes import Cause, Missing, Reason
 from playground.status.phases import LEAST_SHARE
 from playground.status.servers import CUT_OFF, LinkGap, UnavailableNodes
 from playground.status.state import WHOLE
 from playground.status.unavailability import Unavailability, Work
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.state.unavailability import AllPartitions

@@ -15,10 +15,9 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.state import State
-from algorithms.broker.topics import INTERNAL, OFFSETS_TOPIC, TopicPartition
+from algorithms.broker.topics import INTERNAL, OFFSETS_TOPIC, TopicPartition, write_partition
 from playground.status.state import Heading, Leader, Member, Past, ServiceState
 from playground.status.words import listed
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import (
     brokers,
     client_of,

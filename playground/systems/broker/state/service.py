@@ -32,6 +32,7 @@ from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.metadata import PartitionRecord
+from algorithms.broker.topics import write_partition
 from algorithms.machine import Record, counted
 from playground.status.bottlenecks import Bottleneck
 from playground.status.causes import Cause
@@ -39,7 +40,6 @@ from playground.status.state import WHOLE, Past
 from playground.status.unavailability import Unavailability
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.causes import down_partitions
 from playground.systems.broker.state.hold_ups import awaited_fetches, held_up_partitions

@@ -11,7 +11,7 @@ from algorithms.broker.image import Image
 from algorithms.broker.messages.external import ExternalSubscription
 from algorithms.broker.replica import Replica
 from algorithms.broker.settings import BrokerSettings
-from algorithms.broker.topics import INTERNAL, TopicPartition
+from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
 from algorithms.broker.transactions.transaction import ONGOING, Transaction
 from algorithms.units import SECOND
 from nodes.world import World
@@ -132,9 +132,10 @@ def unrest(world: World, service: str) -> str:
         return f"{fenced[0]} is fenced"
     for record in image.partitions.values():
         if not record.leader:
-            return f"{record.partition} has no leader"
+            return f"{write_partition(record.partition)} has no leader"
         if len(record.in_sync_replicas) < len(record.replicas) or record.adding or record.removing:
-            return f"{record.partition} has {len(record.in_sync_replicas)} of {len(record.replicas)} replicas in sync"
+            where = write_partition(record.partition)
+            return f"{where} has {len(record.in_sync_replicas)} of {len(record.replicas)} replicas in sync"
     moving = (group for group in lookup.groups(world, service).values() if _moves(world, service, group))
     unsettled = (f"group {group.name} is {group.state}" for group in moving)
     return next(unsettled, "") or _apart(world, service, image) or _lagging_controller(world, service, image)
@@ -169,14 +170,14 @@ def _apart(world: World, service: str, image: Image) -> str:
             if name not in states:
                 return f"{name} is down"
             if record.partition not in states[name].replicas:
-                return f"{name} does not know {record.partition} yet"
+                return f"{name} does not know {write_partition(record.partition)} yet"
             replicas.append(states[name].replicas[record.partition])
         if states[record.leader].leading(record.partition) is None:
-            return f"{record.leader} does not know yet that it leads {record.partition}"
+            return f"{record.leader} does not know yet that it leads {write_partition(record.partition)}"
         if len({replica.log.end_offset for replica in replicas}) > 1:
-            return f"the replicas of {record.partition} are not equal yet"
+            return f"the replicas of {write_partition(record.partition)} are not equal yet"
         if any(replica.leading is not None and replica.high_watermark < replica.log.end_offset for replica in replicas):
-            return f"{record.leader} does not know yet that all of {record.partition} is committed"
+            return f"{record.leader} does not know yet that all of {write_partition(record.partition)} is committed"
     return ""
 
 
@@ -279,7 +280,7 @@ class BrokerSettling:
                 continue
             for partition in without_owner(group, client.session.partitions):
                 if lookup.record_of(world, service, partition) is not None:
-                    return f"no member of group {name} owns {partition}"
+                    return f"no member of group {name} owns {write_partition(partition)}"
         return ""
 
     def _unaware(self, group: Group) -> str:
@@ -301,7 +302,7 @@ class BrokerSettling:
             for entry in machine.view().consumed if machine.consumer.group else ():
                 replica = lookup.leading_replica(world, service, entry.partition)
                 if replica is not None and entry.position < replica.last_stable_offset:
-                    return f"{name} has not read all of {entry.partition}"
+                    return f"{name} has not read all of {write_partition(entry.partition)}"
         return ""
 
     def why_not(self) -> str:

@@ -7,10 +7,9 @@ from collections.abc import Iterator
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.commands import ProduceRecord, ProduceRecords, ReadPartition, Transact
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Record
 from playground.status.state import Past
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of
 
 

@@ -10,12 +10,11 @@ from msgspec.structs import replace
 from algorithms.broker.client.sender import transactional_id
 from algorithms.broker.discovery import GROUP, TRANSACTION, partition_of
 from algorithms.broker.metadata import PartitionRecord
-from algorithms.broker.topics import INTERNAL, TopicPartition
+from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
 from algorithms.machine import counted
 from playground.status.cause_words import in_words
 from playground.status.causes import Reason, common_cause
 from playground.status.unavailability import MissingResource, Unavailability, Work
-from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.causes import why_down, why_no_broker
 from playground.systems.broker.state.partitions import PartitionState

@@ -62,7 +62,7 @@ def unanswered(state: State, leader: State) -> Iterator[str]:
     """The clients that wait at a server although its leader, perhaps the server itself, has nothing more to say."""
     waiting = [connection.peer for connection in state.connections.values() if connection.waiting or connection.attempt]
     if waiting and state.zab.serves and leader.zab.leads and _is_quiet(state, leader):
-        yield f"lets {waiting[0]} wait for the leader's answer, but no answer is in flight"
+        yield f"lets {waiting[0]} wait for the leader's response, but none is in flight"
 
 
 def _is_quiet(state: State, leader: State) -> bool:

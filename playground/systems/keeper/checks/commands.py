@@ -180,7 +180,7 @@ class CommandRules:
         for client, zxid, proposed in self._early_syncs:
             place = bisect_right(order, zxid)
             if place < len(order) and order[place] <= proposed and order[place] >> 32 == zxid >> 32:
-                what = f"a sync of {client} was answered at {zxid_of(zxid)}, without {zxid_of(order[place])}"
+                what = f"a sync of {client} completed at {zxid_of(zxid)}, without {zxid_of(order[place])}"
                 self._findings.add(SYNCS, f"{what}, which was proposed before the sync was sent", (client,))
         self._early_syncs.clear()
 

@@ -251,7 +251,7 @@ def models() -> dict[str, Model]:
             "two clients and a resource that ignores fencing tokens",
             2,
             fencing=False,
-            fails="a client is not notified immediately when its session expires",
+            fails="a client can still write after its session has expired, because nothing checks its fencing token",
         ),
         "keeper-lock-without-guid": lock(
             "one client whose znode names have no GUID",

@@ -77,7 +77,7 @@ class WriteRules:
             assert not isinstance(part, Multi), "A multi contains no multi."
             if errors := draft.errors(part):
                 did = f"refuses it with {error.name}" if error else "carries it out"
-                return "" if error in errors else f"{did}, though the answer must be {errors[0].name}"
+                return "" if error in errors else f"{did}, though the response must be {errors[0].name}"
             draft.do(part)
         return f"refuses it with {error.name} for no reason" if error else self._differs(zxid, draft)
 

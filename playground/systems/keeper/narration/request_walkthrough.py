@@ -156,7 +156,7 @@ class WriteTracer(Tracer):
         elif self._is_event(payload):
             self._watchers.setdefault(target, False)
         elif logs.is_of_connection(node, target, payload) and node != self._write.leader and self._write.is_committed:
-            then = "and only then answers" if trail.can_write(node) else "but cannot write to its disk"
+            then = "and only then responds" if trail.can_write(node) else "but cannot write to its disk"
             trail.tell_once("replies", f"{node} learns of the commit, applies the write, {then}.", node)
 
     def _is_event(self, payload: Record | None) -> bool:
@@ -244,7 +244,7 @@ class ReadTracer(Tracer):
             proper = (Error.OK, Error.NONODE) if isinstance(self._command, Exists) else (Error.OK,)
             watches = self._command.watch and isinstance(replies[0], Reply) and replies[0].error in proper
             watch = ", and sets a watch for the next change" if watches else ""
-            text = f"{node} answers from its own tree, without asking another server{watch}."
+            text = f"{node} responds from its own tree, without asking another server{watch}."
             self.trail.tell_once(("answers", node), text, node)
             newest, zxid, found = self._newest
             if logs.committed(node) < zxid and self._found(node) != found:

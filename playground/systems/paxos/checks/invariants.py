@@ -125,7 +125,7 @@ class PaxosInvariants(ReadInvariants[State]):
         slots = range(answer.first_slot, answer.last_slot + 1) if isinstance(answer, Accepted) else ()
         unheard = (slot for slot in slots if slot > tenure.acknowledged.get(source, 0))
         if turn.effects or (leading is not None and any(source in leading.accepts.get(slot, ()) for slot in unheard)):
-            self.broken(turn.node, f"counts an answer to {answer.ballot} for {state.ballot}", f"{PAPER} 2.2")
+            self.broken(turn.node, f"counts a response to {answer.ballot} for {state.ballot}", f"{PAPER} 2.2")
 
     def _adopts(self, turn: Turn, state: State, promise: Promise) -> None:
         """Check the promises that phase 1 counts. Those that come after it, or again, change nothing."""

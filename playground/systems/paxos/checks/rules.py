@@ -322,8 +322,8 @@ class PaxosRules:
             if accepted_in >= ballot:  # One that has it from an older ballot may still accept another value.
                 self._durable.setdefault(acceptor, {})[slot] = None
         if len(having) < needed:
-            there = ", ".join(having) or "nobody"
-            sentence = f"{name} considers slot {slot} chosen by {ballot}, but only {there} has its value on disk"
+            where = f"only on {', '.join(having)}" if having else "on no acceptor"
+            sentence = f"{name} considers slot {slot} chosen by {ballot}, but its value is stored {where}"
             self.findings.add(DURABLE, f"{sentence}; a quorum is {needed} of {len(acceptors)}", (name,))
 
     def _replaces(self, watched: ServerState, record: Proposal, choice: Choice) -> None:

@@ -124,7 +124,7 @@ class PrimaryBackupInvariants(ProtocolInvariants[PrimaryBackupMachine]):
     def _is_asked(self, turn: Turn, state: PrimaryBackupMachine, message: ClientRequest) -> None:
         if not state.is_primary:
             if any(response.status != "not_leader" for response in sent(turn, ClientResponse)):
-                self.broken(turn.node, "answers a request, though it is not the primary", SOURCE)
+                self.broken(turn.node, "responds to a request, though it is not the primary", SOURCE)
         elif (term := self._terms.get(turn.node)) is not None:
             term.asked.setdefault((message.request.client_id, message.request.sequence), []).append(state.state.version)
 

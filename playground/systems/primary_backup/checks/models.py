@@ -43,7 +43,7 @@ def two_winners(situation: Situation) -> str:
     won = [
         name for name, response in responses.items() if isinstance(response, ClientResponse) and response.value is True
     ]
-    return f"{' and '.join(won)} were each told that they were the first to write x" if len(won) > 1 else ""
+    return f"{' and '.join(won)} both succeeded in creating the key x" if len(won) > 1 else ""
 
 
 def within(machine: Machine) -> bool:

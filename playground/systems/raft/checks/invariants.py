@@ -223,7 +223,7 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         if state.role == "leader" and state.settings.commit_only_current_term:
             term = state.log.term_at(state.commit_index)
             if term != state.current_term:
-                what = f"leads term {state.current_term}, and commits an entry of term {term} by counting its copies"
+                what = f"leads term {state.current_term}, and commits an entry of term {term} by counting its replicas"
                 self.broken(turn.node, what, "Raft 5.4.2")
 
     # ------------------------------------------------------------ configurations

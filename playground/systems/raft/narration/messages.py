@@ -106,7 +106,7 @@ SAYINGS: Sayings = {
     raft.InstallSnapshotResponse: Saying(_installed, answers=True),
     raft.TimeoutNow: Saying("Take over: start an election now."),
     raft.LogSaved: Saying("My disk has the log up to entry {match_index}."),
-    AnswerSent: Saying("My answer has left.", routine=True),
+    AnswerSent: Saying("My response has left.", routine=True),
     Publish: Saying("Put into the log that {member} has started."),
     Published: Saying("I have applied my publish entry.", routine=True),
     OpenStream: Saying("Send to me on this connection."),

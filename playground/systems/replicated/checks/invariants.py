@@ -114,7 +114,7 @@ class ReadInvariants(ProtocolInvariants[S]):
             if not copies:
                 del self._reads[node][identity]
             if is_ok and not is_passed_back and state.commit_index < least:
-                what = f"answers a read at index {state.commit_index}, though {least} was committed when it arrived"
+                what = f"serves a read at index {state.commit_index}, though {least} was committed when it arrived"
                 self.broken(node, what, "Ongaro's dissertation 6.4")
         if identity == self._changing.get(node) and response.status != "in_progress":
             del self._changing[node]
@@ -123,7 +123,7 @@ class ReadInvariants(ProtocolInvariants[S]):
         tenure = self.tenures.get(node)
         is_read = tenure is not None and identity in tenure.reads
         if is_read and self.tenures[node].lacks_proof(identity, state, self.electorates(state)) and is_ok:
-            what = "answers a read, though no quorum has confirmed since its arrival that this server leads"
+            what = "serves a read, though no quorum has confirmed since its arrival that this server leads"
             self.broken(node, what, "Ongaro's dissertation 6.4")
 
     def _asked_to_change(self, turn: Turn, state: S, message: ChangeConfiguration) -> None:

@@ -84,7 +84,7 @@ class Tries:
             known = f"the {self._role}, {target}" if [target] == leaders else target
             trail.tell(f"{client} sends the {self._noun} to {known}.", client, target)
         elif target and type(event) is TimerFired and not self._was_refused:
-            silence = f"{client} has no answer from {self._server} after {lasting(turn.at - self._sent_at)}"
+            silence = f"{client} has no response from {self._server} after {lasting(turn.at - self._sent_at)}"
             text = (
                 f"{silence}, so it sends the same {self._noun} {'again' if target == self._server else f'to {target}'}."
             )
@@ -233,7 +233,7 @@ class WriteTracer(Tracer):
 
 
 class ReadTracer(Tracer):
-    """A read that a server answers from its store: at once, under a lease, or after a round of heartbeats."""
+    """A read that a server serves from its store: at once, under a lease, or after a round of heartbeats."""
 
     is_write = False
 
@@ -289,13 +289,13 @@ class ReadTracer(Tracer):
         found = holds(self.key, value)
         (index, newest) = self._newest
         if rules.LOCAL_READ.id in cited:
-            text = f"{node} answers from its own store, without asking the others: {found}."
+            text = f"{node} responds from its own store, without asking the others: {found}."
         elif rules.LEASE_READ.id in cited:
-            text = f"{node} holds a lease, so it answers from its store without asking the others: {found}."
+            text = f"{node} holds a lease, so it responds from its store without asking the others: {found}."
         elif [*self._logs.voters(node)] == [node]:
-            text = f"{node} is the only voter, so it answers from its store: {found}."
+            text = f"{node} is the only voter, so it responds from its store: {found}."
         else:
-            text = f"Enough servers have confirmed that {node} still leads, so it answers from its store: {found}."
+            text = f"Enough servers have confirmed that {node} still leads, so it responds from its store: {found}."
         self._leader = ""
         self.trail.tell_once(("answers", node), text, node)
         if self._logs.committed(node) < index and not kv.same(value, newest):

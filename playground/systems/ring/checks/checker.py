@@ -64,7 +64,7 @@ GUARANTEES = {
     REPLICAS_PLACED: "each key ends up on exactly its N replicas, in different zones if there are enough zones",
     REPLICAS_CONVERGE: "the replicas of each key converge within 10 s of healing, or within one repair cycle",
     ONE_OWNER: "each epoch of the ring has one member list, so each range has one owner",
-    DURABLE_COPIES: "an acknowledged write always has a durable copy on some disk",
+    DURABLE_COPIES: "an acknowledged write always has a durable replica on some disk",
     LEAST_MOVED: "a membership change moves at most the necessary data, plus 10% and one chunk",
     FAILURES: "a write or membership change that a client reports as failed is never stored",
     STRICT_READS: "with strict quorums, no read is stale unless a disk has lost synced writes (given R ≥ W ≥ 2)",

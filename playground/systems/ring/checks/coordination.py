@@ -42,7 +42,9 @@ class BlockingReads(Part):
         held = self._held.get(state.name, {}).pop(operation.number, [])
         for node, believed in operation.responses.items():
             if believed == found and (node, found) not in held:
-                self.broken(state.name, f"answers a read of {operation.key} as if {node} had been repaired", "Dynamo 5")
+                self.broken(
+                    state.name, f"responds to a read of {operation.key} as if {node} had been repaired", "Dynamo 5"
+                )
 
 
 def wrong_owners(state: State) -> str | None:
@@ -65,19 +67,18 @@ def wrong_answer(state: State, operation: Operation, response: RingResponse) -> 
         coming = state.coming_list(key, operation.n)
         heard = {*responses, *map(operation.stand_ins.get, responses)}
         if len(heard.intersection(coming)) < min(operation.wanted, len(coming)):
-            return (
-                f"answers a {'write' if operation.is_write else 'read'} of {key} without a quorum of its future owners"
-            )
+            kind = "write" if operation.is_write else "read"
+            return f"responds to a {kind} of {key} without a quorum of its future owners"
     found = response.versions
     if operation.is_write or all(replica == found for replica in responses.values()):
         return None
     if not _is_join(found, list(responses.values()), state.last_write_wins):
-        return f"answers a read of {key} with something other than the merge of the replicas' replies"
+        return f"responds to a read of {key} with something other than the merge of the replicas' replies"
     if state.settings.blocking_read_repair:
         for homes in (operation.owners, operation.next_owners):
             owners = [owner for owner in homes if owner in responses or not state.settings.sloppy_quorum]
             if sum(responses.get(owner) == found for owner in owners) < min(operation.wanted, len(owners)):
-                return f"answers a read of {key} before R replicas have the result"
+                return f"responds to a read of {key} before R replicas have the result"
     return None
 
 

@@ -1,4 +1,4 @@
-"""Checks that every acknowledged write always has a durable copy, of itself or of a replacement.
+"""Checks that every acknowledged write always has a durable replica, of itself or of a replacement.
 
 The disks are examined, whether their nodes are up or down, for what would survive a power loss. A lying disk is
 believed until the lie shows (as in `durability`). The check runs when a copy becomes necessary or may disappear: at an
@@ -25,7 +25,7 @@ DURABLE_COPIES = "durable-copies"
 
 
 class DurableCopies:
-    """Counts the acknowledged writes without a durable copy."""
+    """Counts the acknowledged writes without a durable replica."""
 
     def __init__(self, evidence: Evidence) -> None:
         self.evidence = evidence
@@ -104,7 +104,7 @@ class DurableCopies:
         assert written.acked_at is not None, "only an acknowledged write must be durable"
         sentence = (
             f"{version(written.key, written.version)}, acknowledged to {written.client} by {written.coordinator} at "
-            f"{moment(written.acked_at)}, has no durable copy on any disk {when}"
+            f"{moment(written.acked_at)}, has no durable replica on any disk {when}"
         )
         concerned = tuple(filter(None, (node, written.coordinator)))
         self._violations[written.key, written.dot] = Finding(sentence, self.evidence.world.now, concerned)
@@ -125,7 +125,7 @@ class DurableCopies:
         if self._violations:
             findings = tuple(islice(self._violations.values(), MAX_FINDINGS))
             return CheckResult(DURABLE_COPIES, "fail", f"{findings[0].sentence}{more(len(self._violations))}", findings)
-        size = f"checked {counted(self.looked, 'time')}; acknowledged writes always had a durable copy"
+        size = f"checked {counted(self.looked, 'time')}; acknowledged writes always had a durable replica"
         return CheckResult(DURABLE_COPIES, "pass", size)
 
 

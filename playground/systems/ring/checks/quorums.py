@@ -79,7 +79,7 @@ class Quorums:
 
     def result(self) -> CheckResult:
         """The verdict so far."""
-        size = f"{counted(self.count, 'request')} answered, each confirmed by R or W different replicas"
+        size = f"{counted(self.count, 'request')} completed, each confirmed by R or W different replicas"
         return self.found.result(DISTINCT_REPLICAS, size)
 
 

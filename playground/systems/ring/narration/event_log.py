@@ -34,7 +34,7 @@ RING = Chapter(
     "ring",
     rules_in(rules),
     "A store like Dynamo or Cassandra. Consistent hashing divides the keys into ranges, and several nodes own "
-    "each range. A hint is a write that a node keeps for an owner that does not answer. Anti-entropy is a "
+    "each range. A hint is a write that a node keeps for an owner that does not respond. Anti-entropy is a "
     "background repair that compares two nodes' data, and a tombstone marks a deleted key. The nodes agree on "
     "each membership change with Paxos, and each change starts a new ring epoch.",
     {

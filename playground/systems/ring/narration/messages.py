@@ -131,7 +131,7 @@ def _gossip(news: tuple[ring.Status, ...]) -> str:
 
 
 def _relayed_ack(ack: ring.Ack, sender: str) -> str:
-    return "" if ack.node == sender else f"{ack.node} has answered me: it is alive.{_gossip(ack.news)}"
+    return "" if ack.node == sender else f"{ack.node} has responded to me: it is alive.{_gossip(ack.news)}"
 
 
 SAYINGS: Sayings = {

@@ -202,7 +202,7 @@ class RingTracer(Tracer):
         targets = listed(list(operation.asked), _MOST_LISTED)
         action = f"sends the write to {targets}" if self.is_write else f"asks {targets}"
         awaited = "the key's old replicas, and as many of its new ones," if operation.next_owners else "them"
-        self.trail.tell(f"{node} {action}, and waits for {self._quorum_label} of {awaited} to answer.", node)
+        self.trail.tell(f"{node} {action}, and waits for {self._quorum_label} of {awaited} to respond.", node)
 
     @property
     def _quorum_label(self) -> str:
@@ -236,7 +236,7 @@ class RingTracer(Tracer):
         labels = [name for name in new_targets if name != node]
         if node in new_targets:
             labels.insert(0, "itself")
-        text = f"{node} has too few answers in time, so it turns to {listed(labels, _MOST_LISTED)}."
+        text = f"{node} has too few responses in time, so it turns to {listed(labels, _MOST_LISTED)}."
         self.trail.tell(text, node, *new_targets)
 
     def _resume_operation(self, turn: Turn) -> None:
@@ -314,7 +314,7 @@ class RingTracer(Tracer):
             replicas = "replicas and stand-ins" if is_sloppy else "replicas"
             text = f"{node} sees too few {replicas} alive and rejects the {self.noun}."
         elif response.error in (READ_TIMEOUT, WRITE_TIMEOUT):
-            text = f"{node} stops waiting: too few of the replicas that it needs have answered."
+            text = f"{node} stops waiting: too few of the replicas that it needs have responded."
         else:
             text = f"{node} rejects the {self.noun}: {response.reason}."
         self.trail.tell_once(text, text, node, tone="waiting")
@@ -374,7 +374,7 @@ class RingTracer(Tracer):
         if not self.replicas:
             steps.append("The coordinator hashes the key to find its replicas.")
         if not self._has_succeeded:
-            steps.append("The coordinator waits until enough replicas have answered.")
+            steps.append("The coordinator waits until enough replicas have responded.")
         steps.append("The client receives the response.")
         return steps
 
@@ -498,7 +498,7 @@ class WriteTracer(RingTracer):
         """Narrate that the write has reached its quorum."""
         responders_have = they(list(self._responders), "has", "have")
         text = (
-            f"{responders_have} confirmed it: W={self._quorum} is reached, so {node} answers{self._format_pending()}."
+            f"{responders_have} confirmed it: W={self._quorum} is reached, so {node} responds{self._format_pending()}."
         )
         self.trail.tell_once((_RESPONDED, node), text, node, *self._responders, tone="good")
 
@@ -591,7 +591,7 @@ class WriteTracer(RingTracer):
             needed = f" of {self._quorum}" if self._do_all_responses_count() else ""
             return Remark(node, f"{len(self._responders)}{needed} confirmed", "waiting")
         if self.trail.has_told((_RESPONDED, node)):
-            return Remark(node, "has answered")
+            return Remark(node, "has responded")
         return None
 
     def unfinished(self) -> str:
@@ -645,7 +645,7 @@ class ReadTracer(RingTracer):
         event = turn.event
         # Without a target, `carried` matches the coordinator's requests, but not the replicas' replies.
         if type(event) is Received and cites(turn, FORMER_OWNER) and self.carried(event.source, "", event.message):
-            text = f"{turn.node} does not answer: a former owner of the key may have writes that it lacks."
+            text = f"{turn.node} does not respond: a former owner of the key may have writes that it lacks."
             self.trail.tell_once(text, text, turn.node, tone="waiting")
 
         reply = self._find_reply(turn)
@@ -688,7 +688,7 @@ class ReadTracer(RingTracer):
             action = "takes the newest of these versions"
         else:
             action = "finds versions of which none is the newest"
-        text = f"{node} {action}, and answers {values_of(result)}{self._format_pending()}."
+        text = f"{node} {action}, and returns {values_of(result)}{self._format_pending()}."
         self.trail.tell_once((_RESPONDED, node), text, node)
         self._narrate_staleness(node, result)
 
@@ -701,7 +701,7 @@ class ReadTracer(RingTracer):
             if live_values(merged) != live_values(result):
                 newer_nodes.append(name)
         if newer_nodes:
-            text = f"That answer misses a write that {listed(newer_nodes)} had before the read began."
+            text = f"That response misses a write that {listed(newer_nodes)} had before the read began."
             self.trail.tell_once("stale", text, *newer_nodes, tone="bad")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:

@@ -68,7 +68,7 @@ class SynodInvariants(ProtocolInvariants[SynodMachine]):
     def promise_changed(self, turn: Turn, state: SynodMachine, before: AcceptorState) -> None:
         now = state.acceptor.state
         if now.promised < max(before.promised, now.accepted):
-            self.broken(turn.node, f"has answered a ballot above its promise {now.promised}", f"{PAPER}, P1a")
+            self.broken(turn.node, f"has responded to a ballot above its promise {now.promised}", f"{PAPER}, P1a")
         elif before.accepted != now.accepted < before.promised:
             self.broken(turn.node, f"accepts {now.accepted}, having promised {before.promised}", f"{PAPER}, P1a")
 

@@ -37,7 +37,7 @@ def broken_safety(situation: Situation) -> str:
     chosen = sorted(proposal for proposal, acceptors in accepted.items() if len(acceptors) >= QUORUM)
     values = {value for _, value in chosen}
     if len(values) > 1:
-        return "two values are chosen: " + ", ".join(f"{value} in ballot {ballot}" for ballot, value in chosen)
+        return "two values are chosen: " + " and ".join(f"{value} in ballot {ballot}" for ballot, value in chosen)
     wrong = ((name, value) for name, value in situation.facts.items() if value and value not in values)
     return next((f"{name} has learned {value}, which is not chosen" for name, value in wrong), "")
 

@@ -147,7 +147,7 @@ class SynodRules:
         """Record the claim, or the conclusion from evidence, that `value` is chosen."""
         if value not in self._heard:
             if self._heard:
-                self.findings.add(AGREEMENT, f"{next(iter(self._heard.values()))}, and {words}", nodes)
+                self.findings.add(AGREEMENT, f"{next(iter(self._heard.values()))}, but {words}", nodes)
             self._heard[value] = words
 
     def _check_disks(self) -> None:
@@ -160,8 +160,8 @@ class SynodRules:
         holding = [name for name in self._world.names if self._holds(name, first)]
         if len(holding) < self._quorums.phase_2:
             self._lost = True
-            there = ", ".join(holding) or "nobody"
-            self.findings.add(DURABLE, f"{_words(first)}; only {there} has it on disk", first.acceptors)
+            where = f"only on {join_with_and(holding)}" if holding else "on no acceptor"
+            self.findings.add(DURABLE, f"{_words(first)}, but is now stored {where}", first.acceptors)
 
     def _holds(self, name: str, choice: Choice) -> bool:
         return any(
@@ -208,7 +208,7 @@ class SynodRules:
 
 def _words(choice: Choice) -> str:
     who = join_with_and(choice.acceptors)
-    return f"{choice.value} was chosen in ballot {choice.ballot} by {who} at {choice.at / SECOND:.3f} s"
+    return f"{choice.value} was chosen at {choice.at / SECOND:.3f} s (ballot {choice.ballot}, accepted by {who})"
 
 
 def _told(ballot: Ballot) -> str:

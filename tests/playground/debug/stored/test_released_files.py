@@ -99,7 +99,7 @@ def test_a_command_that_no_longer_applies_ends_the_run(second):
         ("replay explored.json --plant late-accept-taken", 0, "digest 92118eb2ba528ff4"),
         ("why explored.json", 3, "add --plant BUG if the run had one"),
         ("replay LINE", 0, "digest 6516a85da70697e0"),
-        ("why LINE", 0, "linearizable: at 1.465 s"),
+        ("why LINE", 0, "`linearizable` failed at 1.465 s"),
         ("why recording-broker.json", 0, "lost-write"),
         ("run shrunk.toml", 1, "digest f070dda3447b1b81"),
         ("run branch.toml", 0, "✓ branch"),

@@ -89,7 +89,7 @@ def test_a_stored_run_plants_its_own_bug(form):
     digest = saved("raft-deposed-leader-read-index", "--plant", BUG)
     run = "run.json" if form == "file" else playground("share", "run.json").out
     assert playground("replay", run).out.endswith(f"digest {digest}\n")
-    assert "answers a read" in playground("why", run).out
+    assert "serves a read" in playground("why", run).out
     assert playground("replay", run, "--plant", "vote-not-saved").code == 2
     assert playground("diff", run, run).code == 0
     assert playground("diff", run, "raft-deposed-leader-read-index").code == 1

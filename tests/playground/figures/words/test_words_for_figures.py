@@ -112,10 +112,10 @@ def test_the_numbers_are_the_measures_that_were_taken_and_the_work_of_recovery()
 @pytest.mark.parametrize(
     ("shards", "only", "extent", "down"),
     [
-        ("", "", "", "down"),
-        ("ab", "", "2 of 6 ranges", "2 of 6 ranges down"),
-        ("", "writes", "writes only", "writes down"),
-        ("a", "reads", "reads from 1 of 6 ranges", "reads from 1 of 6 ranges down"),
+        ("", "", "", "unavailable"),
+        ("ab", "", "2 of 6 ranges", "2 of 6 ranges unavailable"),
+        ("", "writes", "writes only", "writes unavailable"),
+        ("a", "reads", "reads from 1 of 6 ranges", "reads from 1 of 6 ranges unavailable"),
     ],
 )
 def test_the_extent_of_an_outage(shards, only, extent, down):
@@ -143,7 +143,7 @@ def phase(text, since=1, until=3):
     ("phases", "why"),
     [
         ((), "; no server-side cause was found."),
-        ((phase("A\n"),), ": A\\x0a."),
+        ((phase("A\n"),), ". Cause: A\\x0a."),
         ((phase("A", 1, 2), phase("B", 2, 3)), ". Until 2.0 s, A. After that, B."),
         ((phase("A", 2, 3),), ". From 2.0 s, A."),
         ((phase("A", 1, 1.5),), ". Until 1.5 s, A. After 1.5 s, no server-side cause was found."),

@@ -189,7 +189,7 @@ def test_a_request_that_still_waits_is_not_among_all_that_were_answered():
     steps = 'title = "t"\nsteps = """\nput x 1\nwait 1s\nkill n1 n2 n3\nput x 2\nwait 300ms\n"""'
     conclusion = concluded(read_scenario(steps, "waiting", "waiting.toml"))
     assert "put x 2 → ok, after all faults were cleared" in text_of(conclusion)
-    assert conclusion.sentence == ("At the end, Raft is still down. No guarantee was broken.", "waiting")
+    assert conclusion.sentence == ("At the end, Raft is still unavailable. No guarantee was broken.", "waiting")
 
 
 def test_a_scenario_with_other_settings_does_not_state_the_point_of_its_own():

@@ -299,7 +299,7 @@ def test_the_page_has_the_same_outages():
     run, result = script(TWO_FAULTS)
     html = chapter(run, result).html
     places = [html.index(row.cause) for row in report_of(result).results.outages.rows if row.service == "raft"]
-    assert html.index("still down") < places[0] < places[1] < html.index("latency normal again")
+    assert html.index("still unavailable") < places[0] < places[1] < html.index("latency normal again")
 
 
 def test_a_partition_is_not_in_force_under_the_one_that_has_replaced_it():

@@ -99,7 +99,7 @@ def test_a_comparison_of_tokens_shows_the_balance_and_that_some_were_placed_by_h
 
 def test_a_comparison_says_under_which_design_each_node_holds_every_key():
     table = compared("wait 400ms", RING, "nodes=3", "nodes=4")
-    assert any(note.startswith("nodes=3, ring: each node holds every key") for note in table.notes())
+    assert any(note.startswith("ring (nodes=3): each node holds every key") for note in table.notes())
     full = ComparisonTable([table.columns[0]] * 2)
     assert next(full.notes()).startswith("ring: each node holds every key")
 

@@ -91,7 +91,7 @@ def test_a_failed_check_says_its_promise_then_the_violation_then_the_cause() -> 
 
 def test_the_cause_of_a_truncation_is_the_sentence_of_the_event_log(story) -> None:
     (check,) = (each for each in story("broker-hw-truncation").checks if each.name == "committed-stays")
-    assert check_lines(check)[-1].startswith("cause: n6 truncates orders-0 from offset 1 back to 0")
+    assert check_lines(check)[-1].startswith("cause: n6 truncates orders/0 from offset 1 back to 0")
 
 
 def test_a_count_of_what_was_checked_is_not_taken_for_a_promise() -> None:

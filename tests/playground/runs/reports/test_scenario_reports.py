@@ -42,8 +42,10 @@ def test_a_report_opens_with_the_result_and_closes_with_the_verdict(system):
 def test_the_first_election_is_told_apart_from_the_one_after_the_kill():
     start, kill = (entry for entry in timeline_of_run(built_in("raft-leader-crash"), False).entries if entry.lines)
     assert start.heading == "start of the run"
-    assert re.match(r"Unavailable for \d+ ms, starting at [\d.]+ s: no leader has been elected yet", start.lines[0][1])
-    assert re.match(r"Unavailable for \d+ ms, starting at [\d.]+ s: the leader n\d is down", kill.lines[0][1])
+    assert re.match(
+        r"Unavailable for \d+ ms, starting at [\d.]+ s\. Cause: no leader has been elected yet", start.lines[0][1]
+    )
+    assert re.match(r"Unavailable for \d+ ms, starting at [\d.]+ s\. Cause: the leader n\d is down", kill.lines[0][1])
 
 
 def test_a_proposal_is_a_request_with_its_answer_and_no_fault():

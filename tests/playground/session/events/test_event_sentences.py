@@ -150,7 +150,7 @@ def test_a_lost_message_names_the_node_that_is_down():
 def test_json_and_filters_keep_the_short_text():
     won = line("n3", raft.WIN.words(term=1, votes=raft.TALLY.words(count=3, voter_count=5)))
     assert event(won).what == "wins term 1 with 3 of 5 votes"
-    assert event(won).sentence == "n3 wins the election for term 1 on reaching 3 of 5 votes."
+    assert event(won).sentence == "n3 wins the election for term 1 with 3 of 5 votes."
     assert next(text_lines([won])).endswith(f"  {event(won).sentence}")
     assert all(Selection([words], (), ())(won) for words in ("wins term", "wins the election"))
 

@@ -39,7 +39,7 @@ def test_a_clause_and_a_ballot_name_their_nodes():
 
 
 def test_a_plain_text_names_the_nodes_that_are_not_words_of_any_sentence():
-    note = Note("has no answer from alice or kafka-1 for a while, so n12 gets the token")
+    note = Note("has no response from alice or kafka-1 for a while, so n12 gets the token")
     assert mentioned_nodes(note, NODES) == ["kafka-1", "alice"]
 
 

@@ -60,14 +60,17 @@ def test_a_group_that_leaves_a_partition_without_an_owner_is_not_settled(brokers
     *kept, dropped = member.assignment
     member.assignment = tuple(kept)
     settling = BrokerSettling(brokers, "broker")
-    assert (settling.look(), settling.why_not()) == (None, f"no member of group g owns {dropped}")
+    assert (settling.look(), settling.why_not()) == (
+        None,
+        f"no member of group g owns {dropped.topic}/{dropped.partition}",
+    )
 
 
 def test_a_consumer_with_unread_records_is_not_settled(brokers: Session) -> None:
     done(brokers, "group g add c1 orders")
     brokers.do("pause c1")
     done(brokers, "produce orders k v on c2")
-    assert "has not read all of orders-" in settled(brokers)
+    assert "has not read all of orders/" in settled(brokers)
 
 
 def test_a_cluster_that_is_down_says_so(brokers: Session) -> None:

@@ -19,7 +19,7 @@ def unrests(session: Session, upto: int) -> list[str]:
 def test_a_broker_that_does_not_know_a_partition_yet_is_unrest(brokers: Session) -> None:
     brokers.do("topic create more --partitions 1 --replicas 3")
     found = unrests(brokers, 2_500_000)
-    assert any(each.endswith("does not know more-0 yet") for each in found)
+    assert any(each.endswith("does not know more/0 yet") for each in found)
     assert unrest(brokers.world, "broker") == ""
 
 
@@ -34,4 +34,4 @@ def test_a_broker_that_is_down_but_not_fenced_yet_is_unrest(brokers: Session) ->
 def test_a_leader_with_an_outdated_high_watermark_is_unrest(brokers: Session) -> None:
     leader = next(iter(leading_replicas(brokers.world, "broker", "orders").values()))  # type: ignore[union-attr]
     leader.high_watermark -= 1
-    assert unrest(brokers.world, "broker").endswith(f"does not know yet that all of {leader.partition} is committed")
+    assert unrest(brokers.world, "broker").endswith("does not know yet that all of orders/0 is committed")

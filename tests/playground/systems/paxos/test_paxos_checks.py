@@ -81,7 +81,7 @@ def test_a_quorum_that_is_one_short_is_caught(monkeypatch: pytest.MonkeyPatch) -
 
     monkeypatch.setattr(leader, "is_chosen", short)
     sentence = found("chosen-is-durable", range(1))
-    assert "but only" in sentence
+    assert "stored only on" in sentence
     assert "a quorum is 2 of 3" in sentence
 
 

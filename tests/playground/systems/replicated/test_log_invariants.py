@@ -80,7 +80,7 @@ BUGS = [
     ("does not propose in slot", "paxos", "", HOLE, f"{PAXOS}.leader:finish_predecessors",
      "assign(leading, adopted[slot].value if slot in adopted else NoOp())",
      "slot in adopted and assign(leading, adopted[slot].value)"),
-    ("counts an answer to", "paxos", "", LATE_ACCEPTANCE, f"{PAXOS}.leader:accepted",
+    ("counts a response to", "paxos", "", LATE_ACCEPTANCE, f"{PAXOS}.leader:accepted",
      " or message.ballot != state.ballot", ""),
     ("whose acceptors are not known yet", "paxos", "alpha = 1", "put a 1 on c1\nput b 2 on c2\nwait 100ms",
      f"{PAXOS}.proposer:send_open", "state.settings.alpha", "state.settings.alpha + 1"),

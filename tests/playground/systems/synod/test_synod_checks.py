@@ -78,8 +78,8 @@ def test_nothing_is_found_whatever_happens(seed: int) -> None:
 def test_two_values_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Proposer, "choice", lambda self: self.wanted)
     trial = two_majorities(Trial())
-    assert "red was chosen in ballot 1.n1 by n1 and n2 at 0.1" in trial.failed["agreement"]
-    assert ", and blue was chosen in ballot 1.n3" in trial.failed["agreement"]
+    assert "(ballot 1.n1, accepted by n1 and n2)" in trial.failed["agreement"]
+    assert "(ballot 1.n3, accepted by n1 and n3)" in trial.failed["agreement"]
     assert any(each.startswith("agreement: ") for each in trial.watcher.violations)
 
 
@@ -109,7 +109,7 @@ def test_a_lost_disk_is_caught() -> None:
     trial = Trial().do("isolate n3", "propose red at n1", "kill n2")
     assert trial.failed == {}
     trial.do("disk n2 wipe")
-    assert "only n1 has it on disk" in trial.failed["chosen-is-durable"]
+    assert "stored only on n1" in trial.failed["chosen-is-durable"]
 
 
 def test_disks_that_lied_are_caught_when_the_power_fails() -> None:

@@ -169,7 +169,7 @@ def test_the_log_of_a_stopped_broker_says_so():
 def test_a_deposed_leader_drops_its_copy_although_the_new_leader_has_the_retry():
     text = " ".join(each.text for each in after("isolate n4", TO_P3, 2_500, "heal", 1_000).follower.steps)
     assert "It is on 2 in-sync replicas" in text
-    assert "n4 drops the record: it must fetch the leader's copy." in text
+    assert "n4 drops the record: it must fetch it from the leader." in text
 
 
 def test_a_fenced_leader_that_keeps_its_followers_is_not_said_to_commit_nothing():

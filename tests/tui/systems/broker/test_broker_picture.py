@@ -89,7 +89,7 @@ def test_brokers_are_down_if_no_partition_can_commit_whatever_the_causes():
     with alone("broker") as board:
         board.do("kill n1 n2", then=2_000 * MS)
         board.do("kill n4", then=500 * MS)
-        assert "✕ 6 of 6 partitions are down" in board.text("broker")
+        assert "✕ 6 of 6 partitions are unavailable" in board.text("broker")
 
 
 def test_a_consumer_outside_its_group_is_said_to_be_paused():

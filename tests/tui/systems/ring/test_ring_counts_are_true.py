@@ -91,9 +91,9 @@ def test_a_coordinator_that_has_waited_in_vain_says_whom_it_turns_to():
     first, second, _ = hunt.facts.state("n1").homes("zq1z")
     hunt.do(f"disk {first} {second} slow 2s")
     hunt.follow()
-    hunt.run(1_000 * MS, until="gets its answer")
+    hunt.run(1_000 * MS, until="gets its response")
     assert not hunt.wrong
-    assert "has too few answers in time, so it turns to" in steps_of(hunt)
+    assert "has too few responses in time, so it turns to" in steps_of(hunt)
     assert not any(name in steps_of(hunt).partition("without waiting")[2].split(".")[0] for name in (first, second))
 
 
@@ -357,7 +357,7 @@ def test_several_hints_are_counted_because_a_label_would_cut_their_list():
     hunt = Hunt("ring", preloaded_keys=0)
     hunt.do(f"kill {' '.join(hunt.facts.state('n1').homes('zq1z'))}", then=3_000 * MS)
     hunt.follow()
-    hunt.run(3_000 * MS, until="gets its answer")
+    hunt.run(3_000 * MS, until="gets its response")
     assert "as 2 hints" in [each.text for each in hunt.follower.followed().remarks]
 
 
@@ -402,7 +402,7 @@ def test_no_confirmation_is_counted_after_the_answer():
     hunt.run(100 * MS, until="waits for")
     hunt.do("pause n1 n3", then=600 * MS)
     hunt.do("resume all", then=50 * MS)
-    assert "of W=2" not in steps_of(hunt).split("gets its answer")[1]
+    assert "of W=2" not in steps_of(hunt).split("gets its response")[1]
 
 
 @pytest.mark.slow
@@ -438,4 +438,4 @@ def test_a_read_says_why_a_new_owner_is_silent():
         board.run.run_to(2_340 * MS)
         follower = Follower(board.run.session, board.run.session.do("get plan --r 3 on c1").request_id)
         board.do(then=20 * MS)
-        assert any(each.text.startswith("n6 does not answer: a former owner") for each in follower.steps)
+        assert any(each.text.startswith("n6 does not respond: a former owner") for each in follower.steps)

@@ -92,7 +92,7 @@ class Patch:
 def _clock(turn: Turn, real: Any) -> Any:
     if not (place := turn.caller()):
         return real()
-    fact = f"a class has no real clock, so time.{real.__name__}() ({place}) returns virtual time"
+    fact = f"a class has no real clock, so time.{real.__name__}() ({place}) returns simulated time"
     turn.remarks.append(Remark("real-clock", fact, "use self.now"))
     microseconds = turn.now + (EPOCH * 10**6 if real.__name__.startswith("time") else 0)
     return microseconds * 1_000 if real.__name__.endswith("_ns") else microseconds / 1e6

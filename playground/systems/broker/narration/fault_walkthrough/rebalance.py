@@ -43,9 +43,9 @@ SENTENCES: dict[Rule | None, str] = {
     rules.EPOCH_AFTER_LEAVE: "{client} says that it leaves" + _EPOCH,
     rules.MEMBER_SESSION: "The session of {client} has expired without a heartbeat" + _EPOCH,
     rules.TARGET: "Epoch {epoch} needs a new target assignment, so coordinator @ computes it ({protocol} assignor).",
-    rules.REVOKE_FIRST: "The target takes {partitions} from {client}, so @ answers its heartbeat with only the rest.",
+    rules.REVOKE_FIRST: "The target takes {partitions} from {client}, so @ responds to its heartbeat with the rest.",
     rules.GIVE_UP: "@ has stopped reading {partitions}, as it was told, and confirms that with a heartbeat.",
-    rules.ASSIGN_FREE: "No other member owns {partitions}, so @ lets {client} read there, in answer to its heartbeat.",
+    rules.ASSIGN_FREE: "No other member owns {partitions}, so @ lets {client} read there, in a heartbeat response.",
     rules.RECONCILED: "Every member has reached its target for epoch {epoch}, so group {group} is stable.",
 }  # fmt: skip
 """The notes that are a step as they stand, in words that give the reason and the message."""
@@ -169,7 +169,7 @@ class RebalanceSteps:
             is_call = response.error is Error.REBALANCE_IN_PROGRESS and self._group_at(turn.node, name)
             if is_call and self._is_first(name, "call"):
                 text = (
-                    f"Every member must join again, so {turn.node} answers {target}'s Heartbeat with "
+                    f"Every member must join again, so {turn.node} responds to {target}'s Heartbeat with "
                     "REBALANCE_IN_PROGRESS."
                 )
                 self._walk.tell(text, turn.node, sent=[(target, response)])
@@ -191,7 +191,7 @@ class RebalanceSteps:
     def _tell_stable(self, turn: Turn, group: Group, note: Note) -> None:
         if self._is_first(group.name, "stable"):
             text = (
-                f"{turn.node} has stored the assignment of generation {group.generation}, so it answers each "
+                f"{turn.node} has stored the assignment of generation {group.generation}, so it responds to each "
                 "SyncGroup with that member's partitions."
             )
             self._walk.tell(text, turn.node, sent=sends(turn, SyncGroupResponse), tone="good", rule=note.rule)

@@ -19,7 +19,7 @@ from playground.systems.broker.narration.fault_walkthrough.wording import severa
 from playground.systems.broker.narration.record_copies import format_partition
 
 TRUNCATIONS = {
-    rules.TRUNCATE_TO_LEADER.id: "the leader answers its Fetch that epoch {epoch} ends at offset {offset}",
+    rules.TRUNCATE_TO_LEADER.id: "the Fetch response shows that epoch {epoch} ends at offset {offset}",
     rules.TRUNCATE_TO_ANSWER.id: "OffsetForLeaderEpoch says that the leader's epoch {epoch} ends at offset {offset}",
     rules.TRUNCATE_TO_HIGH_WATERMARK.id: "it trusts only the records below its own high watermark",
 }

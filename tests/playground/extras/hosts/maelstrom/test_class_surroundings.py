@@ -42,7 +42,7 @@ def evidence(source: str, workload: str = "echo"):
             "the closest match is on_timers",
         ),
         (echo("time.sleep(60)", "import time"), "time.sleep() (mine.py, line 3) does not advance time"),
-        (echo("monotonic()", "from time import monotonic"), "returns virtual time; use self.now"),
+        (echo("monotonic()", "from time import monotonic"), "returns simulated time; use self.now"),
         (echo("datetime.now()", "from datetime import datetime"), "reads the real clock"),
         (
             echo("self.f()", "import logging", "def f(self):\n try: {}['k']\n except KeyError: logging.exception('o')"),

@@ -239,5 +239,5 @@ def test_a_duplicate_is_blamed_on_the_send_that_was_retried_and_not_on_an_equal_
     brokers.wait(0.1)
     brokers.dial().produce(batch(b"tick"))
     assert settled(brokers.run) == {
-        "duplicate": "tick (send 2) is stored twice: at offset 1 of t-0 and at offset 2 of t-0"
+        "duplicate": "tick (send 2) is stored twice: at offset 1 of t/0 and at offset 2 of t/0"
     }

@@ -175,7 +175,7 @@ def test_a_record_that_only_the_dead_leader_had_is_reported_as_lost() -> None:
     brokers.do("partition n1 app | n2 n3 c1")
     assert brokers.dial().produce(batch(b"precious"), acks=1) == ("none", 0)
     brokers.do("kill n1", 3)
-    assert "precious was acknowledged at offset 0 of t-0" in settled(brokers.run)["lost-write"]
+    assert "precious was acknowledged at offset 0 of t/0" in settled(brokers.run)["lost-write"]
 
 
 def test_a_world_with_requests_under_way_can_be_copied() -> None:

@@ -35,7 +35,7 @@ def test_a_first_batch_that_is_overtaken_and_never_sent_again_is_a_lost_write() 
     assert [producer.send(each) for each in range(3)] == ["not_leader_or_follower", "none", "none"]
     ((check, detail),) = settled(brokers.run).items()
     assert check == "lost-write"
-    assert "t-0 lacks the first 1 record of test" in detail
+    assert "t/0 lacks the first 1 record of test" in detail
     assert replayed_digest(brokers.run) == brokers.run.digest
 
 

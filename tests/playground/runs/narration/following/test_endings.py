@@ -80,7 +80,9 @@ def test_a_walk_does_not_end_well_while_requests_hang_after_a_new_leader_serves(
 @pytest.mark.slow
 def test_partitions_below_the_least_isr_end_a_walk_with_the_refused_writes():
     walk, _ = ended("broker", "kill n3 n4")
-    walk.assert_told("The controller picks a new leader", "are rejected (NOT_ENOUGH_REPLICAS)", "partitions are down")
+    walk.assert_told(
+        "The controller picks a new leader", "are rejected (NOT_ENOUGH_REPLICAS)", "partitions are unavailable"
+    )
     assert not any("Every partition has a leader" in each for each in walk.texts)
     assert walk.follower.steps[-1].tone == "waiting", "the other partitions work, so the tile has no cross"
 

@@ -26,7 +26,7 @@ def test_the_report_has_the_steps_of_each_followed_command_and_the_run_is_the_sa
     steps = "wait 600ms\nfollow put x 1\nwait 200ms\nat 1s follow kill leader\nwait 1200ms\n"
     result = played(steps)
     write, kill = (each for each in result.shown if isinstance(each, WalkBlock))
-    assert any("gets its answer" in line for line in write.lines)
+    assert any("gets its response" in line for line in write.lines)
     assert "1.000 s  Killed" in kill.lines[0]
     assert "The fault goes on" in kill.lines[-1]
     assert result.digest == played(steps.replace("follow ", "")).digest

@@ -65,7 +65,7 @@ def test_a_write_goes_from_the_client_over_leader_disks_and_majority_to_the_answ
     assert followed.remark(leader).text == "3 of 5 confirmed"
     assert "ok" in [each.label for each in followed.carriers]
     run_to(session, follower)
-    assert_told(follower, "app1 sends", "not safe yet", "to its disk", "2 of 5", "3 of 5", "its answer", "applied")
+    assert_told(follower, "app1 sends", "not safe yet", "to its disk", "2 of 5", "3 of 5", "its response", "applied")
     assert follower.followed().is_over
     assert {each.text for each in follower.followed().remarks if each.node != "app1"} == {"applied x=5"}
     confirming = [each.text.split()[0] for each in follower.steps if " of 5" in each.text]
@@ -125,7 +125,7 @@ def test_a_stale_read_that_the_keeper_allows_is_a_warning_and_never_green():
     follow(session, "create /x 1 on c1")
     follow(session, "get /x on c2")
     session.do("hold leader -> server-of(c2)")
-    follow(session, "set /x 2 on c1", "its answer")
+    follow(session, "set /x 2 on c1", "its response")
     follower = follow(session, "get /x on c2")
     assert_told(follower, "without asking another server", "stale", ": 1.")
     assert follower.steps[-1].tone == "waiting"
@@ -250,8 +250,8 @@ def test_a_new_primary_does_not_take_its_dead_predecessor_for_a_backup():
     session = started("primary_backup", replication="asynchronous")
     follower = follow(session, "put x 5", "saves its state")
     session.do("kill n1")
-    run_to(session, follower, "gets its answer")
-    assert_told(follower, "n2 hears no primary", "n2 decides to answer although no backup has the write")
+    run_to(session, follower, "gets its response")
+    assert_told(follower, "n2 hears no primary", "n2 decides to respond although no backup has the write")
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -259,7 +259,7 @@ def test_the_time_to_the_answer_is_the_difference_of_the_times_beside_the_steps(
     session = started(kind)
     for number in range(3):
         steps = follow(session, sample(session, kind, True, number)).steps
-        answer = next(each for each in steps if "gets its answer" in each.text)
+        answer = next(each for each in steps if "gets its response" in each.text)
         first, last = (round(float(f"{each.at / 1e6:.3f}") * 1_000) for each in (steps[0], answer))
         assert f"after {last - first} ms" in answer.text
 
@@ -287,7 +287,7 @@ def test_the_try_that_reaches_a_new_leader_is_told():
     old = session.leader("raft")
     follower = follow(session, "put x 1", "appends the write")
     session.do(f"isolate {old}")
-    run_to(session, follower, "gets its answer")
+    run_to(session, follower, "gets its response")
     new, texts = session.leader("raft"), [each.text for each in follower.steps]
     before = texts[: next(place for place, text in enumerate(texts) if text.startswith(f"{new} appends"))]
     tries = [text for text in before if " sends the " in text or " asks " in text]
@@ -302,7 +302,7 @@ def test_a_retry_at_another_index_is_not_found_there_in_the_old_leaders_log():
     follower = follow(session, "put x 5", "not safe yet")
     first = follower.followed().index
     assert follower.followed().is_at(old, first)
-    run_to(session, follower, "gets its answer")
+    run_to(session, follower, "gets its response")
     followed = follower.followed()
     assert (followed.index != first, old in followed.holders) == (True, True)
     assert (followed.is_at(session.leader("raft"), followed.index), followed.is_at(old, followed.index)) == (
@@ -340,7 +340,7 @@ def test_a_server_that_has_committed_lost_entries_is_not_said_to_apply_the_write
     *liars, honest = sorted(session.spec.nodes, key=lambda name: name != session.leader("raft"))
     session.do(f"disk {' '.join(liars)} lie")
     for number in range(20):
-        follow(session, f"put y {number}", "its answer")
+        follow(session, f"put y {number}", "its response")
     for command in (f"isolate {honest}", f"power-loss {' '.join(liars)}", f"restart {' '.join(liars)}"):
         session.do(command)
     follower = follow(session, "put x 5", "not safe yet")
@@ -355,7 +355,7 @@ def test_the_refusal_of_a_retry_does_not_speak_for_the_other_tries():
     leader, *followers = follow(session, "produce orders x 1").followed().replicas
     session.do(f"kill {' '.join(followers)}")
     session.run_until(session.world.now + 1_500_000)
-    follower = follow(session, "produce orders x 2", "answers: fewer replicas are in sync")
+    follower = follow(session, "produce orders x 2", "responds: fewer replicas are in sync")
     session.run_until(follower.began + 2_700_000)
     session.do(f"cut {leader} -> app1")
     run_to(session, follower, "gives up")
@@ -393,7 +393,7 @@ def test_an_erased_disk_is_no_copy(erased, answer):
     follower = follow(session, "put x 5", "commits")
     session.do(f"kill {erased}")
     session.do(f"disk {erased} wipe")
-    run_to(session, follower, "its answer")
+    run_to(session, follower, "its response")
     assert follower.followed().answer == answer
     assert not any("survives" in each.text for each in follower.steps)
 
@@ -408,7 +408,7 @@ def test_a_client_that_restarts_does_not_give_up():
 
 def test_a_single_voter_needs_no_confirmation_of_a_read():
     session = started("raft")
-    follow(session, f"members {session.leader('raft')}", "its answer")
+    follow(session, f"members {session.leader('raft')}", "its response")
     assert_told(follow(session, "get x"), "is the only voter")
 
 
@@ -427,9 +427,9 @@ def test_a_retry_that_goes_into_a_snapshot_is_not_said_to_be_dropped():
     session = started("raft", snapshot_after=1, keep_entries=3)
     follower = follow(session, "put x 5", "to its disk")
     session.do("kill leader")
-    run_to(session, follower, "its answer")
+    run_to(session, follower, "its response")
     for number in range(12):
-        follow(session, f"put y {number}", "its answer")
+        follow(session, f"put y {number}", "its response")
     assert not any("drops" in each.text for each in follower.steps)
 
 
@@ -454,7 +454,7 @@ def test_a_dead_leader_does_not_learn_of_its_own_commit():
 def test_a_loss_has_the_time_of_its_cause_however_seldom_the_screen_looks():
     session = started("primary_backup", replication="asynchronous")
     session.do("cut n1 -- n2 n3 n4 n5")
-    follower = follow(session, "put x 1", "gets its answer")
+    follower = follow(session, "put x 1", "gets its response")
     session.do("kill n1")
     session.run_until(session.world.now + 3_000_000)
     follower.look()

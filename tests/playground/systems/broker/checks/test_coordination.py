@@ -84,14 +84,18 @@ BUGS = {
     "is fenced, if a late copy": ("groups.offsets:commit_in_transaction", "> request.producer_epoch", "> 1_000"),
     "if their transaction aborted": ("groups.offsets:end_transaction", "if committed else ()", ""),
     "if the open transaction aborts": ("groups.coordinator:stored_in", 'batch.control == "COMMIT"', "True"),
-    "its earlier life arrives": ("client.session:Session.answered", "response.client_id != self.client_id", "False"),
+    "previous incarnation arrives": (
+        "client.session:Session.answered",
+        "response.client_id != self.client_id",
+        "False",
+    ),
     "its auto commit is due now": (
         "client.commits:Commits._due",
         "commit(position.processed)",
         "commit(position.consumed)",
     ),
     "OffsetFetchRequest times out": ("client.consumer:Consumer.unanswered", "self._needs_offsets = True", "pass"),
-    "is answered with NOT_COORDINATOR": (
+    "is rejected with NOT_COORDINATOR": (
         "client.transactions:ProducerTransactions._later",
         "in PERHAPS_DECIDED",
         "is Error.REQUEST_TIMED_OUT",

@@ -50,3 +50,11 @@ def test_producing_a_value_twice_is_not_an_anomaly(history: list[Operation]) -> 
 )
 def test_each_send_is_checked_separately(history: list[Operation], offsets: tuple[int, ...], name: str) -> None:
     assert anomalies(history, *offsets) == [name]
+
+
+@pytest.mark.parametrize(("partition", "duplicates"), [("orders/1", 0), ("orders-eu/0", 1)])
+def test_a_send_with_an_unknown_outcome_explains_a_record_only_in_its_own_topic(partition, duplicates) -> None:
+    history = [Send("c1", partition, 0, "v", "ok"), Send("c1", "orders", -1, "v", "info")]
+    known = LogFacts({}, who={"v": "producer 1, epoch 0"})
+    found = find(history, {partition: [(0, "v"), (1, "v")]}, known)
+    assert found.count("duplicate") == duplicates

@@ -116,7 +116,7 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
     ),
     "a follower keeps its old leader": (
         "replication.follower:unfollow", "del fetcher.partitions[partition]", "pass",
-        (*elect("n2", "n1", "n3"), 6_000), "lemmas: leader to fetch orders-0 from",
+        (*elect("n2", "n1", "n3"), 6_000), "lemmas: leader to fetch orders/0 from",
     ),
     "a snapshot lacks a counter": (
         "image:Image.restore", "self.next_topic_id = contents.next_topic_id", "pass",

@@ -291,7 +291,7 @@ def _expires(walk, node, client):
     assert client in refused or all(each.member_id in present for source, each in heard if source == client)
 
 
-@CLAIMS.of(r"Every member must join again, so (\w+) answers (\w+)'s Heartbeat with (\w+)\.")
+@CLAIMS.of(r"Every member must join again, so (\w+) responds to (\w+)'s Heartbeat with (\w+)\.")
 def _calls(walk, node, client, error):
     assert dict(walk.sent(node, HeartbeatResponse))[client].error.name == error
 
@@ -317,7 +317,7 @@ def _assigns(walk, node, shares):
         assert any(is_named(share, each.partitions) for each in own)
 
 
-@CLAIMS.of(r"(\w+) has stored the assignment of generation (\d+), so it answers each SyncGroup with .+")
+@CLAIMS.of(r"(\w+) has stored the assignment of generation (\d+), so it responds to each SyncGroup with .+")
 def _stable(walk, node, generation):
     group = walk.own_group(node)
     assert (group.state, group.generation) == ("Stable", int(generation))

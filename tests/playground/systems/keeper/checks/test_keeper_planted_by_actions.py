@@ -58,7 +58,7 @@ DELETED_ITEM = "enqueue /q a; multi delete /q/qn-0000000000; dequeue /q; close s
 # fmt: off
 BUGS = [
     (WRITES, "request_processor:RequestProcessor._set_data", "operation.version,", "-1,",
-     "writes-as-asked", "though the answer must be BADVERSION"),
+     "writes-as-asked", "though the response must be BADVERSION"),
     (WRITES, "tree.data_tree:DataTree._delete", "parent.pzxid = zxid", "pass", "writes-as-asked", "pzxid of /a"),
     (WRITES, "tree.data_tree:DataTree._delete", "Change(EventType.NODE_DELETED", "Change(EventType.NODE_DATA_CHANGED",
      "writes-as-asked", "/a"),

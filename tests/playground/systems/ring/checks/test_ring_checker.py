@@ -215,7 +215,7 @@ def test_replicas_that_save_nothing_lose_writes() -> None:
     play.run(0.1, working=False)
     found = play.end()
     assert "is not on its replicas" in found["acknowledged-writes"]
-    assert found["durable-copies"].split(" (")[0].endswith("has no durable copy on any disk at that moment")
+    assert found["durable-copies"].split(" (")[0].endswith("has no durable replica on any disk at that moment")
 
 
 class Hurried(RingMachine):
@@ -254,7 +254,7 @@ def test_a_source_that_erases_before_the_target_has_it_leaves_no_copy() -> None:
     play.add_node("n6")
     play.run(1)
     found = play.end()
-    assert "has no durable copy on any disk when n" in found["durable-copies"]
+    assert "has no durable replica on any disk when n" in found["durable-copies"]
     assert "erases key/k" in found["durable-copies"]
     assert "is not on its replicas n6, and neither is a newer write" in found["acknowledged-writes"]
 
@@ -265,7 +265,7 @@ def test_a_replica_that_overwrites_and_does_not_join_is_caught(monkeypatch: pyte
     play.run(3)
     found = play.end()
     assert "acknowledged-writes" in found
-    assert "has no durable copy on any disk" in found["durable-copies"]
+    assert "has no durable replica on any disk" in found["durable-copies"]
 
 
 def test_replicas_that_nobody_repairs_stay_different() -> None:

@@ -1,4 +1,4 @@
-"""No acknowledged write is ever without a durable copy."""
+"""No acknowledged write is ever without a durable replica."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def test_a_replica_that_answers_before_it_saves_is_caught(stage) -> None:
     homes = play.homes("k")
     play.put("k", "a", at=(), via=homes[0])
     assert play.failed()[CHECK] == (
-        f'k = "a", acknowledged to c1 by {homes[0]} at 0.026 s, has no durable copy on any disk at that moment'
+        f'k = "a", acknowledged to c1 by {homes[0]} at 0.026 s, has no durable replica on any disk at that moment'
     )
 
 
@@ -32,7 +32,7 @@ def test_a_wiped_disk_takes_the_only_copy(stage) -> None:
     play.put("k", "a", at=homes[:1], via=homes[0])
     play.inject(Kill(homes[0]), WipeDisk(homes[0]))
     play.run(0.001)
-    assert f"has no durable copy on any disk since {homes[0]} was wiped at 0.035 s" in play.failed()[CHECK]
+    assert f"has no durable replica on any disk since {homes[0]} was wiped at 0.035 s" in play.failed()[CHECK]
 
 
 def test_a_hint_counts_until_the_stray_that_it_becomes_is_durable(stage) -> None:
@@ -81,7 +81,7 @@ def test_a_source_that_erases_before_the_target_has_it_is_caught(stage) -> None:
     play.world.run_until(play.world.now)
     play.act(outsider, Erase("key/k"))
     play.run(0.1)
-    assert f"has no durable copy on any disk when {outsider} erases key/k at" in play.failed()[CHECK]
+    assert f"has no durable replica on any disk when {outsider} erases key/k at" in play.failed()[CHECK]
 
 
 def test_a_source_that_waits_is_not(stage) -> None:
