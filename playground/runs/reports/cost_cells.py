@@ -241,7 +241,8 @@ def _ended_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
 
     time = downtime_text(periods)
     wordings = tuple(f"{name}{subject.was} unavailable for {time}" for name in subject.names)
-    wordings += (f"{subject.number}{subject.was} unavailable for {time}", f"{subject.number}unavailable {time}")
+    affected = subject.names[-1].strip()
+    wordings += (f"{affected}: {time} outage" if affected else f"{time} outage",)
     terse = (f"{subject.number}{subject.was} down {time}", f"{subject.number}down {time}")
     return Fact(Weight.OUTAGE, wordings, is_open=is_open, terse=terse)
 
