@@ -236,7 +236,7 @@ class ComparisonTable:
             label = row.label
             if row.is_zero and row.figure in NONE:
                 label, value = "", NONE[row.figure]
-            elif row.figure == AVAILABILITY:
+            elif AVAILABILITY in (row.figure, row.fault_metric) and not row.client:
                 label, value = "", f"{value} of {label}"
             services.setdefault((row.figure, label, value), []).append(self.name_of(row.service))
         having = Counter(row.figure for row in self.all_rows)
