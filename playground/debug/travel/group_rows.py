@@ -37,7 +37,7 @@ def group_rows(columns: Sequence[Column]) -> list[Row]:
     """Return the rows of all groups of each service in which some run has an interrupted group."""
     runs = [run for column in columns for run in column.runs]
     rows: list[Row] = []
-    for service in dict.fromkeys(service for run in runs for service in run.incidents):
+    for service in dict.fromkeys(service for run in runs for service in run.services):
         records = [record for run in runs for record in run.groups_of(service).values()]
         if any(record.of_kind(GroupIncidentKind.INTERRUPTION) for record in records):
             groups = sorted({record.name for record in records})
@@ -58,7 +58,7 @@ def _rows(columns: Sequence[Column], service: str, group: str, *, is_named: bool
 def _readings(run: RunFigures, service: str, group: str) -> dict[str, MetricValue]:
     """Return a group's metrics by name; none if the run has no such group."""
     record = run.groups_of(service).get(group)
-    if record is None:
+    if record is None or service not in run.services:
         return {}
     figures = run.services[service]
     own = figures.groups[group]
