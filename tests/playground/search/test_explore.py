@@ -279,7 +279,8 @@ def test_a_violation_happens_in_a_real_cluster_too(tmp_path: Path, capsys: pytes
     way = str(tmp_path / "way.json")
     assert _main(["explore", "synod-small-quorums", "--save", way]) == 0
     assert _main(["replay", way, "--events"]) == 0
-    assert "✗ n1 and n3: agreement: blue was chosen at " in capsys.readouterr().out
+    finding = capsys.readouterr().out.partition("✗ n1 and n3: agreement: blue was chosen at ")[2]
+    assert finding.partition(" s ")[2].startswith("(ballot 1.n2, accepted by n1 and n2)")
 
 
 def test_an_unexpected_verdict_and_a_limit_have_exit_codes_of_their_own() -> None:

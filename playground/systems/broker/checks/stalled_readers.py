@@ -91,13 +91,10 @@ class Readers:
         return is_paused or is_thin or any(way.undelivered_probability > LOST for way in ways)
 
     def _found(self, place: _Place, replica: Replica, waited: int) -> None:
-        partition = replica.partition
         leader = replica.leader
-        where = write_partition(partition)
+        where = write_partition(replica.partition)
         sentence = f"{place.consumer} has been at offset {place.offset} of {where} for {waited // SECOND} s"
-        cause = (
-            f"{leader} leads {write_partition(partition)}, is reachable and has records up to {replica.high_watermark}"
-        )
+        cause = f"{leader} leads {where}, is reachable and has records up to {replica.high_watermark}"
         self._findings.add(STALLED, sentence, (place.node, leader), cause)
 
 

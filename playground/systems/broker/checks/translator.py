@@ -18,6 +18,7 @@ from algorithms.broker.commands import (
     Transact,
     Transacted,
 )
+from algorithms.broker.topics import write_partition
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.checks.histories import history
 
@@ -88,7 +89,7 @@ def answer(outcome: Record) -> kv.Value:
     """Where a record was appended, or the values that were read, joined by `|`."""
     match outcome:
         case Produced(partition, offset):
-            return f"{partition.topic}/{partition.partition}@{offset}"
+            return f"{write_partition(partition)}@{offset}"
         case Polled(records):
             return "|".join(str(record.value) for record in records) or None
         case OffsetsCommitted():

@@ -11,7 +11,7 @@ from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Polled, ProduceRecord, ReadPartition
 from algorithms.broker.errors import Error
 from algorithms.broker.settings import BrokerSettings
-from algorithms.broker.topics import INTERNAL, TopicPartition
+from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
 from algorithms.machine import Failed, Record
 from nodes.world import World
 from playground.session.language.quoting import quote, write_key
@@ -71,7 +71,7 @@ class BrokerColumn(PanelColumn):
         if newest is not None:
             committed = (offset for offset, _ in _records(newest, self.key) if offset < newest.high_watermark)
             offset = next(committed, max(newest.log.start_offset, newest.high_watermark - 1))
-        return f"consume {partition.topic}/{partition.partition} --offset {offset}"
+        return f"consume {write_partition(partition)} --offset {offset}"
 
     def operation(self, ask: Ask) -> Operation | None:
         match ask.request:
@@ -113,7 +113,7 @@ class BrokerColumn(PanelColumn):
         if partition is None or image is None or partition not in image.partitions:
             return None
         record = image.partitions[partition]
-        name = f"{partition.topic}/{partition.partition}"
+        name = write_partition(partition)
         has_one_topic = sum(topic not in INTERNAL for topic in image.topics) == 1
         return Placement(
             replicas=tuple(broker for broker in record.replicas if broker not in record.adding),

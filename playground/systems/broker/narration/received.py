@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import deque
 
 from algorithms.broker.commands import Consume, Consumed, ProduceRecord, StopConsuming
+from algorithms.broker.topics import write_partition
 from algorithms.machine import Asked, counted
 from nodes.observation import Turn
 from playground.session.language.requests import Received
@@ -24,7 +25,7 @@ def format_record(record: Consumed) -> str:
     """Format a record with its partition and offset, as in `orders/5:3 k1 = hello`."""
     key = f"{record.key} = " if record.key is not None else ""
     value = record.value if record.value is not None else "null"
-    return f"{record.partition.topic}/{record.partition.partition}:{record.offset} {key}{value}"
+    return f"{write_partition(record.partition)}:{record.offset} {key}{value}"
 
 
 class _Subscription:

@@ -410,9 +410,7 @@ class PartitionState(ServiceState):
     def names(self, partitions: Iterable[TopicPartition]) -> str:
         """`p2 and p4` while there is one topic, else `orders/2 and orders/4`; `7 partitions` if that gets long."""
         is_alone = sum(topic not in INTERNAL for topic in self.image.topics) == 1
-        names = [
-            f"p{entry.partition}" if is_alone else f"{entry.topic}/{entry.partition}" for entry in sorted(partitions)
-        ]
+        names = [f"p{entry.partition}" if is_alone else write_partition(entry) for entry in sorted(partitions)]
         text = listed(names, len(names))
         return text if len(text) <= LONGEST_LIST or len(names) == 1 else f"{len(names)} partitions"
 

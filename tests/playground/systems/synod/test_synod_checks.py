@@ -78,7 +78,8 @@ def test_nothing_is_found_whatever_happens(seed: int) -> None:
 def test_two_values_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Proposer, "choice", lambda self: self.wanted)
     trial = two_majorities(Trial())
-    assert "(ballot 1.n1, accepted by n1 and n2)" in trial.failed["agreement"]
+    assert "red was chosen at 0.1" in trial.failed["agreement"]
+    assert "(ballot 1.n1, accepted by n1 and n2), but blue was chosen" in trial.failed["agreement"]
     assert "(ballot 1.n3, accepted by n1 and n3)" in trial.failed["agreement"]
     assert any(each.startswith("agreement: ") for each in trial.watcher.violations)
 
