@@ -122,7 +122,7 @@ DECOMMISSION_FAILED = Rule(
 EVICT = Rule(
     "ring.operator",
     "Ceph, mon_osd_down_out_interval",
-    "@ propose[s] to remove {peer} from the ring: the countdown is over, and a majority takes it for dead.",
+    "@ propose[s] to remove {peer} from the ring: the countdown is over, and a majority considers it dead.",
 )
 """A node that stays dead is removed without a request, and joins again when it is back."""
 REJOIN = EVICT.worded("@ propose[s] to join the ring again, after being removed as dead.")
@@ -182,8 +182,8 @@ DEAD = Rule(
 )
 """A suspected node has not refuted the suspicion in time."""
 DEAD_BY_RUMOUR = DEAD.worded("@ learn[s] through gossip that {peer} has been declared dead.")
-DEAD_BY_SHUTDOWN = DEAD.worded("@ take[s] {peer} for dead, because it has announced its shutdown.")
-DEAD_SINCE_START = DEAD.worded("@ take[s] {peer} for dead: it has not responded since [its|their] own restart.")
+DEAD_BY_SHUTDOWN = DEAD.worded("@ declare[s] {peer} dead, because it has announced its shutdown.")
+DEAD_SINCE_START = DEAD.worded("@ declare[s] {peer} dead: it has not responded since [its|their] own restart.")
 ALIVE = Rule("ring.swim.4.2.alive", "SWIM 4.2", "@ no longer suspect[s] {peer}.")
 """A node that was suspected or dead has answered, or refuted the suspicion."""
 ALIVE_AGAIN = ALIVE.worded("@ learn[s] that {peer} is alive again.")

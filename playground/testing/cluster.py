@@ -277,8 +277,8 @@ class Cluster(TypedFaults):
 
     @block
     async def fault(self, line: str) -> AsyncIterator[None]:
-        """Keep the fault of a script's line, such as `disk n1 full`, in force until the block ends in any way. Like
-        every block, it leaves other faults in force. A command or a random fault can end it early."""
+        """Keep the fault of a script's line, such as `disk n1 full`, active until the block ends in any way. Like
+        every block, it leaves other faults active. A command or a random fault can end it early."""
         command = parse(line, "the block", names=names_now(self.session, self._names))
         await trio.lowlevel.checkpoint()
         await self._until_elected(command)

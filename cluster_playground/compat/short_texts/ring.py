@@ -48,6 +48,8 @@ TEXTS = {
     rules.DEAD: "counts {peer} as dead: it has not refuted the suspicion",
     rules.SUSPECTED_BY_RUMOUR: "suspects {peer}: it answers neither directly nor through others",
     rules.DEAD_SINCE_START: "takes {peer} for dead: it has not answered since its own restart",
+    rules.DEAD_BY_SHUTDOWN: "takes {peer} for dead, because it has announced its shutdown",
+    rules.EVICT: "proposes to remove {peer} from the ring: the countdown is over, and a majority takes it for dead",
     rules.DEAD_BY_RUMOUR: "counts {peer} as dead: it has not refuted the suspicion",
     rules.ALIVE: "{peer} is alive after all",
     rules.ALIVE_AGAIN: "{peer} is alive again",

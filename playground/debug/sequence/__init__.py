@@ -8,7 +8,7 @@ A diagram is made from the graph of a run in three steps:
 3. `layout` turns rows into lines for a terminal, and `formats` into files. Both take their sentences from `wording`.
    Lessons also have the layouts `spread` and `events`.
 
-Earlier faults that are still in force are listed above the rows, and timeouts that were repeating already are folded.
+Earlier faults that are still active are listed above the rows, and timeouts that were repeating already are folded.
 If a timer has waited for a majority, only the fault that took it away is named. A rebalance from the second before the
 action is listed above the rows too. A closing remark holds at the end of the diagram.
 

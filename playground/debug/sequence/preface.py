@@ -24,14 +24,14 @@ def other_faults(graph: Graph, at: int, drawn: Collection[Point] = ()) -> Iterat
     earlier = [fault for fault in dict.fromkeys(in_force(graph, at - 1).values()) if fault not in drawn]
     left = in_force(graph, at)
     if older := sum(fault in left.values() for fault in earlier[:-MOST_FAULTS]):
-        yield f"Still in force: {counted(older, 'older fault')}."
+        yield f"Still active: {counted(older, 'older fault')}."
     for point in earlier[-MOST_FAULTS:]:
         words = fault_words(point, graph.recording.spec.nodes)
         if point not in left.values():
             yield f"From {seconds(point.at)} s to {seconds(at)} s: {words}"
         else:
             how = "Still" if all(part in left for part in parts_of(graph, point)) else "Partly"
-            yield f"{how} in force from {seconds(point.at)} s: {words}"
+            yield f"{how} active since {seconds(point.at)} s: {words}"
 
 
 def last_repair(graph: Graph, at: int, drawn: Collection[Point]) -> Iterator[str]:

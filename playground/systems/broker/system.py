@@ -122,7 +122,7 @@ GLOSSARY = {
     "leader epoch": "A number that grows with each new leader of a partition, and is stored with its records.",
     "controller": "The node that decides who leads each partition.",
     "metadata log": "The log of the controller's decisions, which every broker reads.",
-    "fenced": "Shut out. Of a broker: the controller takes it for dead. Of a producer: a successor has its id.",
+    "fenced": "Shut out. Of a broker: the controller considers it failed. Of a producer: a successor has its id.",
     "coordinator": "The broker that manages a group, or a transactional id.",
     "rebalance": "Dividing the partitions among the members of a group anew.",
     "generation": "A set of members of a group with one assignment.",

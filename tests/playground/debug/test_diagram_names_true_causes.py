@@ -72,7 +72,7 @@ def test_a_kill_does_not_explain_the_timeouts_of_a_node_that_was_cut_off_before(
     recording = after(*started(tmp_path, "raft"), [first, "kill {2}"])
     assert assert_named_faults_matter(recording) == [recording.interventions[0].text]
     text = as_text([arranged(*latest_reaction(recording, Keyframes(), "raft"))])
-    assert "Still in force from 0.500 s: Partitioned" in text
+    assert "Still active since 0.500 s: Partitioned" in text
     assert "times out" not in text
 
 
@@ -98,7 +98,7 @@ def test_an_action_that_meets_no_message_gets_a_sentence_and_no_arrows(tmp_path,
     assert not list(diagram.arrows())
     assert "no server made a new decision" in text
     assert ("changed nothing" in text) == (last == "kill {1}")
-    assert text.count("Still in force") == (1 if last == "heal" else 2)
+    assert text.count("Still active") == (1 if last == "heal" else 2)
 
 
 def test_trace_draws_the_reaction_to_the_faults_unless_it_is_given_a_beginning(tmp_path):

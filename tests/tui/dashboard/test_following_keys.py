@@ -141,7 +141,7 @@ async def test_a_typed_walk_gets_the_keys_and_ends_on_the_words_of_the_tile_with
         assert not app.main.run.paused, "The console has not taken the key."
         await press(pilot, "space")
         assert not app.main.run.paused, "Between two steps, the key skips the wait."
-        await walk(app, pilot, "The fault goes on")
+        await walk(app, pilot, "The fault persists")
         outcome = app.main.run.monitor.services["raft"].outcome()
         assert newest(app).text.startswith(f"{outcome.wordings[0]}. ")
         cell = "; ".join(fact.wordings[0] for fact in app.main.view.still().costs()[-1].cells["raft"])
@@ -159,7 +159,7 @@ async def test_a_replay_says_how_many_steps_it_has():
         await let_pass(app, pilot, 1_200_000)
         await press(pilot, "R")
         total = app.main.run.following.count.result()
-        headers = await walk(app, pilot, "The fault goes on")
+        headers = await walk(app, pilot, "The fault persists")
         told = [each.rpartition("replay: ")[2].strip() for each in headers]
         assert told == [*(f"step {number} of {total}" for number in range(1, total)), "the end"]
 
@@ -199,7 +199,7 @@ async def test_r_replays_the_last_fault_step_by_step_and_returns_to_the_present(
         assert newest(app).nodes == (leader,)
         assert "esc: back to the present" in shown(app)
         if way_out == "space":
-            await walk(app, pilot, "The fault goes on")
+            await walk(app, pilot, "The fault persists")
         await press(pilot, way_out)
         while app.main.run.following is not None and app.main.run.now < present:
             app.main.run.advance(0.05)
@@ -277,7 +277,7 @@ async def test_a_replay_that_waits_for_a_dead_majority_ends_at_the_present():
         present = app.main.run.now
         await press(pilot, "R")
         await walk(app, pilot, "No leader can be elected")
-        await walk(app, pilot, "The fault goes on")
+        await walk(app, pilot, "The fault persists")
         await press(pilot, "space")
         assert (app.main.run.now, app.main.run.following) == (present, None)
 

@@ -98,8 +98,8 @@ class Ending:
         elif disturbed:
             clauses.append("links are still disturbed")
         if not clauses:
-            return "No fault is in force."
-        return f"The fault goes on: {listed(clauses, len(clauses))}."
+            return "No fault is active."
+        return f"The fault persists: {listed(clauses, len(clauses))}."
 
 
 def _clause(names: list[str], trouble: str) -> str:

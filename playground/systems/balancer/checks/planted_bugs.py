@@ -24,7 +24,7 @@ COLLECTION = Collection(
         Mutation(
             name="failure-not-reported",
             forgets="A balancer that gives up a request does not tell the client.",
-            breaks="The client waits for its whole timeout, and takes the balancer for dead.",
+            breaks="The client waits for its whole timeout, and considers the balancer failed.",
             source="Site Reliability Engineering, chapter 22",
             rule=rules.BUDGET,
             target=f"{BALANCER}._give_up",

@@ -125,7 +125,7 @@ def _vote(answer: ring.Promise | ring.Accepted) -> str:
 def _gossip(news: tuple[ring.Status, ...]) -> str:
     """The worst news, as a further sentence. That a node is alive is left out, as most news says only that."""
     if dead := sorted({update.node for update in news if update.status == "dead"}):
-        return f" I take {few(dead, 'node')} for dead."
+        return f" I consider {few(dead, 'node')} dead."
     suspected = sorted({update.node for update in news if update.status == "suspected"})
     return f" I suspect {few(suspected, 'node')}." if suspected else ""
 
@@ -174,8 +174,8 @@ SAYINGS: Sayings = {
     # The helper answers only if the target does, and then with the same message. So that cannot say "I".
     ring.PingRequest: Saying(lambda it: f"Ping {it.target} for me.{_gossip(it.news)}"),
     ring.Ack: Saying(lambda it: f"Yes, alive.{_gossip(it.news)}", answers=True, routine=True, relayed=_relayed_ack),
-    ring.WhoIsDead: Saying("Whom do you take for dead?", asks=True),
-    ring.DeadNodes: Saying(lambda it: f"I take {few(sorted(it.nodes), 'node', 3)} for dead.", answers=True),
+    ring.WhoIsDead: Saying("Which nodes are dead?", asks=True),
+    ring.DeadNodes: Saying(lambda it: f"I consider {few(sorted(it.nodes), 'node', 3)} dead.", answers=True),
     ring.Reconnect: Saying("Let me connect again.", asks=True, routine=True),
     ring.Reconnected: Saying("We are connected again.", answers=True),
     ring.GossipShutdown: Saying("I am shutting down."),

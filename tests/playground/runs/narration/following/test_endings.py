@@ -31,7 +31,7 @@ FAULTS = {
     "slow n3 -- * 300ms": "links are still disturbed",
     "disk n3 full": "n3 still has a full disk",
     "kill n1 n2 n3 n4 n5": "are still down",
-    "restart n3": "No fault is in force",
+    "restart n3": "No fault is active",
 }
 
 
@@ -67,7 +67,7 @@ def report_of(script, folder):
 
 def test_a_walk_goes_on_through_the_repair_and_the_report_has_the_cost(tmp_path):
     report = report_of('set services=["raft"]\nwait 1s\nfollow kill leader for 2s\nwait 2s', tmp_path)
-    assert re.search(r"n\d leads term 2\. The checks have found no lost writes\. No fault is in force\.", report)
+    assert re.search(r"n\d leads term 2\. The checks have found no lost writes\. No fault is active\.", report)
     assert re.search(r"unavailable for \d+ ms", report)
 
 
@@ -92,13 +92,13 @@ def test_partitions_below_the_least_isr_end_a_walk_with_the_refused_writes():
 def test_a_lossy_link_is_watched_for_seconds_and_is_said_to_go_on(kind):
     walk, _ = ended(kind, "lose n3 -- * 30%")
     assert walk.follower.steps[-1].at - walk.follower.began >= SHORTEST_WHILE_HINDERED
-    assert walk.texts[-1].endswith("The fault goes on: messages are still being lost.")
+    assert walk.texts[-1].endswith("The fault persists: messages are still being lost.")
 
 
 @pytest.mark.slow
 def test_a_ring_without_its_majority_is_said_to_take_every_write_and_does():
     walk, _ = ended("ring", "kill n1 n2 n3")
-    walk.assert_told("still takes every write, since other nodes stand in", "The fault goes on")
+    walk.assert_told("still takes every write, since other nodes stand in", "The fault persists")
     assert "a read can miss an acknowledged write" in walk.texts[-2]
     session = walk.session
     requests = [session.do(f"put key{number} 1").request_id for number in range(10)]

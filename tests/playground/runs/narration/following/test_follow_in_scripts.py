@@ -28,14 +28,14 @@ def test_the_report_has_the_steps_of_each_followed_command_and_the_run_is_the_sa
     write, kill = (each for each in result.shown if isinstance(each, WalkBlock))
     assert any("gets its response" in line for line in write.lines)
     assert "1.000 s  Killed" in kill.lines[0]
-    assert "The fault goes on" in kill.lines[-1]
+    assert "The fault persists" in kill.lines[-1]
     assert result.digest == played(steps.replace("follow ", "")).digest
 
 
 def test_a_walk_that_the_script_cuts_short_says_so(played):
     (block,) = played("wait 600ms\nfollow kill leader\nwait 10ms\n").shown
     assert block.lines[-1] == CUT_SHORT
-    assert "The fault goes on" in block.lines[-2]
+    assert "The fault persists" in block.lines[-2]
 
 
 def test_a_followed_command_gets_time_only_where_it_would_have_none():
