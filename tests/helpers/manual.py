@@ -12,8 +12,12 @@ from helpers.warm import run_python
 
 ROOT = Path(__file__).parents[2]
 
-ONLY_OUR_PLUGIN = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "cluster_playground.pytest_plugin"}
-"""The environment in which pytest starts quickly."""
+ONLY_OUR_PLUGIN = {
+    "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+    "PYTEST_PLUGINS": "cluster_playground.pytest_plugin",
+    "PYTEST_ADDOPTS": "",
+}
+"""The environment in which pytest starts quickly, and without the options of the pytest that runs the test."""
 NO_SCAN_FOR_CONSTANTS = """
 from hypothesis.internal.conjecture import providers
 
