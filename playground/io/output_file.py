@@ -1,7 +1,9 @@
-"""Writes the files that people name in options.
+"""Writes files completely or not at all: the content goes to a temporary file, which then takes the name in one step.
 
-A file is written completely or not at all: the content goes to a temporary file next to it, which then replaces it in
-one step. A file that the same option did not write is only overwritten with --force.
+- `Output` writes a file that the user named. Without --force, it replaces only the same command's unedited output.
+- `create` saves a file that the user did not name. Only its owner can read it, and it never replaces another file.
+  `playground.session.saved_files.keep_new` finds a free name for it.
+- `replace` updates a file that only the playground edits, such as a cache.
 """
 
 from __future__ import annotations
@@ -12,25 +14,46 @@ import stat
 import sys
 import tempfile
 import time
-from collections.abc import Iterable, Mapping
-from contextlib import suppress
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
-from playground.io.own_files import is_written_by
+from playground.io.own_files import is_written_by, with_checksum
 
+PRIVATE = 0o600
+"""The permissions of a file that only its owner can read and write."""
 ATTEMPTS = 10
 """How often a file that is open elsewhere is tried on Windows."""
 PAUSE = 0.1
 """The seconds between two attempts."""
 
+_COMMAND = ContextVar("command", default="")
+
+
+@contextmanager
+def running_command(name: str) -> Iterator[None]:
+    """Attribute the outputs that are declared inside the block to this command, such as "playground run"."""
+    token = _COMMAND.set(name)
+    try:
+        yield
+    finally:
+        _COMMAND.reset(token)
+
 
 class Output:
-    """A file to be written at the end of a run. Raises BadInput at once if that would fail."""
+    """A file to be written at the end of a run. Raises BadInput at once if that would fail.
+
+    `option` is the option that names the file, such as "--json". It is the name of an action, such as "save", if the
+    file is a starting point for the user's own edits. Such a file never replaces another, and gets no checksum.
+    """
 
     def __init__(self, option: str, path: str, force: bool = False, inputs: tuple[str, ...] = ()) -> None:
         self.option = option
         self.path = path
+        self._force = force
+        self._writer = f"{_COMMAND.get()} {option}".strip() if option.startswith("-") else None
         name = visible(path)
         folder = os.path.dirname(path)
         if path == "-":
@@ -49,17 +72,29 @@ class Output:
             raise BadInput(f"{option} requires a file path{f', but {name} is a directory' if path else ''}")
         if folder and not os.path.isdir(folder):
             raise BadInput(f"{name} cannot be written: directory {visible(folder)} does not exist")
-        if mode and not self.is_device and not force and not is_written_by(option, path):
-            raise BadInput(f"{name} exists and was not written by {option}; use --force to overwrite it")
+        self._protect_existing_file()
+
+    def _protect_existing_file(self) -> None:
+        if self._force or not os.path.isfile(self.path):
+            return
+        name = visible(self.path)
+        if self._writer is None:
+            raise BadInput(f"{name} already exists; choose another name")
+        if not is_written_by(self._writer, self.path):
+            reason = f'it was edited, or was not written by "{self._writer}"'
+            raise BadInput(f"{name} already exists, and {reason}; use --force to overwrite it")
 
     def write(self, content: bytes | Iterable[bytes]) -> None:
         """Write the file, perhaps in pieces. Raises BadInput if that fails."""
+        self._protect_existing_file()  # It may have been created or edited during the run.
         try:
             if self.is_device:  # A pipe or a device cannot be replaced by a file.
                 with open(self.path, "wb") as file:
-                    file.writelines((content,) if isinstance(content, bytes) else content)
-            else:
+                    file.writelines(_pieces(content))
+            elif self._writer is None:
                 replace(self.path, content)
+            else:
+                replace(self.path, with_checksum(self._writer, _pieces(content)))
         except (OSError, ValueError) as error:
             reason = getattr(error, "strerror", None) or error
             raise BadInput(f"{visible(self.path)} cannot be written: {reason}") from None
@@ -77,26 +112,49 @@ def outputs(paths: Mapping[str, str | None], force: bool = False, inputs: tuple[
     return made
 
 
-def replace(path: str, content: bytes | Iterable[bytes]) -> None:
-    """Replace the file at `path` in one step, and keep its permissions."""
+def create(path: str, content: bytes) -> None:
+    """Write a new file that only its owner can read. Raises OSError, which is FileExistsError if the name is taken."""
+    with _beside(path, content) as temporary:
+        # A hard link would claim the name and fill it in one step, but not every file system has them.
+        os.close(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, PRIVATE))
+        try:
+            _rename(temporary, path)
+        except OSError:
+            os.unlink(path)
+            raise
+
+
+def replace(path: str, content: bytes | Iterable[bytes], private: bool = False) -> None:
+    """Replace the file at `path` in one step. It keeps its permissions, unless it is `private` to its owner."""
     target = os.path.realpath(path)
-    number, beside = tempfile.mkstemp(prefix=".playground-", dir=os.path.dirname(target))
+    with _beside(target, content) as temporary:
+        if not private and sys.platform != "win32":
+            os.chmod(temporary, _rights(target))
+        _rename(temporary, target)
+
+
+@contextmanager
+def _beside(target: str, content: bytes | Iterable[bytes]) -> Iterator[str]:
+    """Yield the path of a private file with this content, in the directory of `target`. Remove it after an error."""
+    number, temporary = tempfile.mkstemp(prefix=".playground-", dir=os.path.dirname(target) or ".")
     try:
         with open(number, "wb") as file:
-            file.writelines((content,) if isinstance(content, bytes) else content)
-        if sys.platform == "win32":
-            _replace_when_closed(beside, target)
-        else:
-            os.chmod(beside, _rights(target))
-            os.replace(beside, target)
+            file.writelines(_pieces(content))
+        yield temporary
     except BaseException:
         with suppress(OSError):
-            os.unlink(beside)
+            os.unlink(temporary)
         raise
 
 
-def _replace_when_closed(new: str, target: str) -> None:
-    """Windows replaces no file that is open. A virus scanner soon lets go of one; a spreadsheet does not."""
+def _pieces(content: bytes | Iterable[bytes]) -> Iterable[bytes]:
+    return (content,) if isinstance(content, bytes) else content
+
+
+def _rename(new: str, target: str) -> None:
+    if sys.platform != "win32":
+        return os.replace(new, target)
+    # Windows replaces no file that is open. A virus scanner soon closes one; a spreadsheet does not.
     for _ in range(ATTEMPTS):
         with suppress(PermissionError):
             return os.replace(new, target)

@@ -30,7 +30,6 @@ def picture(label: str, box: tuple[float, float], *elements: Svg, **attributes: 
 
     Without the attributes `width` and `height` it scales to the room that it gets.
     """
-    # `own_files` recognises our pictures by their label or their class.
     head = {"xmlns": "http://www.w3.org/2000/svg", "aria_label": label, "role": "img"}
     view = f"0 0 {number(box[0])} {number(box[1])}"
     lines = Svg("\n".join(("", *elements, "")))

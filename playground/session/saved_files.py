@@ -1,18 +1,21 @@
-"""Saves recordings and pictures of a run in the user's own folder.
+"""Saves files that the user did not name, such as the recordings and pictures in the user's own directory.
 
-A file is named by seed and virtual time and never overwrites that of another run. A file that cannot be written raises
-BadInput.
+Only its owner can read such a file, because a run may contain what a real client sent, such as a password. It never
+replaces another file. A file that cannot be written raises BadInput.
 """
 
 from __future__ import annotations
 
+import os
 import re
+from contextlib import suppress
 from itertools import count
 from pathlib import Path
 
 from playground.io.errors import BadInput
+from playground.io.escaping import visible
 from playground.io.folders import state_folder
-from playground.io.output_file import Output
+from playground.io.output_file import create, replace
 from playground.session.origin import Origin
 from playground.session.recording import Recording, save
 
@@ -33,7 +36,10 @@ def keep_recording(recording: Recording, origin: Origin | None = None) -> Path:
     content = save(recording, origin)
     path = _keep(recording, ".json", content)
     if origin is not None:
-        Output("--save", str(path), force=True).write(content)
+        try:
+            replace(str(path), content, private=True)
+        except OSError as error:
+            raise BadInput(f"{visible(str(path))} cannot be written: {error.strerror}") from None
     return path
 
 
@@ -44,26 +50,29 @@ def _keep(recording: Recording, suffix: str, content: bytes) -> Path:
 
 
 def keep_new(folder: Path, stem: str, suffix: str, content: bytes) -> Path:
-    """Write a file, with a number after the stem if another has that name. Raises BadInput."""
+    """Write a private file, and return its path. Raises BadInput.
+
+    The stem gets a number if a different file has that name. A file that already has the content is reused.
+    """
     try:
         folder.mkdir(parents=True, exist_ok=True)
         for number in count(1):
             path = folder / f"{stem}{f'-{number}' if number > 1 else ''}{suffix}"
-            if _written(path, content):
+            if _has_content(path, content):
                 return path
+            if not os.path.lexists(path):
+                with suppress(FileExistsError):  # Another process has just taken the name.
+                    create(str(path), content)
+                    return path
     except OSError as error:
-        raise BadInput(f"{error.filename or folder} cannot be written: {error.strerror}") from None
+        raise BadInput(f"{visible(str(folder / f'{stem}{suffix}'))} cannot be written: {error.strerror}") from None
     raise AssertionError("count() never ends.")
 
 
-def _written(path: Path, content: bytes) -> bool:
-    """Write a new file. Returns False if the path has a file with other content."""
-    try:
-        with path.open("xb") as file:
-            file.write(content)
-    except FileExistsError:
+def _has_content(path: Path, content: bytes) -> bool:
+    with suppress(OSError):  # Another user's file is not readable.
         return path.is_file() and _inputs(path.read_bytes()) == _inputs(content)
-    return True
+    return False
 
 
 def _inputs(content: bytes) -> bytes:

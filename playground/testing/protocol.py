@@ -22,10 +22,10 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
 from playground.io.input_file import read_text
-from playground.io.output_file import replace
 from playground.search.shrinking.halving import stretches
 from playground.session.language import parse_step
 from playground.session.language.steps import At
+from playground.session.saved_files import keep_new
 from playground.testing import other_plugins, properties
 from playground.testing.markers import read_markers
 from playground.testing.trial import CheckedCluster, Schedule, Trial
@@ -225,7 +225,7 @@ class ScheduleShrinker:
             yield from self._schedule_lines(last.schedule)
         try:
             yield from self._write(last, schedule)
-        except OSError as error:
+        except (OSError, BadInput) as error:
             yield f"the page cannot be written: {error}"
 
     def _again(self, schedule: Schedule | None, observed: bool = False) -> Trial | None:
@@ -271,18 +271,19 @@ class ScheduleShrinker:
             yield f"  and {len(schedule) - MOST_LINES} more"
 
     def _write(self, trial: Trial, schedule: Schedule | None) -> Iterator[str]:
-        name = re.sub(r"\W+", "-", self._item.name)[:100].strip("-")
-        stem = self._folder() / f"{name}-{zlib.crc32(self._item.nodeid.encode()):08x}"
         repeat = self._repeat
-        here = self._item.config.invocation_params.dir
-        shown = stem.relative_to(here) if stem.is_relative_to(here) else stem
-        stem.parent.mkdir(parents=True, exist_ok=True)
         if schedule is not None:
-            replace(f"{stem}.txt", "".join(f"{line}\n" for line in schedule).encode())
-            repeat += f" --chaos-schedule {as_argument(f'{shown}.txt')}"
+            path = self._save(".txt", "".join(f"{line}\n" for line in schedule).encode())
+            repeat += f" --chaos-schedule {as_argument(path)}"
             yield f"repeat that: {repeat}"
-        replace(f"{stem}.html", trial.page(repeat))
-        yield f"page: {shown}.html"
+        yield f"page: {self._save('.html', trial.page(repeat))}"
+
+    def _save(self, suffix: str, content: bytes) -> str:
+        """Save a file that is named after the test, and return its path for display. Raises BadInput."""
+        name = re.sub(r"\W+", "-", self._item.name)[:100].strip("-")
+        path = keep_new(self._folder(), f"{name}-{zlib.crc32(self._item.nodeid.encode()):08x}", suffix, content)
+        here = self._item.config.invocation_params.dir
+        return str(path.relative_to(here) if path.is_relative_to(here) else path)
 
     def _folder(self) -> Path:
         config = self._item.config

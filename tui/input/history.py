@@ -14,6 +14,7 @@ from typing import BinaryIO
 
 from playground.io.escaping import visible
 from playground.io.input_file import TEXT
+from playground.io.output_file import PRIVATE
 
 if sys.platform != "win32":
     from fcntl import LOCK_EX, flock
@@ -64,6 +65,7 @@ class TypedLines:
             return
         try:
             self._path.parent.mkdir(parents=True, exist_ok=True)
+            self._path.touch(PRIVATE)
             with _locked(self._path) as file:
                 file.seek(0, 2)
                 file.write(f"{visible(line)}\n".encode())

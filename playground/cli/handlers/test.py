@@ -20,6 +20,7 @@ import os
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
+from pathlib import Path
 from time import monotonic
 from typing import Any
 
@@ -56,6 +57,7 @@ from playground.io.terminal import say_json, tell
 from playground.search.causes import refuse_empty
 from playground.search.sweeps.progress import SweepProgress, span
 from playground.session.own_code import NO_OPTIONS, node_options
+from playground.session.saved_files import keep_new
 
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 """The Rich style for each value of `Row.style`."""
@@ -89,7 +91,7 @@ def test_code(
 
     kind = _validate_options(options, given)
     prints_json = options.json == STANDARD_OUTPUT
-    files = _output_files(options, kind, failure_file)  # Reject unusable paths before spending time on the test.
+    files = _output_files(options, failure_file)  # Reject unusable paths before spending time on the test.
     limits = _choose_limits(options, kind, given, failure_file)
     started_at = monotonic()
     console = Report(stderr=prints_json)
@@ -118,7 +120,7 @@ def test_code(
     if failure_file and not options.to:  # The failure is already saved.
         saved_paths = [failure_file] * len(failures)
     else:
-        saved_paths = list(_save_failures(failures, experiment.name, files.get("--to"), force=options.force))
+        saved_paths = list(_save_failures(failures, options, kind, experiment.name))
 
     if failure_file:
         # A command that names the file cannot search, so the suggested search spells out the file's options.
@@ -262,13 +264,10 @@ def _choose_limits(options: Options, kind: Kind, given: Typed, failure_file: str
     return limits
 
 
-def _output_files(options: Options, kind: Kind, failure_file: str) -> dict[str, Output]:
+def _output_files(options: Options, failure_file: str) -> dict[str, Output]:
     """Return the files that the test may write, keyed by flag. Raises BadInput if a path cannot be used."""
     json_path = None if options.json == STANDARD_OUTPUT else options.json
     paths = {"--json": json_path, "--junit": options.junit, "--to": options.to}
-    if kind == "programs" and not failure_file and not options.to:
-        first_program = setup_of(options).lines[0]
-        paths["--to"] = f"{stem_of(first_program)}-failure.toml"
     return outputs(paths, force=options.force, inputs=(*options.programs, options.scenario, failure_file))
 
 
@@ -361,25 +360,28 @@ def _remember(memory: Memory, failures: Sequence[Failure], examination: Examinat
         memory.keep(examination.retrial.recipe, is_gone=True)
 
 
-def _save_failures(failures: Sequence[Failure], name: str, output: Output | None, force: bool) -> Iterator[str]:
+def _save_failures(failures: Sequence[Failure], options: Options, kind: Kind, name: str) -> Iterator[str]:
     """Save each failure and yield its path. If saving fails, print the error and yield "", so the report survives."""
     for index, failure in enumerate(failures):
         try:
-            yield saved(failure, _numbered_output(output, index, force), name)
+            if options.to and index == 0:
+                yield saved(failure, Output("--to", options.to, options.force), name)
+            elif options.to:
+                yield _save_under_free_name(failure, Path(options.to))
+            elif kind == "programs":
+                first_program = setup_of(options).lines[0]
+                yield _save_under_free_name(failure, Path(f"{stem_of(first_program)}-failure.toml"))
+            else:
+                yield saved(failure, None, name)
         except BadInput as error:
             tell(f"playground: {error}")
             yield ""
 
 
-def _numbered_output(first_output: Output | None, index: int, force: bool) -> Output | None:
-    """Return the file for the failure at `index`. Those after the first are numbered, as in `consumer-failure-2.toml`.
-
-    Raises BadInput if such a file exists and must not be overwritten.
-    """
-    if first_output is None or index == 0:
-        return first_output
-    stem, suffix = os.path.splitext(first_output.path)
-    return Output("--to", f"{stem}-{index + 1}{suffix}", force=force, inputs=())
+def _save_under_free_name(failure: Failure, path: Path) -> str:
+    """Save the failure at `path`, or with a number if that is taken, as in `consumer-failure-2.toml`."""
+    content = failure.content(failure.suffix_for(str(path)))
+    return str(keep_new(path.parent, path.stem, path.suffix, content))
 
 
 def _write_reports(

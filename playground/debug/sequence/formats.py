@@ -12,8 +12,9 @@ from playground.debug.sequence.layout import Layout
 from playground.debug.sequence.rows import Arrow, DeliveryStatus, Fold, Messages, Order, Row, SequenceDiagram
 from playground.debug.sequence.wording import remark_on, seconds, words_of
 from playground.io.escaping import visible
-from playground.io.own_files import MERMAID_HEADING, SEQUENCE_HEADING
 
+SEQUENCE_HEADING = "Playground sequence diagram of "
+MERMAID_HEADING = "sequenceDiagram\n    %% Written by playground trace."
 WIDTH = 120
 INDENT = "    "
 LONGEST_MERMAID = 49_000

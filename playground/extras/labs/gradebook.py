@@ -22,7 +22,6 @@ from playground.extras.labs.submissions import Missing, Submission, copy_code
 from playground.extras.labs.validation import validate
 from playground.io.errors import BadInput
 from playground.io.escaping import as_cell, brief, visible
-from playground.io.own_files import REPORT_HEADING
 from playground.io.processes import spread
 from playground.io.run_limits import NO_RETURN, NO_TIME_LEFT, EndlessTurn
 
@@ -169,7 +168,7 @@ def report_names(submissions: Sequence[Submission]) -> list[str]:
 def report_of(lab: Lab, row: Row) -> str:
     """What the student would have seen of `playground grade`."""
     told = [line for at, mark in enumerate(row.marks) for line in reports.lines(mark, row.marks[:at])]
-    heading = f"{REPORT_HEADING}{visible(row.submission.student)}: {lab.title}"
+    heading = f"Lab report for {visible(row.submission.student)}: {lab.title}"
     if not row.has_score:
         return f"{heading}\n{row.note}\n"
     return "\n".join(filter(None, (heading, row.note, *told, reports.summary(row.marks)))) + "\n"

@@ -16,7 +16,6 @@ from playground.extras.labs.layouts import read_class
 from playground.extras.labs.submissions import MARKDOWN, Missing, Submission, hand_in_of, is_python
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.escaping import visible
-from playground.io.own_files import LESSON_REPORT_HEADING
 from playground.io.release import VERSION
 from playground.teaching.lessons.attempt import GOAL_POINTS
 from playground.teaching.lessons.grading import LARGEST, Grade, grade, named_edition
@@ -49,7 +48,7 @@ class LessonGradebook:
 
     def report(self, row: Row) -> str:
         """What the student would have seen of `playground grade`."""
-        heading = f"{LESSON_REPORT_HEADING}{visible(row.submission.student)}: {self._lesson.cover.title}"
+        heading = f"Lesson report for {visible(row.submission.student)}: {self._lesson.cover.title}"
         return f"{heading}\n{self._reports.get(row.report, row.note)}\n"
 
     def rows(self, jobs: int) -> Iterator[Row]:

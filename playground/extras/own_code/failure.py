@@ -136,7 +136,7 @@ class Failure(NamedTuple):
         return save(self.recording, replace(origin_of(self.recording), recipe=self.recipe.packed))
 
     def _as_scenario(self) -> str:
-        title = f"A small run that breaks {self.check}"  # `own_files` recognizes a saved failure by this title.
+        title = f"A small run that breaks {self.check}"
         text = tidied(as_scenario(self.before_settling, title, self.settle, f"{self.description}\n"))
         if not self.may_fail:
             return text

@@ -35,4 +35,4 @@ class Memory:
         """One that is gone stays, because the next edit may bring it back."""
         with suppress(OSError):
             self._path.parent.mkdir(parents=True, exist_ok=True)
-            output_file.replace(str(self._path), msgspec.json.encode((recipe, is_gone)))
+            output_file.replace(str(self._path), msgspec.json.encode((recipe, is_gone)), private=True)

@@ -7,22 +7,18 @@ from pathlib import Path
 
 from playground.extras.own_code.failure import Failure
 from playground.extras.own_code.programs.command_lines import stem_of
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, visible
+from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
 from playground.io.output_file import Output
+from playground.session.saved_files import keep_new
 
 
 def written(content: bytes, output: Output | None, node: str, suffix: str) -> str:
     """The path at which the content now is. Without an `output`, that is in the user's own folder. Raises BadInput."""
     if output is None:
-        folder = state_folder() / "found"
-        try:
-            folder.mkdir(parents=True, exist_ok=True)
-        except OSError as error:
-            raise BadInput(f"cannot create {visible(str(folder))}: {error.strerror}") from None
         stem = Path(node).stem if Path(node).is_file() else stem_of(node)
-        output = Output("--save", str(folder / f"{stem}-{blake2b(content, digest_size=4).hexdigest()}{suffix}"), True)
+        digest = blake2b(content, digest_size=4).hexdigest()
+        return str(keep_new(state_folder() / "found", f"{stem}-{digest}", suffix, content))
     output.write(content)
     return output.path
 

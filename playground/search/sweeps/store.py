@@ -15,12 +15,14 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from datetime import UTC, datetime
 from itertools import starmap
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.folders import state_folder
 from playground.io.notices import warn
+from playground.io.output_file import PRIVATE
 from playground.runs.chaos.drawing import AT_THE_BUDGET
 from playground.runs.scenarios.scenario import Scenario, name_for_ci
 from playground.search.sweeps.batch import SeedResult, identity, version
@@ -340,6 +342,7 @@ def _connect(path: str | None) -> sqlite3.Connection:
     try:
         if path == usual_path():
             state_folder().mkdir(parents=True, exist_ok=True)
+            Path(path).touch(PRIVATE)
     except OSError as error:
         raise sqlite3.OperationalError(error.strerror) from None
     if path is not None and os.path.exists(path or ".") and not os.path.isfile(path):

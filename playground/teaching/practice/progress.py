@@ -113,7 +113,7 @@ class PracticeStore:
         content = msgspec.json.encode(_Stored(VERSION, {**self.standings(), **changed}))
         try:
             self.path.parent.mkdir(parents=True, exist_ok=True)
-            replace(str(self.path), content)
+            replace(str(self.path), content, private=True)
         except OSError as error:
             raise BadInput(f"your progress cannot be kept in {self._name}: {error.strerror or error}") from None
         for name, standing in changed.items():

@@ -25,8 +25,8 @@ from playground.extras.own_code.sweep import NEVER_TRUE
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
-from playground.io.output_file import replace
 from playground.runs.chaos.profiles import PROFILES
+from playground.session.saved_files import keep_new
 from playground.testing.programs import function
 
 USUAL_SEEDS = 20
@@ -163,9 +163,7 @@ def _save(item: pytest.Function, toml: bytes) -> str:
             folder = Path(config.invocation_params.dir, config.option.chaos_reports)
         else:
             folder = config.cache.mkdir("chaos") if hasattr(config, "cache") else state_folder() / "chaos"
-        folder.mkdir(parents=True, exist_ok=True)
-        path = folder / f"{name}-{zlib.crc32(item.nodeid.encode()):08x}.toml"
-        replace(str(path), toml)
-    except OSError:
+        path = keep_new(folder, f"{name}-{zlib.crc32(item.nodeid.encode()):08x}", ".toml", toml)
+    except (OSError, BadInput):
         return ""
     return _shown(path)

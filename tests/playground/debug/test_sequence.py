@@ -16,13 +16,13 @@ from nodes.observation import Lost, Turn
 from playground.cli.handlers.causes import traced
 from playground.debug.causes.why import why
 from playground.debug.sequence.arranging import arranged, everything
+from playground.debug.sequence.formats import MERMAID_HEADING, SEQUENCE_HEADING
 from playground.debug.sequence.layout import OTHERS, Layout
 from playground.debug.sequence.reaction import latest_reaction
 from playground.debug.sequence.reasons import of_answer
 from playground.debug.sequence.rows import DeliveryStatus, Fold, Marks, Messages, Order, phrase_of
 from playground.debug.travel.keyframes import Keyframes
 from playground.io.errors import BadInput
-from playground.io.own_files import MERMAID_HEADING, SEQUENCE_HEADING, is_written_by
 from playground.runs.scenarios.scenario import load
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -180,9 +180,6 @@ def test_both_formats_have_the_same_rows_and_markup_stays_text(tmp_path):
     )
     assert any(value in each for each in spoken)
     assert all(each in text for each in spoken)
-    for content in (text, mermaid):
-        (tmp_path / "out").write_bytes(content.encode())
-        assert is_written_by("--output", str(tmp_path / "out"))
     with pytest.raises(BadInput, match="nothing in this time range matches"):
         traced(recording, "text", "700ms", None, "zebra")
 

@@ -127,7 +127,7 @@ def test_a_file_that_is_open_elsewhere_is_tried_again_and_then_left_whole(window
             output.write(b"new")
     else:
         output.write(b"new")
-    assert {each.name: each.read_bytes() for each in Path().iterdir()} == {"a.json": content}
+    assert {each.name: each.read_bytes().strip() for each in Path().iterdir()} == {"a.json": content}
 
 
 # ---------------------------------------------------------------- processes
