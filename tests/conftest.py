@@ -37,7 +37,6 @@ NEED_LINUX = ["playground/cli/test_hostile_input.py", "playground/cli/test_unwan
 NEED_UNIX = [
     "test_install.py",
     "test_readme.py",
-    "test_released_manuals.py",
     "tui/test_monkey.py",
     "tui/test_terminal.py",
 ]

@@ -21,8 +21,7 @@ from pathlib import Path
 import click
 import msgspec
 import pytest
-from helpers.manual import ONLY_OUR_PLUGIN, as_kept, blocks, dialogues, pages, run, write_files
-from helpers.released_manuals import COSTLY_PAGES, released_codes
+from helpers.manual import ONLY_OUR_PLUGIN, blocks, dialogues, files_of, pages, run, write_files
 from helpers.tiers import cases
 
 from algorithms.machine import Record
@@ -94,6 +93,13 @@ def test_a_fragment_of_a_line_is_no_transcript() -> None:
 
 
 TRANSCRIPTS = pages()
+COSTLY_PAGES = (
+    "docs/guide/python-services.md",
+    "docs/guide/your-own-cluster.md",
+    "docs/guide/what-if.md",
+    "examples/README.md",
+)
+"""Their commands run many seeds."""
 QUICK = ("docs/guide/random-faults.md",)
 
 
@@ -107,21 +113,20 @@ QUICK = ("docs/guide/random-faults.md",)
     ),
 )
 def test_every_transcript_is_true(name: str, warm: bool, tmp_path: Path) -> None:
-    page = as_kept(TRANSCRIPTS[name])
-    write_files(page["files"], tmp_path)
+    files = files_of(TRANSCRIPTS[name])
+    write_files(files, tmp_path)
     codes = []
     for command, shown in (each for block in blocks("console", ALL[name]) for each in dialogues(block)):
         if command == "echo $?":
             assert shown == [str(codes[-1])]
             continue
         # Hypothesis parses every loaded module in its first draw, and a warm process has far more than a user's.
-        has_property = any("hypothesis" in page["files"].get(word, "") for word in command.split())
+        has_property = any("hypothesis" in files.get(word, "") for word in command.split())
         ran = run(command, tmp_path, warm and not has_property, **ONLY_OUR_PLUGIN)
         codes.append(ran.returncode)
         assert "Traceback" not in ran.stderr, ran.stderr
         assert shown or ran.returncode == 0, ran.stdout + ran.stderr
         assert_in_order(shown, ran.stdout + ran.stderr, command)
-    assert released_codes(name, page) in (None, codes)
 
 
 @pytest.mark.slow

@@ -13,7 +13,7 @@ import msgspec
 from nodes.random_streams import RandomStream
 from playground.io.escaping import brief
 
-VERSION = "1.4.0"
+VERSION = "2.0.0"
 PACKAGES = Path(__file__).parents[2]
 SIGNATURE = "# Written by playground"
 """Begins the line that names the release in a saved scenario."""
@@ -61,6 +61,7 @@ _COMMITS = {
     "26d095b9": "131a1471",
     "3b5a0956": "0795f34c8",
     "cefd8928": "2e3e60308",
+    "b9a1b1f0": "9145f9b33",
 }
 """By `Release.code`."""
 

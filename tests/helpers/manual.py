@@ -45,15 +45,12 @@ def pages(root: Path = ROOT) -> dict[str, Path]:
     return {path.relative_to(root).as_posix(): path for path in paths if blocks("console", path.read_text("utf-8"))}
 
 
-def as_kept(page: Path) -> dict:
-    """The files and the commands of a page, as the manual of a release keeps them. All examples belong to theirs."""
-    text = page.read_text("utf-8")
-    contents = files(text)
-    if page.parent.name == "examples":
-        paths = (path for path in sorted(page.parent.rglob("*")) if path.is_file() and "__pycache__" not in path.parts)
-        contents = {path.relative_to(page.parent).as_posix(): path.read_text("utf-8", "replace") for path in paths}
-    commands = [line for block in blocks("console", text) for line, _ in dialogues(block) if line != "echo $?"]
-    return {"files": contents, "commands": commands}
+def files_of(page: Path) -> dict[str, str]:
+    """The files that the commands of a page need. The page of the examples has all of them."""
+    if page.parent.name != "examples":
+        return files(page.read_text("utf-8"))
+    paths = (path for path in sorted(page.parent.rglob("*")) if path.is_file() and "__pycache__" not in path.parts)
+    return {path.relative_to(page.parent).as_posix(): path.read_text("utf-8", "replace") for path in paths}
 
 
 def write_files(contents: dict[str, str], folder: Path) -> None:

@@ -24,8 +24,6 @@ from playground.teaching.lessons.progress import ProgressStore
 
 ROOT = Path(__file__).parents[2]
 ARCHIVE = ROOT / "playground" / "teaching" / "lessons" / "released.tar.gz"
-SCENARIOS = ROOT / "tests" / "released" / "random-faults"
-SEEDS = 2
 
 
 def solved(lesson, pages=None):
@@ -105,10 +103,6 @@ def printed(*arguments):
     return output.getvalue()
 
 
-def shared(scenario, seed):
-    return printed("share", f"{scenario}@{seed}").strip()
-
-
 def write_progress(home, lessons, attempts):
     """Make `home` the data folder of a learner with these attempts, and list the progress in it."""
     os.environ["XDG_DATA_HOME"] = str(home.absolute())
@@ -148,10 +142,6 @@ def main(folder):
     begun = [solved(lesson, pages=len(lesson.pages) // 2) for lesson in lessons]
     write_progress(folder / "half-way", lessons, begun)
     write_records(folder / "half-way" / "records.jsonl", begun)
-    first = int(folder.name[:3], 16)  # Each release gets other seeds.
-    runs = [(scenario, seed) for scenario in sorted(SCENARIOS.glob("*.toml")) for seed in range(first, first + SEEDS)]
-    lines = {f"{scenario.stem}@{seed}": shared(scenario, seed) for scenario, seed in runs}
-    (folder / "random-faults.json").write_text(json.dumps(lines, indent=0) + "\n", encoding="utf-8")
 
 
 if __name__ == "__main__":
