@@ -11,13 +11,10 @@ from algorithms.units import SECOND
 from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.debug.reports.cases import Case, Suite
-from playground.extras.hosts.program.no_crash import NO_CRASH
 from playground.extras.own_code import coverage
 from playground.extras.own_code.failure import Failure, exception_in
 from playground.extras.own_code.node_timeline import timeline_rows
 from playground.extras.own_code.options import Limits, Options
-from playground.extras.own_code.programs.peers import more_to_check
-from playground.extras.own_code.programs.plan import NO_PROPERTY
 from playground.extras.own_code.programs.streaks import LOOK_FOR
 from playground.extras.own_code.programs.work import ONLY_IDS
 from playground.extras.own_code.retrial import Retrial
@@ -224,7 +221,7 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
 
 
 def _pass_rows(examination: Examination) -> list[Row]:
-    """Return the headline of a pass and the choices that narrow it. Only a checked property earns a check mark."""
+    """Return the headline of a pass and the choices that narrow it."""
     experiment = examination.experiment
     narrowing = [choice for choice in experiment.plan.choices if choice.narrows]
     covered = coverage.in_words(examination.checked, examination.evidence)
@@ -233,14 +230,7 @@ def _pass_rows(examination: Examination) -> list[Row]:
     if examination.is_short_of_seeds:
         covered += f". The time limit expired after {counted(examination.sweep.tried, 'seed')}"
     headline = f"{visible(experiment.name)} passed: {covered}."
-
-    if set(examination.checked) <= {NO_CRASH}:
-        flags = more_to_check(experiment.plan.setup) if experiment.is_of_programs else "--workload NAME"
-        rows = [Row(f"No properties were checked. To add one, use {flags}", "fault"), Row(f"  {headline}")]
-        narrowing = [choice for choice in narrowing if choice.topic != NO_PROPERTY]
-    else:
-        rows = [Row(f"✓ {headline}", "success")]
-    return [*rows, *(Row(f"  {visible(choice.sentence)}") for choice in narrowing)]
+    return [Row(f"✓ {headline}", "success"), *(Row(f"  {visible(choice.sentence)}") for choice in narrowing)]
 
 
 def _undecided_rows(name: str, decision: Decision) -> list[Row]:

@@ -51,7 +51,7 @@ class ServerSettings(PromiseSettings, frozen=True):
     on: tuple[str, ...] = ()
     """Servers that run another program, as in `n2: backup.py --quiet`."""
     env: tuple[str, ...] = ()
-    """Environment variables, as in `GROUP=billing`."""
+    """Environment variables, as in `GROUP=billing`. A name alone takes its value from your environment."""
     hosts: tuple[str, ...] = ()
     """Further names of nodes, as in `db.internal: n2`."""
     path: str = ""
@@ -129,7 +129,7 @@ def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
     """The settings with the paths under which their scripts are found from the working folder. Raises BadInput."""
     assert isinstance(settings, ServerSettings | ClientSettings), "These are the system's settings."
     for each in settings.env:
-        if not re.fullmatch(r"[^=\0]+=[^\0]*", each):
+        if not re.fullmatch(r"[^=\0]+=[^\0]*|\w+", each):
             raise table.wrong(
                 "env", f'each "env" entry must be a name and its value, like "GROUP=billing", not "{brief(each)}"'
             )
