@@ -8,6 +8,7 @@ from typing import Any
 
 import click
 
+from playground.io.output_file import running_command
 from playground.io.terminal import say
 
 SCREEN_LINES = 22
@@ -71,6 +72,10 @@ class Sectioned(click.Command):
         super().__init__(*arguments, **options)
         self.sections = sections or {}
         self.argument_help = argument_help
+
+    def invoke(self, ctx: click.Context) -> Any:
+        with running_command(ctx.command_path):
+            return super().invoke(ctx)
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
         return [*super().get_params(ctx), _BRIEF_HELP]

@@ -239,9 +239,7 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
 
 def _new(folder: str, name: str) -> None:
     path = os.path.join(folder, f"{name.removesuffix('.md')}.md")
-    if os.path.lexists(path):
-        raise BadInput(f"{visible(path)} already exists; choose another name")
-    Output("--new", path).write((HOME / "en" / "skeleton.md").read_bytes())
+    Output("learn --new", path).write((HOME / "en" / "skeleton.md").read_bytes())
     command = f"playground learn {as_argument(path)}"
     say(f"wrote {visible(path)}\npreview it as you edit: {command} --watch\nverify it: {command} --check")
 
