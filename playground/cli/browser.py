@@ -15,7 +15,7 @@ from playground.io.errors import BadInput
 @click.option("--seed", type=a_seed, metavar="N", help="Random seed (default: each run's original seed).")
 @click.option("--title", help="Page title (default: the scenario's title).")
 @plantable
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> int:
     """Export a run as an interactive HTML page.
 

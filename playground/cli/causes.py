@@ -191,7 +191,7 @@ TRACE_SECTIONS = {
     help="Output file (default: standard output). Recognized extensions are .svg, .txt, .mmd (Mermaid), .log "
     "(ShiViz) and .json (Perfetto).",
 )
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @plantable
 @node_options
 def trace(

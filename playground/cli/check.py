@@ -84,7 +84,7 @@ CHECK_SECTIONS = {
 @click.option("--json", is_flag=True, help="Print the results as JSON, one line per file.")
 @click.option("--svg", metavar="FILE", help="Write an SVG diagram of the operations involved in the violation.")
 @click.option("--html", metavar="FILE", help="Write an HTML report with the verdict and diagram.")
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 def check(**options: Any) -> int:
     """Check a real system's history for consistency anomalies.
 

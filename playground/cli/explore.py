@@ -72,7 +72,7 @@ EXPLORE_SECTIONS = {
 @click.option(
     "--save", metavar="FILE", help="Save the counterexample as a recording, or as a scenario if FILE ends in .toml."
 )
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @click.option("--json", is_flag=True, help="Print the output as JSON.")
 @node_options
 def explore(model: str | None, **options: Any) -> int:

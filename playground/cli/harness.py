@@ -146,7 +146,7 @@ TEST_SECTIONS = {
 @click.option("--html", metavar="FILE", help="Write an HTML report with diagrams.")
 @click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
 @click.option("--save", metavar="FILE", help="Save a recording of the run for `playground replay`.")
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @click.option("--verbose", "-v", is_flag=True, help="Include all checks and statistics in the report.")
 @_ignoring
 def test(program: str, arguments: tuple[str, ...], seed: int, test_count: int, lockstep: bool, **given: Any) -> int:

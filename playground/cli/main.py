@@ -227,7 +227,7 @@ RUN_EXIT_CODES = (
 @click.option(
     "--verify-determinism", is_flag=True, help="Run the scenario twice and report the first difference, if any."
 )
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @click.option("--input", "given", metavar="PATH", help="Input file for scenarios that store a file in the cluster.")
 @event_options
 @click.option("--profile", metavar="NAME", help=PROFILE)
@@ -368,7 +368,7 @@ REPLAY_SECTIONS = {
     help="Re-evaluate expressions such as leader(raft) instead of using their recorded values.",
 )
 @click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @plantable
 @event_options
 def replay(

@@ -56,7 +56,7 @@ RUN_SECTIONS = {
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
 @click.option("--scenario", metavar="NAME|FILE", help="Scenario to run (default: random faults).")
 @json_option("the result")
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @click.option("--profile", "profiles", multiple=True, metavar="NAME", help=PROFILE)
 @click.option("--heat-map", "picture", metavar="FILE", help="Write the results as an SVG heat map.")
 @click.option("--vary", is_flag=True, help=VARY)

@@ -50,7 +50,7 @@ PLACEMENT_SECTIONS = {
 )
 @click.option("--plot", is_flag=True, help="Plot key movement and per-node load.")
 @json_option("the table")
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 def placement(
     nodes: int,
     add: int | None,

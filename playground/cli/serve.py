@@ -80,7 +80,7 @@ SERVE_SECTIONS = {
 )
 @click.option("--save", metavar="FILE", help="Save a recording of the run for `playground replay`.")
 @click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @click.option("--verbose", "-v", is_flag=True, help="Include all checks and statistics in the report.")
 def serve(what: tuple[str, ...], time: str | None = None, **options: Any) -> int:
     """Run a cluster for real Kafka, ZooKeeper and Redis clients.

@@ -38,7 +38,7 @@ SHRINK_SECTIONS = {
 @click.option("--plant", metavar="BUG", help=PLANT)
 @a_limit(help="Time limit for shrinking, such as 90s (default: 2min).")
 @click.option("--to", metavar="FILE", help="Write the shrunk scenario to FILE (default: standard output).")
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @click.option("--chaos-schedule", "schedule", hidden=True, help="As in the repeat line of a test.")
 @run_options
 @node_options

@@ -65,7 +65,7 @@ SWEEP_SECTIONS = {
     "--html", metavar="FILE", help="Write an HTML report that lists the failures and shows the first one in detail."
 )
 @click.option("--shrink", metavar="FILE", help="Shrink the first failure and save it as a scenario.")
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @a_store
 @click.option("--no-store", is_flag=True, help="Do not save the results to the sweep database.")
 @node_options

@@ -119,7 +119,7 @@ SECTIONS = {
     help="Save the shrunk failure to FILE (default: PROGRAM-failure.toml, or a file in your state directory "
     "when testing a node).",
 )
-@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @click.option(
     "--service",
     "services",
