@@ -34,7 +34,7 @@ SECTIONS = {
     "--output-file --never --eventually --sometimes --progress",
     "Fault injection for plain programs": "--profile --duration --restart --spare --patience --env --scenario "
     "--known --keep-going",
-    "Search": "--as --seeds --seed --jobs",
+    "Search": "--as --crashes-only --seeds --seed --jobs",
     "Output": "--json --junit --to --force",
 }
 
@@ -116,8 +116,8 @@ SECTIONS = {
 @click.option(
     "--to",
     metavar="FILE",
-    help="Save the shrunk failure to FILE (default: PROGRAM-failure.toml, or a file in your state directory "
-    "when testing a node).",
+    help="Save the shrunk failure to FILE (default: PROGRAM-failure.toml, numbered if that name is taken, or a file in "
+    "your state directory when testing a node).",
 )
 @click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @click.option(
@@ -167,7 +167,11 @@ SECTIONS = {
 )
 @click.option("--scenario", default="", metavar="FILE", help="Load the cluster, steps and faults from this scenario.")
 @click.option(
-    "--env", multiple=True, metavar="NAME=VALUE", help="Set an environment variable for the programs under test."
+    "--env",
+    multiple=True,
+    metavar="NAME[=VALUE]",
+    help="Set an environment variable for the programs under test. Without a value, it is taken from your "
+    "environment. Saved files contain only the name.",
 )
 @click.option("--topic", "topics", multiple=True, metavar="NAME", help="Create this topic before the programs start.")
 @click.option(
@@ -195,6 +199,11 @@ SECTIONS = {
     "--spare", multiple=True, metavar="NODE", help="Never kill this node. A program's node is named after its script."
 )
 @click.option("--allow", multiple=True, metavar="CHECK", help="Allow this check to fail without failing the run.")
+@click.option(
+    "--crashes-only",
+    is_flag=True,
+    help="Pass even if only the absence of crashes could be checked (default: such a test is undecided).",
+)
 @click.option(
     "--acknowledged",
     metavar=PATTERN,
@@ -276,8 +285,8 @@ def test(**options: Any) -> int:
     reported and saved. The next test replays the saved failure first and reports whether it still occurs. To replay
     only that failure, pass its file after PROGRAM.
 
-    Exit codes: 0 if the test passes, 1 if it fails, 3 if there was too little successful activity to reach a verdict,
-    130 if interrupted.
+    Exit codes: 0 if the test passes, 1 if it fails, 3 if it checked no property or saw too little successful activity
+    to reach a verdict, 130 if interrupted.
     """
     from playground.cli.handlers.test import test_code
     from playground.extras.own_code.options import Options

@@ -31,6 +31,7 @@ from playground.checks.evidence import Remark
 from playground.cli.habits import STANDARD_OUTPUT
 from playground.debug.reports.cases import Suite, junit
 from playground.extras.hosts.program.checks import AT_LEAST_ONCE
+from playground.extras.hosts.program.env import masked, masked_data, names_of, replay_reminder, with_values
 from playground.extras.own_code import report
 from playground.extras.own_code.failure import Failure
 from playground.extras.own_code.memory import Memory
@@ -67,7 +68,7 @@ Typed = dict[str, list[str]]
 
 OF_A_NODE = ("workload", "steps", "varied", "real_time")
 """The options that apply only to a node, which is a Python class or a Maelstrom program."""
-FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", "allow", *REPORT_OPTIONS)
+FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", "allow", "crashes_only", *REPORT_OPTIONS)
 """The options that apply to every kind of code. Options in neither tuple apply only to plain programs."""
 
 
@@ -90,6 +91,9 @@ def test_code(
         options = retrial.recipe.completing(options)  # Add the options that were saved with the failure.
 
     kind = _validate_options(options, given)
+    options = replace(options, env=with_values(options.env))
+    if options.env:  # The commands in the report end up in files and logs.
+        given = given | as_typed({"env": names_of(options.env)})
     prints_json = options.json == STANDARD_OUTPUT
     files = _output_files(options, failure_file)  # Reject unusable paths before spending time on the test.
     limits = _choose_limits(options, kind, given, failure_file)
@@ -104,7 +108,7 @@ def test_code(
     except TimeIsUp as timeout:
         unprepared = _report_unprepared(timeout, options, limits)
         _print_rows(unprepared.rows, console)
-        _write_reports(unprepared.facts, partial(unprepared.suite, command), files, prints_json)
+        _write_reports(unprepared.facts, partial(unprepared.suite, command), files, options)
         return unprepared.decision.exit_code
     _print_rows(report.opening_rows(experiment.opening), console)
 
@@ -132,10 +136,12 @@ def test_code(
         retry_command = ""
 
     result_rows = list(report.result_rows(examination, options, saved_paths, search_command, retry_command))
+    if failures and options.env:
+        result_rows.append(Row(replay_reminder(options.env)))
     _print_rows(result_rows, console)
     build_json = partial(report.facts, examination, saved_paths)
     build_suite = partial(report.suite, examination, retrial_rows + result_rows, command)
-    _write_reports(build_json, build_suite, files, prints_json)
+    _write_reports(build_json, build_suite, files, options)
 
     if options.pdb is not None and not examination.is_interrupted:
         from playground.extras.own_code.debugger import debug
@@ -356,7 +362,7 @@ def _remember(memory: Memory, failures: Sequence[Failure], examination: Examinat
     """Store the first failure for the next test to replay, or mark the earlier failure as fixed after a pass."""
     if failures and examination.decision.outcome == "fail":
         memory.keep(failures[0].recipe)
-    elif examination.retrial is not None and examination.decision.outcome == "pass":
+    elif examination.retrial is not None and examination.checks_passed:
         memory.keep(examination.retrial.recipe, is_gone=True)
 
 
@@ -388,17 +394,20 @@ def _write_reports(
     build_json: Callable[[], dict[str, Any]],
     build_suite: Callable[[], Suite],
     files: dict[str, Output],
-    prints_json: bool,
+    options: Options,
 ) -> None:
     """Build and write the JSON and JUnit reports, each only if it was requested."""
+    prints_json = options.json == STANDARD_OUTPUT
     if prints_json or "--json" in files:
-        text = json.dumps(build_json(), ensure_ascii=False)
+        text = json.dumps(masked_data(build_json(), options.env), ensure_ascii=False)
         if prints_json:
             say_json(text)
         else:
             files["--json"].write(f"{text}\n".encode())
     if "--junit" in files:
-        files["--junit"].write(junit([build_suite()]))
+        suite = build_suite()
+        cases = [case._replace(complaint=masked(case.complaint, options.env)) for case in suite.cases]
+        files["--junit"].write(junit([suite._replace(cases=cases)]))
 
 
 def _print_rows(rows: Sequence[Row], console: Report) -> None:

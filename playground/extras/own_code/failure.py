@@ -14,12 +14,15 @@ from playground.checks.verdict import CheckResult
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_scenario, tidied
 from playground.extras.hosts.maelstrom.search.following import Schedule
+from playground.extras.hosts.program.env import masked, masked_data, names_of
+from playground.extras.hosts.program.settings import ServerSettings
 from playground.extras.own_code.plan import Circumstance
 from playground.extras.own_code.recipe import Recipe
 from playground.extras.own_code.severity import has_crash, is_outage
 from playground.extras.own_code.sweep import Found
 from playground.search.own_nodes import Counterexample
 from playground.search.stored_story import save_with_story
+from playground.session.origin import Origin, PackedLines
 from playground.session.recording import Recording, save
 
 NUMBERED = "The steps refer to messages by number, so this scenario works only with this version of the code."
@@ -61,6 +64,7 @@ class Failure(NamedTuple):
     def of_simulation(cls, found: Found) -> Failure:
         smallest = found.smallest
         check = found.smallest.check
+        description = str(check.violations[0] if check.violations else check.detail)
         return cls(
             check=check.name,
             sentence=check.violations[0].sentence if check.violations else check.detail,
@@ -68,7 +72,7 @@ class Failure(NamedTuple):
             before_settling=smallest.run,
             settle=smallest.expect.settle,
             circumstances=_circumstances(smallest.run, bool(smallest.restarted), bool(smallest.faults_before_it)),
-            description=textwrap.fill(str(check.violations[0] if check.violations else check.detail), 116),
+            description=textwrap.fill(masked(description, _env_of(smallest.run)), 116),
             trace=found,
             recipe=Recipe(
                 check=check.name,
@@ -126,22 +130,53 @@ class Failure(NamedTuple):
         return next((suffix for suffix in (".json", ".toml") if path.lower().endswith(suffix)), usual)
 
     def content(self, path: str) -> bytes:
-        """For a file of this name."""
+        """Return the content for a file of this name. It has only the names of the programs' environment variables."""
         if self.suffix_for(path) == ".toml":
             is_of_a_test = self.recipe.tested is not None
             comments = self.recipe.as_comments if is_of_a_test else ""
             return (self._as_scenario() + comments).encode()
         if isinstance(self.trace, Counterexample):
             return save_with_story(self.recording, self.trace.told, self.recipe.packed)
-        return save(self.recording, replace(origin_of(self.recording), recipe=self.recipe.packed))
+        origin = _masked_origin(origin_of(self.recording), _env_of(self.recording))
+        return save(_without_env_values(self.recording), replace(origin, recipe=self.recipe.packed))
 
     def _as_scenario(self) -> str:
         title = f"A small run that breaks {self.check}"
-        text = tidied(as_scenario(self.before_settling, title, self.settle, f"{self.description}\n"))
+        run = _without_env_values(self.before_settling)
+        text = tidied(as_scenario(run, title, self.settle, f"{self.description}\n"))
         if not self.may_fail:
             return text
         table = "" if "expect" in tomllib.loads(text) else "\n[expect]\n"  # It is the last one.
         return f"{text}{table}may_fail = {json.dumps(self.may_fail)}\n"
+
+
+def _env_of(run: Recording) -> tuple[str, ...]:
+    all_settings = (service.settings for service in run.spec.services)
+    return next((settings.env for settings in all_settings if isinstance(settings, ServerSettings)), ())
+
+
+def _without_env_values(run: Recording) -> Recording:
+    services = []
+    for service in run.spec.services:
+        settings = service.settings
+        if isinstance(settings, ServerSettings):
+            settings = replace(settings, env=names_of(settings.env))
+        services.append(replace(service, settings=settings))
+    return replace(run, spec=replace(run.spec, services=tuple(services)))
+
+
+def _masked_origin(origin: Origin, env: tuple[str, ...]) -> Origin:
+    """Mask the values of `env` in what the programs have printed and sent."""
+
+    def masked_lines(packed: PackedLines | None) -> PackedLines | None:
+        if packed is None or not env:
+            return packed
+        items = (masked_data(json.loads(line), env) for line in packed.content("the run").splitlines())
+        repacked = PackedLines.of([msgspec.json.encode(item) + b"\n" for item in items])
+        return replace(repacked, omitted=packed.omitted + repacked.omitted)
+
+    checks = tuple(replace(check, detail=masked(check.detail, env)) for check in origin.checks)
+    return replace(origin, checks=checks, events=masked_lines(origin.events), history=masked_lines(origin.history))
 
 
 def exception_in(check: CheckResult) -> str:

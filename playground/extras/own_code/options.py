@@ -56,6 +56,7 @@ class Options(Struct, frozen=True, kw_only=True):
     kind: Literal["node", "programs", ""] = ""
     nodes: int | None = None
     allow: tuple[str, ...] = ()
+    crashes_only: bool = False
 
     # How much to try.
     seed: int | None = None
@@ -147,6 +148,8 @@ class Limits(NamedTuple):
     """For each failure of the sweep."""
     known: tuple[str, ...] = ()
     keeps_going: bool = False
+    crashes_only: bool = False
+    """Whether the absence of crashes is enough for a pass."""
     total_time: float = math.inf
     """If it is finite, runs are broken off at the end of their phase, and the work on a failure at this time."""
     more_time: str = ""
@@ -213,6 +216,7 @@ def limits_of(options: Options, are_programs: bool, untimed: str) -> Limits:
         looks_for_worse=True,
         real_time_jobs=options.jobs or REAL_TIME_JOBS,
         keeps_going=options.keep_going,
+        crashes_only=options.crashes_only,
         total_time=math.inf if options.steps and not seconds else sweep_time + for_a_failure,
         more_time=f"give it more time: {untimed} --time {math.ceil(max(seconds or longest / 2, SWEEP_TIME) / 6)}min",
         usual_search_time=math.inf if seconds or options.steps else SEARCH_TIME,

@@ -37,6 +37,7 @@ from playground.extras.own_code.final_reads import stale_final_reads
 from playground.extras.own_code.options import ENDLESS, LEAST_STEPS, Limits
 from playground.extras.own_code.plan import Plan
 from playground.extras.own_code.preparation import Experiment
+from playground.extras.own_code.programs.peers import more_to_check
 from playground.extras.own_code.programs.setup import scenario_of
 from playground.extras.own_code.retrial import Retrial
 from playground.extras.own_code.severity import is_outage
@@ -66,6 +67,8 @@ GIVEN_UP = "given-up"
 """The kind of remark on a seed whose run was aborted."""
 OVERDUE = "overdue"
 """The kind of doubt about an abandoned seed that was likely to fail."""
+NO_PROPERTY = "no-property"
+"""The kind of doubt about a test that checked nothing, or only that the code does not crash."""
 
 FEW_SEEDS = 20
 """A pass with fewer seeds than this reports the probability of having missed a rare bug."""
@@ -180,7 +183,7 @@ class Examination:
 
         # The seeds of the search count towards confirming that the earlier failure is fixed.
         if self.retrial is not None and self.retrial.awaits_search:
-            is_conclusive = self._has_failed or self.decision.outcome == "pass"
+            is_conclusive = self._has_failed or self.checks_passed
             seeds_tried = self.sweep.tried if is_conclusive else 0
             self.retrial.learn([*self.failures, *self.lesser_failures], seeds_tried)
 
@@ -601,7 +604,31 @@ class Examination:
 
     @property
     def decision(self) -> Decision:
-        """The verdict of the test. The retrial decides it if it ran alone or reproduced its failure."""
+        """The verdict of the test. A search that checked no property cannot pass: a deadlock is not a crash."""
+        decision = self._decision_of_checks
+        if decision.outcome != "pass" or self.is_only_a_retrial:
+            return decision
+        checked = self.checked
+        if set(checked) - {NO_CRASH} or (checked and self.limits.crashes_only):
+            return decision
+
+        experiment = self.experiment
+        if experiment.is_of_programs:
+            advice = f"to add a property, use {more_to_check(experiment.plan.setup)}"
+        else:
+            advice = "to add a property, choose a workload or define a model or an invariant"
+        if checked:
+            advice += '; to test only for crashes, run "playground test" with --crashes-only'
+        return decide((), Evidence(doubts=(Remark(NO_PROPERTY, "no properties were checked", advice),)))
+
+    @property
+    def checks_passed(self) -> bool:
+        """Whether the checks passed with enough evidence, even if they were too few for the test to pass."""
+        return self._decision_of_checks.outcome == "pass"
+
+    @property
+    def _decision_of_checks(self) -> Decision:
+        """The retrial decides if it ran alone or reproduced its failure."""
         retrial = self.retrial
         if retrial is not None and (retrial.is_alone or retrial.failure is not None):
             return retrial.decision

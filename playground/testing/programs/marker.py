@@ -16,6 +16,7 @@ from urllib.parse import quote
 
 import pytest
 
+from playground.extras.hosts.program.env import masked, replay_reminder
 from playground.extras.own_code.options import Limits, Options
 from playground.extras.own_code.preparation import prepare
 from playground.extras.own_code.programs.setup import PROMISES
@@ -54,7 +55,8 @@ def call(item: pytest.Function, marker: pytest.Mark) -> None:
         seeds = _seeds(marker.kwargs.get("seeds", USUAL_SEEDS), option)
         options = _options(item, marker)
         experiment = prepare(options, "programs")._replace(name=item.originalname)
-        limits = Limits(seeds=seeds, shrink_time=option.chaos_shrink, known=options.known)
+        # The test's assertions are its properties, and one that fails is a crash.
+        limits = Limits(seeds=seeds, shrink_time=option.chaos_shrink, known=options.known, crashes_only=True)
         examination = Examination(experiment, limits).run()
     except BadInput as error:
         raise pytest.fail.Exception(f"{item.originalname}: {error}", pytrace=False) from None
@@ -64,7 +66,10 @@ def call(item: pytest.Function, marker: pytest.Mark) -> None:
         path = _save(item, failure.content(".toml"))
         rows = (*failure_rows(examination, failure), *file_rows(examination, failure, path))
         again = f"pytest {as_argument(item.config.cwd_relative_nodeid(item.nodeid))} --chaos-seed {failure.seed}"
-        text = "\n".join((*(row.text for row in rows), f"Its seed:   {again}"))
+        lines = [row.text for row in rows]
+        if options.env and path:
+            lines.append(replay_reminder(options.env))
+        text = masked("\n".join((*lines, f"Its seed:   {again}")), options.env)  # It may go into a JUnit report.
         pytest.fail(text.replace(f"{function.__name__} has failed", f"{item.originalname} has failed"), pytrace=False)
     decision = examination.decision
     # One chosen seed need not reach every `sometimes`.

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from playground.extras.hosts.program.calls import NEXT_TERMINAL, Launch
 from playground.extras.hosts.program.checks.rules import rules_in
+from playground.extras.hosts.program.env import with_values
 from playground.extras.hosts.program.settings import (
     ClientSettings,
     ServerSettings,
@@ -118,7 +119,7 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
     assert isinstance(settings, ServerSettings), "These are the system's settings."
     aliases = {name: spec.nodes[0] for own, adapter in ports.values() for name in (own, adapter.protocol)}
     return launch._replace(
-        variables=(*_variables(launch.node, spec, ports), *settings.env, *launch.variables),
+        variables=(*_variables(launch.node, spec, ports), *with_values((*settings.env, *launch.variables))),
         service=service.name,
         seed=seed,
         addresses=addresses(spec.nodes, spec.clients),

@@ -146,11 +146,9 @@ while True:
 def test_talk_alone_is_not_called_progress(capsys):
     Path("app.py").write_text(POLLER)
     code, report, facts = report_of(capsys, "app.py")
-    assert (code, facts["checked"]) == (0, ["no-crash"])
-    assert "passed: no crashes. Nothing else was checked." in report
-    verdict = next(line for line in report.splitlines()[1:] if not line.startswith(" "))
+    assert (code, facts["checked"]) == (3, ["no-crash"])
     assert "✓" not in report
-    assert all(flag in verdict for flag in ("--acknowledged", "--processed", "--progress", "--never"))
+    assert all(flag in report for flag in ("--acknowledged", "--processed", "--progress", "--never"))
     assert "progress" in report_of(capsys, "app.py", "--progress", "tick")[2]["checked"]
 
 
