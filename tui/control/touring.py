@@ -11,6 +11,7 @@ from textual.actions import SkipAction
 from textual.dom import DOMNode
 
 from playground.io.folders import data_folder
+from playground.io.output_file import PRIVATE
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
@@ -86,7 +87,7 @@ class Touring:
         self._screen.remove_class("coached")
         with suppress(OSError):  # On a read-only disk the tour merely comes back.
             _receipt().parent.mkdir(parents=True, exist_ok=True)
-            _receipt().touch()
+            _receipt().touch(PRIVATE)
 
     def leave(self) -> None:
         """Close the tour, if it is open, and say how to get it back."""

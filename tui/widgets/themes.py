@@ -11,6 +11,7 @@ from functools import lru_cache
 from textual.theme import Theme
 
 from playground.io.folders import state_folder
+from playground.io.output_file import replace
 from tui.drawing.theme import DARK, LIGHT, OWN, Palette, mix
 
 HEX = re.compile(r"#[0-9a-fA-F]{6}$")
@@ -33,7 +34,7 @@ def remember_theme(name: str) -> None:
     """Start with this theme next time. On a read-only disk it is merely forgotten."""
     with suppress(OSError):
         state_folder().mkdir(parents=True, exist_ok=True)
-        (state_folder() / "theme").write_text(name, encoding="utf-8")
+        replace(str(state_folder() / "theme"), name.encode(), private=True)
 
 
 def _theme(name: str, palette: Palette) -> Theme:
