@@ -10,8 +10,8 @@ A *scenario* is a scripted run, a *recording* is a saved one, and a *what-if* is
 settings. A screen is *irreplaceable* if a lesson or real clients depend on its run.
 
 However the app ends, the terminal is restored and the run is closed. `crash_handler` reports an exception, and `Ending`
-handles signals. After a normal exit from a terminal, a run in which the user gave commands is saved, unless it is
-irreplaceable.
+handles signals. A run that leaves the screen, by any exit or because another run replaces it, is saved with its notes;
+see `tui.screens.saving`.
 """
 
 from __future__ import annotations
@@ -21,7 +21,8 @@ import os
 import sys
 from collections import deque
 from collections.abc import Callable, Coroutine, Iterator, Sequence
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from textual import events
@@ -33,12 +34,15 @@ from textual.timer import Timer
 from textual.worker import WorkerFailed
 
 from playground.checks.verdict import CheckResult
+from playground.debug.travel.branches import Caption
+from playground.debug.travel.script_notes import Preface
+from playground.io.browser import IN_BROWSER
 from playground.io.errors import BUG, BadInput, nearest
 from playground.io.garbage import freeze_loaded_code, with_short_collections
 from playground.io.terminal import Outlet, say
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import showcase, unlimited_showcase
-from playground.session.failure import crash_handler, how_to_see
+from playground.session.failure import Crash, CrashHandler, crash_handler, how_to_see
 from playground.session.origin import Origin
 from playground.session.own_code import hosting, is_hosted
 from playground.session.recording import Recording
@@ -51,6 +55,7 @@ from tui.live.runs import go_to_result, loaded, new_cluster_run, replay_to_end, 
 from tui.live.signals import Ending
 from tui.screens.main import MainScreen
 from tui.screens.restarting import MOST_EARLIER, Replaced, Shown
+from tui.screens.saving import keep_with_results
 from tui.screens.tools import LessonChosen, Loaded
 from tui.terminal.abilities import has_light_background
 from tui.terminal.choice import own_driver
@@ -119,6 +124,8 @@ class PlaygroundApp(App[int]):
         """The latest runs that others have replaced, oldest first, except irreplaceable ones. They are closed."""
         self._before_lesson: Shown | None = None
         """The run to return to when the user leaves the current lesson."""
+        self._where_saved = ""
+        """The sentence on where the run that was closed last has been saved; empty if it had nothing to save."""
         self._quit_timer: Timer | None = None
         """Set during the `SECOND_PRESS` seconds that follow a first Ctrl+C."""
         self._until_closed = ExitStack()
@@ -221,19 +228,28 @@ class PlaygroundApp(App[int]):
 
     # ------------------------------------------------------------ replacing the main screen
 
-    async def _close_main(self) -> MainScreen:
-        """Close all screens and the run, add the run to `earlier` unless it is irreplaceable, and return its screen."""
+    async def _close_main(self, is_loading: bool = False) -> MainScreen:
+        """Close all screens, save and close the run, and return its screen.
+
+        The run is added to `earlier` unless it is irreplaceable. In a page, its recording is downloaded only if another
+        one `is_loading`, or each restart would be a download.
+        """
         while len(self.screen_stack) > 1:
             await self.pop_screen()
         self.main.farewell()  # A lesson saves its progress.
         self.main.run.update_branch()
+        is_replaceable = not self.main.tools.irreplaceable
+        with_recordings = is_replaceable and (is_loading or not IN_BROWSER)
+        self._where_saved = self.main.tools.saving.on_replacing(with_recordings)
         self.main.run.close()
-        if not self.main.tools.irreplaceable:
+        if is_replaceable:
             self.earlier.append(self.main.shown)
         return self.main
 
     async def _open_main(self, main: MainScreen, message: str = "") -> None:
         """Show a new main screen, with `message` in its status line. Presentation mode carries over if it can."""
+        main.tools.saving.take_over(self.main.tools.saving)
+        message = f"{message} {self._where_saved}".strip()
         keeps_presenting = self.main.controls.presenting.is_on and main.run.can_go_back
         main.controls.presenting.turn(keeps_presenting)
 
@@ -244,7 +260,7 @@ class PlaygroundApp(App[int]):
 
     async def on_loaded(self, event: Loaded) -> None:
         """Show the scenario or recording that the user has loaded, in place of the current run."""
-        old_main = await self._close_main()
+        old_main = await self._close_main(is_loading=True)
 
         source = event.run
         if event.plays and isinstance(source, Scenario):
@@ -388,6 +404,7 @@ def play(
     saved_run: Sequence[str] = (),
     settings: Sequence[str] = (),
     origin: Origin | None = None,
+    comments: ScriptComments | None = None,
 ) -> int:
     """Open the dashboard on a cluster, a scenario, a lesson or the end of a recording, and return the exit code.
 
@@ -398,6 +415,7 @@ def play(
     - `saved_run` is the report to show first if the recording's replay has diverged from the original.
     - `settings` change the cluster or the scenario, as `--set` does.
     - `origin` is the origin of the recording's file.
+    - `comments` are those of the chaos script that the recording was made from.
 
     Raises BadInput for an invalid setting, and RunFailed after an exception in the run.
     """
@@ -415,6 +433,7 @@ def play(
         saved_run=saved_run,
         settings=settings,
         origin=origin,
+        comments=comments,
     ) as show:
         return asyncio.run(show)
 
@@ -435,6 +454,7 @@ def prepared(
     make_app: Callable[[MainScreen, Sequence[str]], PlaygroundApp] | None = None,
     settings: Sequence[str] = (),
     origin: Origin | None = None,
+    comments: ScriptComments | None = None,
 ) -> Iterator[Coroutine[None, None, int]]:
     """Set up the dashboard as `play` does, and yield a coroutine that shows it and returns the exit code.
 
@@ -449,13 +469,17 @@ def prepared(
     freeze_loaded_code()  # This must precede the first cluster, or the garbage collector could never free that.
     ending = Ending()
     heading = what_if.heading if what_if else _recording_heading(recording, saved_run)
-    with crash_handler(spec, seed) as handler, ending.watched():
+    with ending.watched(), _crash_handler_with_results(spec, seed) as handler:
         if starts_when_ready:
             run = new_cluster_run(spec, seed, pace(spec, config), paused=config.paused, defers_host=True)
             main = MainScreen(run, config, heading)
         else:
             main = _new_main_screen(spec, seed, config, scenario, lesson, title=heading, from_zero=from_zero)
         main.restarting.what_if = what_if
+        if comments is not None:
+            main.run.branches.preface = comments.preface
+            main.run.branches.current.captions = comments.captions
+            main.show_script_tiles()
 
         app_factory = make_app or PlaygroundApp
         app = app_factory(main, saved_run)
@@ -473,6 +497,13 @@ def prepared(
         elif starts_when_ready:
             app.main.start_when_ready(coach and config.coach)
         yield _show(app, ending)
+
+
+class ScriptComments(NamedTuple):
+    """The comments of a chaos script, with each caption at its position in the script's finished run."""
+
+    preface: Preface
+    captions: list[Caption]
 
 
 class _Cluster(NamedTuple):
@@ -527,7 +558,7 @@ def serve(
 
     config = _load_config(speed=None, glyphs=None)
     ending = Ending()
-    with crash_handler(scenario.spec, scenario.seed) as handler, ending.watched():
+    with ending.watched(), _crash_handler_with_results(scenario.spec, scenario.seed) as handler:
         live = ServedRun(scenario, binding)
         handler.recording = live.session.recording
         with closing(live.ports):
@@ -546,38 +577,67 @@ async def _show(app: PlaygroundApp, ending: Ending) -> int:
     loop = asyncio.get_running_loop()
 
     def abandon() -> None:
-        replay_hint = how_to_see(app.main.run.session.recording())
         app.abandon()
-        _report_signal(ending, replay_hint)
+        _save_after_signal(app, ending)
 
     ending.abandon = abandon
     ending.leave = lambda: loop.call_soon_threadsafe(app.exit)
     try:
-        await app.run_async()
-    finally:
-        ending.screen_closed()
-        app.close()
-    if app.failure is not None:
-        raise app.failure
+        try:
+            await app.run_async()
+        finally:
+            ending.screen_closed()
+            app.close()
+        if app.failure is not None:
+            raise app.failure
+    except BaseException:
+        _print_if_possible(_save_on_exit(app))
+        raise
 
-    farewell = app.main.farewell()  # A lesson saves its progress here, even after a signal.
     if ending.number:  # This is the number of the signal, or 0 if there was none.
-        _report_signal(ending, how_to_see(app.main.run.session.recording()))
+        _save_after_signal(app, ending)
         return ending.code
-    if farewell:
-        say(farewell)
-
-    if not app.main.tools.irreplaceable:
-        save_notice = app.main.tools.saving.on_quitting()
-        if save_notice:
-            say(save_notice)
+    if notice := _save_on_exit(app):
+        say(notice)
     return app.return_code or 0
 
 
-def _report_signal(ending: Ending, replay_hint: str) -> None:
-    """Print which signal ended the app and how to see the run again, if there still is a terminal."""
-    stream: Any = Outlet(sys.__stderr__, must_arrive=False)  # Textual may still hold `sys.stderr`.
-    print(f"playground: ended by {ending.name}.\n{replay_hint}", file=stream, flush=True)
+def _save_on_exit(app: PlaygroundApp) -> str:
+    """Save a lesson's progress, the run and all unsaved notes, and return where they are."""
+    farewell = app.main.farewell()
+    announce = partial(_print_if_possible, "Saving... To skip this, press Ctrl+C twice.")
+    files = app.main.tools.saving.on_quitting(not app.main.tools.irreplaceable, announce)
+    return "\n".join(filter(None, (farewell, files)))
+
+
+def _save_after_signal(app: PlaygroundApp, ending: Ending) -> None:
+    """Save as on any exit, and also the moment that was shown, whether or not the user has given a command."""
+    recording = app.main.run.session.recording()
+    _print_if_possible(f"playground: ended by {ending.name}.")
+    with suppress(BadInput):  # `how_to_see` reports it.
+        app.main.tools.saving.record(recording)
+    _print_if_possible(_save_on_exit(app))
+    _print_if_possible(how_to_see(recording))
+
+
+def _print_if_possible(text: str) -> None:
+    """Print a text to standard error, unless it is empty or the terminal is gone."""
+    if text and not IN_BROWSER:
+        stream: Any = Outlet(sys.__stderr__, must_arrive=False)  # Textual may still hold `sys.stderr`.
+        print(text, file=stream, flush=True)
+
+
+@contextmanager
+def _crash_handler_with_results(spec: Spec, seed: int | str) -> Iterator[CrashHandler]:
+    """Act as `crash_handler`, and add the results to the recording that the crash report names."""
+    try:
+        with crash_handler(spec, seed) as handler:
+            yield handler
+    except Crash as crash:
+        if not IN_BROWSER:  # A page downloads its own copy.
+            with suppress(BadInput):  # The crash report states that the run could not be saved.
+                keep_with_results(crash.recording)
+        raise
 
 
 def _load_config(speed: float | None, glyphs: str | None, defaults: Config = USUAL) -> Config:

@@ -170,7 +170,7 @@ def test_a_service_without_a_tile_is_reported_if_the_script_names_it_or_a_check_
 async def test_no_key_is_lost_while_a_run_is_being_saved(monkeypatch):
     typed = threading.Event()
     monkeypatch.setattr(Waiting, "after", 0.0)
-    monkeypatch.setattr("tui.screens.saving._with_origin", lambda run: typed.wait(60))
+    monkeypatch.setattr("playground.debug.stored.saving.origin_of", lambda run: typed.wait(60) and None)
     async with opened() as (app, pilot):
         await press(pilot, "S", "colon", *"heal", "enter")
         typed.set()

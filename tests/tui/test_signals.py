@@ -20,3 +20,15 @@ def test_once_the_screen_has_closed_no_alarm_interrupts_the_saving_of_the_run():
 
         assert signal.getitimer(signal.ITIMER_REAL)[0] == 0
     assert ending.code == 128 + signal.SIGTERM
+
+
+@pytest.mark.skipif(not hasattr(signal, "SIGHUP"), reason="Windows has no SIGHUP")
+def test_only_a_second_ctrl_c_interrupts_the_saving_of_the_run():
+    ending = Ending()
+    with ending.watched():
+        ending.leave = lambda: None
+        ending.screen_closed()
+        for number in (signal.SIGHUP, signal.SIGHUP, signal.SIGTERM, signal.SIGINT):
+            signal.raise_signal(number)
+        with pytest.raises(KeyboardInterrupt):
+            signal.raise_signal(signal.SIGINT)

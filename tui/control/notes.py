@@ -31,6 +31,7 @@ class NoteControl:
         if not run.can_go_back:
             raise BadInput("notes can be added only on the dashboard")
 
+        run.update_branch()  # Turns the captions that the script has reached into notes.
         if quoted := _QUOTED.fullmatch(text.strip()):
             text = quoted[1]
         text = " ".join(text.split())
@@ -41,22 +42,28 @@ class NoteControl:
         from playground.runs.scenarios.script_comments import MOST_CAPTIONS
 
         run = self._playback.run
-        captions = run.branches.current.captions
-        if len(captions) == MOST_CAPTIONS:
+        branch = run.branches.current
+        if len(branch.captions) + len(branch.upcoming) >= MOST_CAPTIONS:
             raise BadInput(f"a walkthrough can have at most {MOST_CAPTIONS} notes")
-        if not captions and not header_of(run.session.recording()):
+        if not header_of(run.session.recording()):
             raise BadInput(
                 "notes are saved in a chaos script, and no script can describe this cluster; "
                 "start from the dashboard or from a chaos script"
             )
 
-        run.settle()
-        captions.append(Caption(run.now, len(run.session.interventions), text))
-        captions.sort(key=lambda caption: (caption.at, caption.commands))
+        note = Caption(run.now, len(run.session.interventions), text)
+        branch.add_caption(note)
+        run.branches.unsaved_notes[note] = branch
         how_to_save = f'enter "save FILE.chaos", or press Esc and then {self._keys["save"]}'
         return f"Added a note at {run.now / 1e6:.3f} s. To save the walkthrough, {how_to_save}."
 
     def _list(self) -> str:
-        captions = self._playback.run.branches.current.captions
-        lines = [f"{caption.at / 1e6:.3f} s  {visible(caption.text)}" for caption in captions]
+        branch = self._playback.run.branches.current
+        lines = [format_note(note) for note in branch.captions]
+        lines += (f"later    {caption.text}" for caption in branch.upcoming)
         return "\n".join(lines) or 'This branch has no notes. Add one, as in "note Now the leader crashes."'
+
+
+def format_note(note: Caption) -> str:
+    """Format a note with its time, as one line of a list."""
+    return f"{note.at / 1e6:.3f} s  {visible(note.text)}"

@@ -15,13 +15,13 @@ replay. Its *finale* shows the description at the start and the result at the en
 from __future__ import annotations
 
 from collections import deque
-from pathlib import Path
 
 from msgspec.structs import replace
 
 from nodes.observation import Watch
 from playground.debug.travel.branches import Branch
 from playground.debug.travel.keyframes import Keyframe
+from playground.debug.travel.script_notes import Preface, upcoming_captions
 from playground.io.job import checkpoint
 from playground.runs.narration.opening import Opening, opening_of
 from playground.runs.scenarios.scenario import Scenario
@@ -29,7 +29,6 @@ from playground.runs.steps.script import Script
 from playground.session.language.steps import At, Wait
 from playground.session.origin import Origin
 from playground.session.recording import Recording
-from playground.session.saved_files import keep_recording
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
 from tui.capture.log import ScreenLog
@@ -117,7 +116,9 @@ def scenario_run(
     run = new_cluster_run(scenario.spec, seed, pace, paused=paused, defers_host=defers_host)
     script = Script(run.session, scenario.lines, scenario.where, scenario.fault_schedule(seed))
     run.branches.current.script = script
+    run.branches.current.upcoming = upcoming_captions(scenario)
     run.branches.scenario = scenario
+    run.branches.preface = Preface.of(scenario)
     run.story = Scripted(script)
     return run
 
@@ -206,24 +207,6 @@ def _saved_end_time(scenario: Scenario) -> int:
             case _:
                 return 0
     return end
-
-
-def keep_branches(run: LiveRun) -> Path | None:
-    """Save every branch up to its end, whichever moment is shown, and return the path of the current branch's file.
-
-    If the user has given no commands, save nothing and return None. Raises BadInput.
-    """
-    run.update_branch()
-    branches = run.branches
-    if branches.scenario is None:
-        has_user_commands = any(branch.interventions for branch in branches.all)
-    else:
-        has_user_commands = any(branch.typed for branch in branches.all)
-    if not has_user_commands:
-        return None
-
-    paths = {branch: keep_recording(branch.recording(run.session.seed)) for branch in branches.all}
-    return paths[branches.current]
 
 
 def run_at_moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:

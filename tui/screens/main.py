@@ -119,6 +119,7 @@ class MainScreen(SteadyScreen[None]):
 
         # The view is built from the controllers, so `controls.view` does not exist before this line.
         self.view = controls.view = DashboardView(controls)
+        self.show_script_tiles()
         self._footer = KeyBar(id="keys")
         self._is_paint_pending = False
 
@@ -143,6 +144,12 @@ class MainScreen(SteadyScreen[None]):
     def shown(self) -> Shown:
         """The state that another screen needs in order to show this run."""
         return Shown(self.run, self.controls.heading, self.restarting.what_if)
+
+    def show_script_tiles(self) -> None:
+        """Show the tiles that the run's chaos script chooses with `# tiles:`, if it has such a comment."""
+        if tiles := self.run.branches.preface.tiles:
+            self.view.tile_choice.wanted = tiles
+            self.selection.select_service(tiles[0])
 
     def look_like(self, other: MainScreen) -> None:
         """Show the same tiles as `other`, provided that both screens have the same services."""

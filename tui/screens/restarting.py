@@ -10,8 +10,6 @@ from msgspec import Struct
 from msgspec.structs import replace
 from textual.message import Message
 
-from playground.io.browser import IN_BROWSER
-from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import showcase
 from playground.session.own_code import is_hosted, programs_of
@@ -20,7 +18,7 @@ from tui.drawing.glyphs import SETS, Glyphs
 from tui.input.key_commands import CannotNow, Choice
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
-from tui.live.runs import keep_branches, ready_cluster_run, scenario_run_for_viewer
+from tui.live.runs import ready_cluster_run, scenario_run_for_viewer
 from tui.screens.tools import Tools
 
 if TYPE_CHECKING:
@@ -62,7 +60,7 @@ class Replaced(Message):
 
 
 class Restarting:
-    """The run that makes room stays in memory with all its branches, and is saved if it has any commands."""
+    """The run that makes room stays in memory with all its branches, and the app saves it."""
 
     def __init__(self, controls: Controls, tools: Tools, inquiry: Inquiry) -> None:
         self._controls = controls
@@ -212,21 +210,16 @@ class Restarting:
             make = partial(ready_cluster_run, what, seed, pace)
 
         def show(run: LiveRun) -> str:
-            self._controls.screen.post_message(Replaced(Shown(run, heading, what_if), self._keep(), keeps_view))
+            self._controls.screen.post_message(Replaced(Shown(run, heading, what_if), self._way_back(), keeps_view))
             return ""
 
         self._controls.jobs.work_out("starting the cluster", make, show)
 
-    def _keep(self) -> str:
-        """Returns how to get the present run back."""
+    def _way_back(self) -> str:
+        """Return how to get the present run back after it has been replaced."""
         if self._tools.irreplaceable:
             return ""
-        words = f'"Home" in help ({self._controls.key_names["help"]}) returns to the previous run.'
-        try:  # In a page, each restart would be a download.
-            path = None if IN_BROWSER else keep_branches(self._controls.run)
-        except BadInput as trouble:
-            return f"{words} It is not saved: {trouble}"
-        return f"{words} It is also in {path}" if path else words
+        return f'"Home" in help ({self._controls.key_names["help"]}) returns to the previous run.'
 
     # ------------------------------------------------------------ the way back
 
@@ -243,7 +236,7 @@ class Restarting:
             from tui.live.what_if import WhatIf
 
             if choice.key in runs:
-                words = f"This run is as you left it. {self._keep()}"
+                words = f"This run is as you left it. {self._way_back()}"
                 self._controls.screen.post_message(Replaced(runs[choice.key], words))
             else:
                 self._voice.attempt(

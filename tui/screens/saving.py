@@ -1,165 +1,346 @@
-"""Saving a run from the screen: a chaos script in the working folder, and the recording in the user's own.
+"""Saves runs from the screen: on request, and whenever a run leaves the screen.
 
-Both may need a replay. It goes on in a thread, so the run continues and no key is lost.
+A run leaves when another one replaces it, and on every exit. Each of its branches is then saved as a recording if the
+user has given a command, and each note that is in no file yet is saved in a script.
+
+A recording's inputs are written immediately. Its results (verdict, history and events) and the scripts need a replay,
+which runs in a job so that no key is lost. The program finishes all these writes before it exits.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.debug.travel.branches import Caption
+from playground.debug.travel.branches import Branch, Caption
 from playground.io.browser import IN_BROWSER, download, hint
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
-from playground.io.job import Job
+from playground.io.job import Cancelled, Job
 from playground.io.output_file import Output
 from playground.runs.scenarios.chaos_script import SCRIPT_SUFFIX, is_script
-from playground.session.own_code import is_hosted, programs_of
+from playground.session.language.steps import Expect, ExpectFor, Show, Sometimes
 from playground.session.recording import Recording
 from playground.session.saved_files import keep_new, keep_recording
 from tui.control.controls import Controls
-from tui.live.runs import keep_branches
+from tui.control.notes import format_note
+from tui.live.drafts import Draft, recording_of, runs_user_code
+from tui.views.dashboard import DashboardView
 
 MARKDOWN_SUFFIXES = (".md", ".markdown")
 
 
-class SavedScript(NamedTuple):
-    """A file with steps, and the notes that it contains. A TOML scenario cannot be played as a walkthrough."""
+class _Saved(NamedTuple):
+    """The outcome of a write: a `message` for the status line, and the `next_steps` to print on exit."""
 
-    path: str
-    captions: tuple[Caption, ...]
-    is_walkthrough: bool
+    message: str = ""
+    next_steps: tuple[str, ...] = ()
 
-    def next_steps(self) -> Iterator[str]:
-        """Yield a line for each command that uses the file."""
-        file = as_argument(self.path)
-        yield f"To run what you saved: playground run {file}"
-        if self.is_walkthrough:
-            yield f"To play it as a walkthrough: playground learn {file}"
-            yield f"To send it as a link: playground share {file}"
+
+@dataclass(eq=False)
+class _Write:
+    """A file to be written. A job may try that first, and the exit tries again unless the job has succeeded."""
+
+    work: Callable[[], _Saved]
+    on_failure: Callable[[], list[str]] = list
+    """Returns the lines to print after the error, if the last attempt fails."""
+    saved: _Saved | None = None
+    job: Job[_Saved] | None = None
+
+    def attempt(self) -> _Saved:
+        """Write the file, unless that has been done. Raises BadInput."""
+        if self.saved is None:
+            self.saved = self.work()
+        return self.saved
+
+    def start(self) -> Job[_Saved]:
+        """Start an attempt in a job, unless one has been started."""
+        if self.job is None:
+            self.job = Job(self.attempt)
+        return self.job
+
+    def finish(self) -> _Saved:
+        """Wait for the job, and make the last attempt. Raises BadInput."""
+        if self.job is not None:
+            if IN_BROWSER:
+                return _Saved()  # A page cannot wait, and its jobs continue after the app has exited.
+            with suppress(Exception, Cancelled):
+                self.job.result()
+        return self.attempt()
+
+
+@dataclass
+class _Writes:
+    """The writes since the program started. Each screen passes them on to the next."""
+
+    scripts: list[_Write] = field(default_factory=list)
+    results: dict[Path, _Write] = field(default_factory=dict)
+    """By the path of their recording."""
+
+    def all(self) -> list[_Write]:
+        """Return the scripts first, because their notes cannot be computed again."""
+        return [*self.scripts, *self.results.values()]
 
 
 class Saving:
-    """Each method returns what to tell the user. The jobs write their files themselves, since the screen may close."""
+    """The controller that writes a screen's files. Its methods return the message for the user."""
 
     def __init__(self, controls: Controls) -> None:
         self._controls = controls
-        self._scripts: list[Job[SavedScript | None]] = []
-        """The jobs that write scripts. Each gives None if it wrote no file."""
+        self._writes = _Writes()
 
-    def captions(self) -> tuple[Caption, ...]:
-        """Return the notes of the current branch, up to the moment that is shown."""
-        run = self._controls.run
-        commands = len(run.session.interventions)
-        return tuple(note for note in run.branches.current.captions if note.at <= run.now and note.commands <= commands)
+    def take_over(self, earlier: Saving) -> None:
+        """Become responsible for the writes of the screen that this one replaces."""
+        self._writes = earlier._writes
+
+    def draft(self) -> Draft:
+        """Return what a script that is saved or shared now would contain."""
+        return Draft.of_screen(self._controls.run, self._tiles())
+
+    def _tiles(self) -> tuple[str, ...]:
+        """Return the tiles on the screen. A script's own choice stays complete, even if the screen is too small."""
+        view = self._controls.view
+        chosen = self._controls.run.branches.preface.tiles
+        if chosen and isinstance(view, DashboardView) and view.tile_choice.wanted == chosen:
+            return chosen
+        return view.viewpoint.tiles
+
+    def record(self, recording: Recording) -> Path:
+        """Save a recording's inputs, register the write of its results, and return its path. Raises BadInput."""
+        path = keep_recording(recording)
+        self._writes.results.setdefault(path, _Write(partial(_add_results, recording)))
+        return path
+
+    # ------------------------------------------------------------ on request
 
     def save(self) -> str:
         """Write the script and the recording, under names that are free. Raises BadInput."""
-        run = self._controls.run.session.recording()
+        draft = self.draft()
+        recording = self._controls.run.session.recording()
         jobs = self._controls.jobs
-        path = keep_recording(run)
-        if is_hosted(run.spec) or programs_of(run.spec):  # A user's code cannot run in two threads at once.
+        if runs_user_code(recording):
+            path = self.record(recording)
             doing = f"saved: {path}; adding its digests and events"
-            return jobs.work_out(doing, partial(_with_origin, run), lambda _: saved(path, f"saved: {path}"))
-        seen = self._controls.view.viewpoint.tiles
-        words = self._write(partial(_keep_script, run, seen, self.captions(), Path()), hint(str(path), ""))
-        downloaded = jobs.meanwhile("", Job(partial(_with_origin, run)), lambda _: saved(path, ""))
-        return words or downloaded
+            return jobs.work_out(doing, self._writes.results[path].attempt, lambda done: done.message)
+
+        try:
+            path = self.record(recording)
+        except BadInput as reason:  # The script goes to another directory, which may be writable.
+            return self._write_script(draft, None, suffix=f"; no recording: {reason}", instead=str(reason))
+        message = self._write_script(draft, None, hint(f" (its recording: {path})", ""), hint(f"saved: {path}", ""))
+        job = self._writes.results[path].start()
+        downloaded = jobs.meanwhile("", job, lambda done: hint("", done.message))
+        return message or downloaded
 
     def save_as(self, output: Output) -> str:
         """Write a script or a TOML scenario. Raises BadInput."""
-        from playground.debug.travel.as_script import as_file
-
         if Path(output.path).suffix.lower() in MARKDOWN_SUFFIXES:
             script = as_argument(str(Path(output.path).with_suffix(SCRIPT_SUFFIX)))
             raise BadInput(f'save writes a chaos script, not Markdown; "save {script}" gives a walkthrough')
-        run = self._controls.run.session.recording()
-        seen = self._controls.view.viewpoint.tiles
-        captions = self.captions()
+        return self._write_script(self.draft(), output)
 
-        def write() -> SavedScript:
-            text = as_file(run, output.path, seen, captions)
-            output.write(text.encode())
-            if is_script(text, output.path):
-                return SavedScript(output.path, captions, is_walkthrough=True)
-            return SavedScript(output.path, captions=(), is_walkthrough=False)
+    def _write_script(self, draft: Draft, output: Output | None, suffix: str = "", instead: str = "") -> str:
+        """Start writing the draft to `output`, or else to a new script in the working directory. Raises BadInput.
 
-        return self._write(write)
+        The message ends with `suffix`. It is `instead` if no script can describe the cluster and there is no `output`.
+        """
+        branches = self._controls.run.branches
+        all_notes = _count_notes(branches.all)
+        lines = branches.scenario.lines if branches.scenario else ()
+        checks = sum(isinstance(line.step, Expect | ExpectFor | Sometimes | Show) for line in lines)
 
-    def _write(self, work: Callable[[], SavedScript | None], recording: str = "") -> str:
-        """`recording` is the path of the one that was saved with the script, if the user can open it."""
+        def work() -> _Saved:
+            complete = draft.completed()
+            text = complete.text(output.path if output else "")
+            if text is None:
+                return _Saved(instead)
+            if output is None:
+                path = str(keep_new(Path(), "session", SCRIPT_SUFFIX, text.encode()))
+            else:
+                path = output.path
+                output.write(text.encode())
 
-        notes = {note for branch in self._controls.run.branches.all for note in branch.captions}
+            is_walkthrough = is_script(text, path)
+            captions = complete.captions if is_walkthrough else ()
+            _mark_as_saved(captions, branches.unsaved_notes)
+            message = _describe_script(path, is_walkthrough, len(captions), all_notes - len(captions), checks)
+            message = saved(path, message + suffix)
+            if IN_BROWSER and captions:
+                message += " The button Share copies a link to its walkthrough."
+            return _Saved(message, tuple(_next_steps(path, is_walkthrough)))
 
-        def tell(script: SavedScript | None) -> str:
-            if script is None:
-                return recording and f"saved: {recording}"
-            file = as_argument(script.path)
-            words = f"saved: playground run {file}"
-            if script.captions:
-                words = f"saved with {counted(len(script.captions), 'note')}; to play it: playground learn {file}"
-            elif script.is_walkthrough:
-                words += ', or "learn" for a walkthrough'
-            if omitted := notes.difference(script.captions):
-                reason = "on another branch or later" if script.is_walkthrough else "TOML has no captions"
-                words += f"; omitted {counted(len(omitted), 'note')} ({reason})"
-            if recording:
-                words += f" (its recording: {recording})"
-            words = saved(script.path, words)
-            if IN_BROWSER and script.captions:
-                words += " The button Share copies a link to its walkthrough."
-            return words
+        # The exit must not repeat a failed request, since the user may have chosen another name by then.
+        job = Job(work)
+        self._writes.scripts.append(_Write(job.result, job=job))
+        return self._controls.jobs.meanwhile("saving ...", job, lambda done: done.message)
 
-        self._scripts.append(Job(work))
-        return self._controls.jobs.meanwhile("saving ...", self._scripts[-1], tell)
+    # ------------------------------------------------------------ when the run leaves the screen
 
-    def on_quitting(self) -> str:
-        """Keep the run if the user has done anything in it, and wait for the scripts that are still being written."""
+    def on_replacing(self, with_recordings: bool) -> str:
+        """Start saving a run that another one replaces, and return where it is; "" if there is nothing to save."""
+        self._update_branch()
+        note_writes = self._register_notes("an earlier run")
+        for write in note_writes:
+            write.start()
+
+        try:
+            paths = self._record_branches() if with_recordings else []
+        except BadInput as reason:
+            return f"The previous run was not saved: {reason}"
+        if not runs_user_code(self._controls.run.session.recording()):
+            for path in paths:
+                self._writes.results[path].start()
+
+        if note_writes:
+            return f"The previous run and its notes are in {hint(str(_directory()), 'your downloads.')}"
+        if paths:
+            return f"The previous run is in {hint(str(paths[0]), f'your download {paths[0].name}.')}"
+        return ""
+
+    def on_quitting(self, with_recordings: bool = True, announce: Callable[[], object] = str) -> str:
+        """Save the run, finish all writes, and return where the files are. Calls `announce` before a wait."""
+        self._update_branch()
+        self._register_notes("this run")
         lines = []
         try:
-            if not IN_BROWSER and (path := keep_branches(self._controls.run)):
-                lines.append(f"To continue this run: playground open {as_argument(str(path))}")
-            scripts = list(dict.fromkeys(filter(None, (job.result() for job in self._scripts))))
-            for script in scripts:
-                lines += script.next_steps()
-            if not IN_BROWSER and (unsaved := self._keep_notes(scripts)):
-                lines.append(f"To play this run with its notes: playground learn {as_argument(unsaved.path)}")
+            if with_recordings and not IN_BROWSER and (paths := self._record_branches()):
+                lines.append(f"To continue this run: playground open {as_argument(str(paths[0]))}")
+                lines += (f"To continue another branch: playground open {as_argument(str(path))}" for path in paths[1:])
         except BadInput as reason:
             lines.append(f"Not saved: {reason}")
-        return "\n".join(lines)
 
-    def _keep_notes(self, scripts: Sequence[SavedScript]) -> SavedScript | None:
-        """Write the current branch as a script if none of `scripts` has its notes, which a recording would lose."""
+        writes = self._writes.all()
+        if any(write.saved is None and not (write.job and write.job.has_ended()) for write in writes):
+            announce()
+        lines += _finish(writes)
+        return "\n".join(dict.fromkeys(lines))
+
+    def _update_branch(self) -> None:
+        """Extend the current branch to the present without running the world, which may have crashed or hung."""
         run = self._controls.run
-        branch = run.branches.current
-        saved_captions = {caption for script in scripts for caption in script.captions}
-        if saved_captions.issuperset(branch.captions):
-            return None
-        seen = self._controls.view.viewpoint.tiles
-        return _keep_script(branch.recording(run.session.seed), seen, tuple(branch.captions), state_folder() / "saved")
+        if not run.is_past:
+            run.branches.current.extend_to(run.session)
+
+    def _record_branches(self) -> list[Path]:
+        """Record every branch if the user has given a command. The current branch's path is first. Raises BadInput."""
+        run = self._controls.run
+        branches = run.branches
+        if not any(branch.typed for branch in branches.all):
+            return []
+        paths = (self.record(recording_of(run, branch)) for branch in (branches.current, *branches.all))
+        return list(dict.fromkeys(paths))
+
+    def _register_notes(self, subject: str) -> list[_Write]:
+        """Register the writes of as many branches as it takes to save every note. `subject` describes the run."""
+        run = self._controls.run
+        unsaved = run.branches.unsaved_notes
+        remaining = dict(unsaved)
+        writes = []
+        # A new branch inherits notes, so the later branches make the scripts of earlier ones unnecessary.
+        for branch in (run.branches.current, *reversed(list(remaining.values()))):
+            if remaining.keys().isdisjoint(branch.captions):
+                continue
+            _mark_as_saved(tuple(branch.captions), remaining)
+            name = subject if branch is run.branches.current else f"branch {branch.name} of {subject}"
+            draft = Draft.of_branch(run, branch, self._tiles())
+            writes.append(_Write(partial(_keep_notes, draft, name, unsaved), partial(_list_notes, draft, unsaved)))
+        self._writes.scripts += writes
+        return writes
 
 
-def _keep_script(
-    run: Recording, seen: tuple[str, ...], captions: tuple[Caption, ...], folder: Path
-) -> SavedScript | None:
-    from playground.debug.travel.as_script import as_script
+def _finish(writes: list[_Write]) -> Iterator[str]:
+    """Finish the writes, and yield the lines to print. A failure affects only its own write, and Ctrl+C all others."""
+    is_interrupted = False
+    for write in writes:
+        try:
+            if not is_interrupted:
+                write.finish()
+        except KeyboardInterrupt:
+            is_interrupted = True
+            yield "Saving was interrupted, so a script or the results of a recording may be missing."
+        except BadInput as reason:
+            yield f"Not saved: {reason}"
+        except Exception as error:  # The bug that has ended the program may affect the replay too.
+            yield f"Not saved, because of a bug in the playground: {type(error).__name__}: {error}"
+        yield from write.saved.next_steps if write.saved else write.on_failure()
 
-    script = as_script(run, seen, captions)
-    if not script:
-        return None
-    return SavedScript(str(keep_new(folder, "session", SCRIPT_SUFFIX, script.encode())), captions, is_walkthrough=True)
+
+def _directory() -> Path:
+    return state_folder() / "saved"
 
 
-def _with_origin(run: Recording) -> None:
-    """Add the digests, the verdict and the events to the saved recording."""
+def _keep_notes(draft: Draft, name: str, unsaved: dict[Caption, Branch]) -> _Saved:
+    """Write a branch as a script, unless an earlier write has saved all its notes by now. Raises BadInput."""
+    if not any(note in unsaved for note in draft.captions):
+        return _Saved()
+    text = draft.text()
+    assert text is not None, "A note is accepted only if a script can describe the cluster."
+    path = keep_new(_directory(), "session", SCRIPT_SUFFIX, text.encode())
+    _mark_as_saved(draft.captions, unsaved)
+    return _Saved(saved(path, ""), (f"To play {name} with its notes: playground learn {as_argument(str(path))}",))
+
+
+def _list_notes(draft: Draft, unsaved: dict[Caption, Branch]) -> list[str]:
+    """Return the text of the notes that could not be saved, so that the user can still copy it."""
+    return [f"Unsaved note at {format_note(note)}" for note in draft.captions if note in unsaved]
+
+
+def _count_notes(branches: list[Branch]) -> int:
+    """Count the notes and the upcoming captions. A note that several branches share counts once."""
+    notes: Counter[Caption] = Counter()
+    for branch in branches:
+        notes |= Counter(branch.captions)
+    return notes.total() + sum(len(branch.upcoming) for branch in branches)
+
+
+def _mark_as_saved(notes: tuple[Caption, ...], unsaved: dict[Caption, Branch]) -> None:
+    for note in notes:
+        unsaved.pop(note, None)
+
+
+def _describe_script(path: str, is_walkthrough: bool, notes: int, omitted_notes: int, omitted_checks: int) -> str:
+    """Format the message about a saved file with steps. A TOML scenario cannot be played as a walkthrough."""
+    file = as_argument(path)
+    message = f"saved: playground run {file}"
+    if notes:
+        message = f"saved with {counted(notes, 'note')}; to play it: playground learn {file}"
+    elif is_walkthrough:
+        message += ', or "learn" for a walkthrough'
+
+    if omitted_notes:
+        reason = "on another branch or later" if is_walkthrough else "TOML has no captions"
+        message += f"; omitted {counted(omitted_notes, 'note')} ({reason})"
+    if omitted_checks:
+        message += f"; omitted {counted(omitted_checks, 'step')} (only commands are saved, not expect or show)"
+    return message
+
+
+def _next_steps(path: str, is_walkthrough: bool) -> Iterator[str]:
+    """Yield a line for each command that uses a saved file."""
+    file = as_argument(path)
+    yield f"To run what you saved: playground run {file}"
+    if is_walkthrough:
+        yield f"To play it as a walkthrough: playground learn {file}"
+        yield f"To send it as a link: playground share {file}"
+
+
+def keep_with_results(recording: Recording) -> Path:
+    """Replay a run, save it with its digests, verdict, history and events, and return its path. Raises BadInput."""
     from playground.debug.stored.saving import origin_of
 
-    keep_recording(run, origin_of(run))
+    return keep_recording(recording, origin_of(recording))
+
+
+def _add_results(recording: Recording) -> _Saved:
+    path = keep_with_results(recording)
+    return _Saved(saved(path, f"saved: {path}"))
 
 
 def saved(path: Path | str, words: str) -> str:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -15,7 +15,6 @@ from textual.app import App
 from textual.message import Message
 from textual.screen import Screen
 
-from playground.debug.travel.branches import Caption
 from playground.io.browser import IN_BROWSER, hint, tell_page
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
@@ -29,7 +28,7 @@ from tui.control.controls import Controls
 from tui.control.refusals import refuse_programs
 from tui.drawing.glyphs import SETS
 from tui.drawing.theme import OWN
-from tui.live.runs import keep_branches
+from tui.live.drafts import Draft
 from tui.screens.saving import Saving, saved
 
 if TYPE_CHECKING:
@@ -148,18 +147,8 @@ class Tools:
     def _replace_run(self, found: Recording | Scenario, saved_run: tuple[str, ...] = (), plays: bool = False) -> str:
         if IN_BROWSER:
             refuse_programs(found.spec, "this scenario" if isinstance(found, Scenario) else "this run")
-        words = f"{'' if plays else 'Loaded.'} {self.keep_before_replacing()}".strip()
+        words = "" if plays else "Loaded."
         self._screen.app.post_message(Loaded(found, words, saved_run, plays))
-        return words
-
-    def keep_before_replacing(self) -> str:
-        """Save the run if the user has done anything in it. Returns where it is now. Raises BadInput."""
-        run = self._controls.run
-        run.settle()
-        if self.irreplaceable or (path := keep_branches(run)) is None:
-            return ""
-        words = f"The previous run is in {hint(str(path), f'your download {path.name}.')}"
-        saved(path, words)
         return words
 
     def action_library(self, words: str = "") -> None:
@@ -247,8 +236,9 @@ class Tools:
         from playground.debug.travel.sharing import as_line
 
         run = self._recording
-        if captions := self.saving.captions():
-            pack = partial(_packed_walkthrough, run, self._controls.view.viewpoint.tiles, captions)
+        draft = self.saving.draft()
+        if draft.captions or draft.rest:
+            pack = partial(_packed_walkthrough, draft)
             return self._controls.jobs.work_out("preparing to share", pack, partial(_shared_script, self._screen.app))
 
         def copy(origin: Origin) -> str:
@@ -269,13 +259,12 @@ def copied(app: App[Any], text: str) -> str:
     return hint("sent to the terminal's clipboard", "Copied.")
 
 
-def _packed_walkthrough(run: Recording, seen: Sequence[str], captions: Sequence[Caption]) -> str:
+def _packed_walkthrough(draft: Draft) -> str:
     """Return the run with its notes as the value of `#script=`. Raises BadInput if its recipient would reject it."""
-    from playground.debug.travel.as_script import as_script
     from playground.debug.travel.script_links import pack
     from playground.teaching.walkthroughs.linked import linked_walkthrough
 
-    script = as_script(run, seen, captions)
+    script = draft.completed().text()
     if script is None:
         raise BadInput("no chaos script can describe this cluster, so its notes cannot be shared")
     packed = pack(script, "session.chaos")

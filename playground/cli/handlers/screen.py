@@ -43,7 +43,7 @@ def show_cluster(
     """Show the screen until the person leaves it. Returns the exit code."""
     if scenario == "-":
         raise BadInput('standard input is needed for the keyboard; pass a file, as in "playground play my.chaos"')
-    loaded = load(scenario, settings).with_profile(profile) if scenario else None
+    loaded = _load(scenario, settings).with_profile(profile) if scenario else None
     if settings:
         _try(loaded, settings)
     _needs_terminal(f"playground run {scenario or 'raft-leader-crash'}")
@@ -54,6 +54,17 @@ def show_cluster(
     if loaded and scenario and profile is None and (spec := _cluster_to_watch(scenario, loaded)):
         return show(spec, seed, speed, glyphs=glyphs, from_zero=from_zero, settings=settings)
     return show(None, seed, speed, loaded, None, glyphs, from_zero, coach=coach, settings=settings)
+
+
+def _load(name: str, settings: Sequence[str]) -> Scenario:
+    """Load a scenario, or the script that a link carries."""
+    from playground.debug.travel.links import script_in
+
+    if packed := script_in(name):
+        from playground.debug.travel.script_links import linked_scenario
+
+        return linked_scenario(packed)
+    return load(name, settings)
 
 
 def show_programs(
@@ -110,7 +121,6 @@ def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:
 def open_recording(run: str, why: bool, check: str, seed: int | None = None, settings: Sequence[str] = ()) -> int:
     """Show a run at its last moment or at a violation, and a found one as a film. Returns the exit code."""
     from playground.cli.handlers.opening import opened
-    from playground.debug.stored.saving import stored_run_of
     from playground.debug.travel.sharing import recorded
     from playground.debug.violations import fatal_moment
     from playground.search.stored_story import story_of
@@ -135,5 +145,23 @@ def open_recording(run: str, why: bool, check: str, seed: int | None = None, set
             return show(recording=recording, violation=violation)
         if isinstance(found.run, Recording):
             return show(recording=found.run, origin=found.stored and found.stored.origin)
-        recording, origin = stored_run_of(found.run)
-        return show(recording=recording, origin=origin)
+        return _show_finished(found.run)
+
+
+def _show_finished(scenario: Scenario) -> int:
+    """Run a scenario and show its result, with a script's captions as notes. Returns the exit code."""
+    from playground.debug.stored.saving import Notes
+    from playground.debug.travel.branches import Caption
+    from playground.debug.travel.script_notes import Preface
+    from playground.runs.playing.run import played
+    from playground.runs.scenarios.script_comments import commentary_of
+    from playground.teaching.walkthroughs.stops import stops_at
+    from tui.app import ScriptComments
+    from tui.app import play as show
+
+    notes = Notes(scenario.spec, whole=False)
+    run = played(scenario, notes.observers)
+    origin = notes.origin(run, run.result())
+    stops = stops_at(commentary_of(scenario.script_text).captions, run)
+    captions = [Caption(*stop.position, stop.text) for stop in stops]
+    return show(recording=run.recording, origin=origin, comments=ScriptComments(Preface.of(scenario), captions))

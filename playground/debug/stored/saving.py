@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
 
 from msgspec.structs import replace
 
 from nodes.observation import Observation, Observer
+from playground.checks.histories.history import NotDone
 from playground.checks.histories.lines import write_histories
 from playground.checks.verdict import CheckResult
 from playground.debug.reports.cases import complaint_of
@@ -20,6 +22,7 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.session.digest import Digest
 from playground.session.events.lines import json_lines
 from playground.session.events.run_log import RunLog, together, violations
+from playground.session.failure import Crash
 from playground.session.origin import MOST_CHECKPOINTS, PREFIX, Checkpoint, Origin, PackedLines, SavedCheck, Verdict
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.plugin.registry import system_of
@@ -79,26 +82,46 @@ class Notes:
         running.session.run_until(end)  # A replay finishes the last instant, which Ctrl-C may have cut short.
         history = events = None
         if self._log is not None:
-            history = PackedLines.of(
-                [f"{line}\n".encode() for line in write_histories(running.histories, result.not_done)]
-            )
-            violated = violations(checks, end)
-            lines = together(self._log.lines, violated)
-            wanted = bisect_left(lines, violated[0].at, key=lambda line: line.at) if violated else len(lines)
-            events = PackedLines.of([json_lines([line]) for line in lines], wanted)
+            history = _packed_history(running, result.not_done)
+            events = _packed_events(self._log, checks, end)
         programs = fingerprint_of(running.session.spec)
         origin = Origin(this_release(), *verdict_of(checks), self._checkpoints.up_to(end), history, events, *programs)
         given = len(result.faults) + len(result.requests)
         has_settled = result.digest == running.digest and given < len(running.session.interventions)
         return replace(origin, settles_from=given) if has_settled else origin
 
+    def origin_after_crash(self, running: Run, crash: Crash) -> Origin:
+        """Return the results up to an exception. They have no digests, because the run's last instant is incomplete."""
+        checks = [crash.as_check()]
+        origin = Origin(this_release(), *verdict_of(checks))
+        if self._log is not None:
+            # The exception may have come from the event log or the history, and the run must be saved all the same.
+            with suppress(Exception):
+                origin = replace(origin, events=_packed_events(self._log, checks, crash.recording.until))
+            with suppress(Exception):
+                origin = replace(origin, history=_packed_history(running, ()))
+        return origin
+
+
+def _packed_history(running: Run, not_done: Iterable[NotDone]) -> PackedLines:
+    return PackedLines.of([f"{line}\n".encode() for line in write_histories(running.histories, not_done)])
+
+
+def _packed_events(log: RunLog, checks: Sequence[CheckResult], end: int) -> PackedLines:
+    """Pack the events with the violations. A log that is too long keeps those around the first violation."""
+    violated = violations(checks, end)
+    lines = together(log.lines, violated)
+    wanted = bisect_left(lines, violated[0].at, key=lambda line: line.at) if violated else len(lines)
+    return PackedLines.of([json_lines([line]) for line in lines], wanted)
+
 
 def origin_of(recording: Recording, result: RunResult | None = None, whole: bool = True) -> Origin:
     """Replay a run of this release for its origin. The verdict is that of `result`, or else of the systems' checks.
 
-    A run that ends in an exception must still be saved, so its origin is only the release.
+    A run that ends in an exception must still be saved. Its verdict is "fail", unless it did not even start.
     """
     notes = Notes(recording.spec, whole)
+    running: Run | None = None
     try:
         with with_bug(recording.plant), Run.guarded(recording, observers=notes.observers) as running:
             notes.follow(running.session)
@@ -107,6 +130,8 @@ def origin_of(recording: Recording, result: RunResult | None = None, whole: bool
                 return notes.origin(running, result)
             result = running.result()
             return notes.origin(running, result, of_the_systems(result.checks))
+    except Crash as crash:
+        return Origin(this_release()) if running is None else notes.origin_after_crash(running, crash)
     except (BadInput, RunFailed):
         return Origin(this_release())
 

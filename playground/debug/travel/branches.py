@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import insort
 from collections import deque
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
@@ -13,6 +14,7 @@ from typing import NamedTuple
 from playground.debug.travel.chronicle import Chronicle
 from playground.debug.travel.keyframes import Keyframes
 from playground.debug.travel.same_faults import SameFaults, acks_set_by
+from playground.debug.travel.script_notes import Preface, UpcomingCaption
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import Scenario
@@ -30,7 +32,7 @@ LOOK = 50_000
 
 
 class Caption(NamedTuple):
-    """A note of the user, with its instant (us) and the number of commands before it."""
+    """A note of the user or a caption of a script, with its instant (us) and the number of commands before it."""
 
     at: int
     commands: int
@@ -69,13 +71,24 @@ class Branch:
     remarks: tuple[str, ...] = ()
     """If it repeats its parent under other settings: the commands that were not given to the letter."""
     captions: list[Caption] = field(default_factory=list)
-    """The user's notes, in the order of the run. They describe this history, so other settings start without them."""
+    """The notes, in the order of the run. They describe this history, so other settings start without them."""
+    upcoming: list[UpcomingCaption] = field(default_factory=list)
+    """The captions of its `script` that lie after `end`. Each becomes a note when the script reaches it."""
 
     def extend_to(self, session: Session) -> None:
         """Let the branch end where this session of it is now."""
         self.interventions = tuple(session.interventions)
         self.end = session.world.now
         self.recorded_spec = session.recorded_spec()
+        while self.upcoming and self.script is not None:
+            position = self.upcoming[0].position_in(self.script, self.typed)
+            if position is None:
+                break
+            self.add_caption(Caption(*position, self.upcoming.pop(0).text))
+
+    def add_caption(self, caption: Caption) -> None:
+        """Insert a note after all others with the same or an earlier position."""
+        insort(self.captions, caption, key=lambda note: (note.at, note.commands))
 
     def recording(self, seed: int | str) -> Recording:
         """The branch up to its end."""
@@ -94,6 +107,10 @@ class Branches:
         self.all = [self.current]
         self.scenario: Scenario | None = None
         """The one whose steps the first branch follows."""
+        self.preface = Preface()
+        """That of the chaos script from which the run was opened."""
+        self.unsaved_notes: dict[Caption, Branch] = {}
+        """The user's notes that are in no file yet, each with its branch, even if that has been deleted."""
         self.bookmarks: dict[str, tuple[Branch, int]] = {}
         """By name: a branch and an instant (us)."""
         self.diverges_at: int | None = None

@@ -75,7 +75,7 @@ class Tab:
         except Exception as error:
             traceback.print_exception(error)  # For the browser's console.
             what = str(error) if isinstance(error, RunFailed) else f"{type(error).__name__}: {error}"
-            kept = download("crash.json", save(error.recording).decode()) if isinstance(error, Crash) else ""
+            kept = _download_crash(error) if isinstance(error, Crash) else ""
             tell_page("ended", text=f"This is a bug in the playground: {what}. {kept}")
         self.app = None
 
@@ -96,12 +96,19 @@ class Tab:
         Path(name).write_bytes(content)
         found = stored_or_scenario(name, refuse_files)
         refuse_programs((found.recording if isinstance(found, StoredRun) else found).spec, visible(name))
-        if words := app.main.tools.keep_before_replacing():
+        app.main.run.settle()
+        if words := app.main.tools.saving.on_replacing(with_recordings=not app.main.tools.irreplaceable):
             tell_page("notice", text=words)
         self._next = found  # A new app opens it, since a run may have a planted bug.
         tell_page("address", fragment="")
         app.exit(0)
         return ""
+
+
+def _download_crash(crash: Crash) -> str:
+    from playground.debug.stored.saving import origin_of
+
+    return download("crash.json", save(crash.recording, origin_of(crash.recording)).decode())
 
 
 def _restore(progress: dict[str, list[str]]) -> None:

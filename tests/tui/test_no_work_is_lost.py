@@ -1,0 +1,294 @@
+"""However a run leaves the dashboard, its notes are in a script and its recordings have their results."""
+
+import os
+import signal
+import stat
+import sys
+from contextlib import suppress
+from pathlib import Path
+from random import Random
+
+import pytest
+from helpers.screen.piloting import answer, opened, press
+from helpers.tiers import cases
+
+from playground.cli.handlers.screen import open_recording, show_cluster
+from playground.debug.travel.script_links import pack
+from playground.io.folders import state_folder
+from playground.runs.playing.run import played
+from playground.runs.scenarios.scenario import load, read_file
+from playground.runs.scenarios.script_comments import commentary_of, tiles_in
+from playground.session.default_cluster import named_cluster
+from playground.session.failure import Crash
+from playground.session.recording import read
+from playground.session.session import Session
+from playground.session.variation import varied
+from playground.teaching.walkthroughs.stops import stops_at
+from tui.app import PlaygroundApp, play
+from tui.dialogs.waiting import Waiting
+from tui.live.pace import Pace
+from tui.live.runs import ready_cluster_run
+from tui.screens.restarting import Replaced, Shown
+
+pytestmark = pytest.mark.slow
+
+WALKTHROUGH = """\
+# Does a booking survive the leader?
+# Three servers store one key.
+#
+# > todo: this paragraph needs its quote.
+# tiles: ring
+set services=["raft", "ring"]
+set nodes=3
+seed 4
+
+# Next, a client books a seat.
+raft: put seat Ada
+wait 300ms
+
+# Next, the leader crashes.
+at 1.6s kill leader(raft)
+wait 400ms
+
+# The end.
+"""
+
+
+def small_cluster():
+    return varied(named_cluster("screen", "test"), ['services=["raft"]', "nodes=3"])
+
+
+def saved_files(pattern):
+    return sorted((state_folder() / "saved").glob(pattern))
+
+
+def notes_in(files):
+    return {comment.text for file in files for comment in commentary_of(file.read_text(encoding="utf-8")).captions}
+
+
+def assert_recordings_have_results():
+    assert saved_files("*.json")
+    for file in saved_files("*.json"):
+        origin = read(file.read_bytes(), file.name).origin
+        assert origin.verdict
+        assert origin.history is not None
+        assert origin.events is not None
+
+
+@pytest.fixture
+def user(monkeypatch):
+    """Return a function that makes the next dashboard run without a terminal, and paused, under a test's control."""
+    run_async = PlaygroundApp.run_async
+    monkeypatch.setattr("playground.cli.handlers.screen.can_show_screen", lambda: True)
+    monkeypatch.setattr(Waiting, "after", 0.0)  # Every write is still in progress when its key has been handled.
+
+    def control(actions):
+        async def auto_pilot(pilot):
+            pilot.app.main.run.paused = True
+            await pilot.pause()
+            await actions(pilot.app, pilot)
+
+        monkeypatch.setattr(
+            PlaygroundApp, "run_async", lambda app: run_async(app, headless=True, auto_pilot=auto_pilot)
+        )
+
+    return control
+
+
+def raise_bug():
+    raise KeyError("planted")
+
+
+EXITS = {
+    "q": lambda app: app.main.tools.action_leave(),
+    "ctrl+c": lambda app: (app.action_help_quit(), app.action_help_quit()),
+    "ctrl+q": lambda app: app.call_later(app.action_quit),
+    "SIGTERM": lambda app: signal.raise_signal(signal.SIGTERM),
+    "bug": lambda app: app.call_later(raise_bug),
+}
+if sys.platform != "win32":
+    EXITS["SIGHUP"] = lambda app: signal.raise_signal(signal.SIGHUP)
+
+
+@pytest.mark.parametrize("way", EXITS)
+def test_every_exit_saves_the_notes_of_every_branch_and_the_results_of_every_recording(user, way, capfd):
+    async def actions(app, pilot):
+        for line in ("wait 100ms", "kill n1", "save", "note First.", "go -50ms", "kill n2", "note Second."):
+            answer(app, line)
+        EXITS[way](app)
+
+    user(actions)
+    with suppress(Crash):
+        play(small_cluster())
+
+    assert notes_in(saved_files("*.chaos")) == {"First.", "Second."}
+    assert_recordings_have_results()
+    printed = "".join(capfd.readouterr())
+    for file in saved_files("*.chaos"):
+        assert str(file) in printed
+        assert sys.platform == "win32" or stat.S_IMODE(file.stat().st_mode) == 0o600
+
+
+async def restart(app, pilot):
+    app.post_message(Replaced(Shown(ready_cluster_run(small_cluster(), 3, Pace(1.0))), ""))
+    earlier = app.main
+    while app.main is earlier or not app.main.is_mounted:
+        await pilot.pause()
+    app.main.run.paused = True
+
+
+@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 60)))
+def test_every_note_of_a_random_session_ends_up_in_a_script_that_runs(user, seed, monkeypatch):
+    draw = Random(seed)
+    notes = set()
+    monkeypatch.setattr(Waiting, "after", 60.0)  # A branch with other settings is ready before the next line.
+
+    async def actions(app, pilot):
+        for number in range(16):
+            if draw.random() < 0.4:
+                notes.add(f"Note {number}.")
+                answer(app, f"note Note {number}.")
+            names = app.main.run.branches.names
+            lines = (
+                "wait 60ms",
+                "go -40ms",
+                "go end",
+                "kill n1",
+                "restart n1",
+                "put x 1",
+                "setting network.latency=2ms",
+            )
+            lines += (f"switch {draw.choice(names)}", f"prune {draw.choice(names)}", "save", f"save {number}.toml")
+            line = draw.choice((*lines, ""))
+            if line:
+                answer(app, line)
+            else:
+                await restart(app, pilot)
+        EXITS[draw.choice(list(EXITS))](app)
+
+    user(actions)
+    with suppress(Crash):
+        play(small_cluster())
+
+    scripts = [*saved_files("*.chaos"), *Path().glob("*.chaos")]
+    assert notes_in(scripts) == notes
+    for script in scripts:
+        played(load(str(script)))
+    if saved_files("*.json"):
+        assert_recordings_have_results()
+
+
+async def test_notes_are_saved_on_exit_after_a_failed_save():
+    async with opened(spec=small_cluster()) as (app, _):
+        answer(app, "note Keep this.")
+        assert "saved" not in answer(app, f"save {'x' * 300}.chaos")
+    app.main.tools.saving.on_quitting()
+    assert notes_in(saved_files("*.chaos")) == {"Keep this."}
+
+
+async def test_without_a_directory_for_saved_runs_the_script_is_still_written_and_later_notes_are_printed():
+    state_folder().mkdir(parents=True, exist_ok=True)
+    (state_folder() / "saved").write_text("not a directory")
+    async with opened(spec=small_cluster()) as (app, pilot):
+        answer(app, "note First.")
+        await press(pilot, "S")
+        answer(app, "note Second.")
+    assert "Second." in app.main.tools.saving.on_quitting()
+    assert notes_in([Path("session.chaos")]) == {"First."}
+
+
+async def test_a_full_disk_leaves_no_truncated_file():
+    resource = pytest.importorskip("resource")
+    limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+    async with opened(spec=small_cluster()) as (app, _):
+        answer(app, "kill n1")
+    resource.setrlimit(resource.RLIMIT_FSIZE, (100, limits[1]))
+    try:
+        notice = app.main.tools.saving.on_quitting()
+    finally:
+        resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+    assert "Not saved" in notice
+    assert os.listdir(state_folder() / "saved") == []
+
+
+async def test_a_save_in_the_past_keeps_the_later_notes():
+    async with opened(spec=small_cluster()) as (app, _):
+        for line in ("note Later.", "go -100ms", "note Earlier.", "save mine.chaos"):
+            answer(app, line)
+    app.main.tools.saving.on_quitting()
+    assert notes_in([Path("mine.chaos")]) == {"Earlier.", "Later."}
+
+
+def comments_of(script):
+    """Return a script's title, introduction and tiles, and its captions with the instants at which they stop."""
+    scenario = read_file(script, "a.chaos")
+    commentary = commentary_of(script)
+    stops = [(stop.position.at, stop.text) for stop in stops_at(commentary.captions, played(scenario))]
+    return scenario.question, commentary.introduction, tiles_in(script), stops
+
+
+def play_file(name):
+    show_cluster(name, seed=None, speed=None, glyphs=None, from_zero=False, coach=False)
+
+
+OPENINGS = {
+    "play": lambda: play_file("a.chaos"),
+    "play a link": lambda: play_file(f"https://example.org/#script={pack(WALKTHROUGH, 'a.chaos')}"),
+    "open": lambda: open_recording("a.chaos", why=False, check=""),
+}
+
+
+@pytest.mark.parametrize(
+    ("opening", "line"),
+    [("play", "note"), ("play", "go 1.5s"), ("play", "go 9s"), ("play a link", "note"), ("open", "note")],
+)
+def test_a_script_that_is_saved_again_has_all_its_comments_at_the_same_instants(user, opening, line):
+    async def actions(app, pilot):
+        assert app.main.view.viewpoint.tiles == ("ring",)
+        answer(app, line)
+        assert "The end." in answer(app, "note")
+        answer(app, "save again.chaos")
+        app.exit(0)
+
+    Path("a.chaos").write_text(WALKTHROUGH)
+    user(actions)
+    OPENINGS[opening]()
+    assert comments_of(Path("again.chaos").read_text()) == comments_of(WALKTHROUGH)
+    assert not saved_files("session*.chaos")  # The captions are in the original, so the exit has none to save.
+
+
+def test_a_command_and_a_note_in_the_middle_of_a_script_are_saved_with_the_rest_of_it(user):
+    async def actions(app, pilot):
+        for line in ("go 1.4s", "ring: put fruit pear", "note Mine.", "save again.chaos"):
+            answer(app, line)
+        app.exit(0)
+
+    Path("a.chaos").write_text(WALKTHROUGH)
+    user(actions)
+    play_file("a.chaos")
+    script = Path("again.chaos").read_text()
+    first, *others = comments_of(WALKTHROUGH)[-1]
+    assert comments_of(script)[-1] == [first, (1_400_000, "Mine."), *others]
+    assert "pear" in script
+
+
+def test_the_recording_of_a_crash_in_the_simulation_has_the_results_up_to_the_crash(user, monkeypatch):
+    execute = Session._execute
+
+    def execute_with_bug(session, command, *arguments):
+        done = execute(session, command, *arguments)
+        if "kill n2" in done.text:
+            raise_bug()
+        return done
+
+    async def actions(app, pilot):
+        app.call_later(answer, app, "kill n2")
+
+    monkeypatch.setattr(Session, "_execute", execute_with_bug)
+    user(actions)
+    with pytest.raises(Crash) as crash:
+        play(small_cluster())
+    (file,) = saved_files("*.json")
+    assert file.name in crash.value.again
+    assert_recordings_have_results()
+    assert read(file.read_bytes(), file.name).origin.verdict == "fail"
