@@ -68,7 +68,10 @@ def test_every_command_takes_its_released_arguments_and_flags(release):
             assert not argument.required or "?" not in line, line
         else:
             (option,) = (each for each in command.params if words[0] in (*each.opts, *each.secondary_opts))
-            assert option.is_flag == all(each.startswith("-") for each in words), line
+            if all(each.startswith("-") for each in words):
+                assert option.is_flag or option.flag_value == "", line  # Its value may be optional.
+            else:
+                assert not option.is_flag, line
             assert option.multiple or "(many)" not in line, line
 
 

@@ -13,7 +13,7 @@ LEARN_SECTIONS = {
     "Common options": "--plain --restart --progress --lang --course",
     "Display": "--speed --glyphs",
     "Chaos scripts": "--seed --set --profile",
-    "Output": "--text --html --record --name --json --csv",
+    "Output": "--text --html --force --record --name --json --csv",
     "Writing lessons": "--new --watch --check --seeds --catalogue",
 }
 
@@ -22,7 +22,14 @@ LEARN_SECTIONS = {
 @click.argument("lessons", nargs=-1, metavar="[LESSON]")
 @click.option("--plain", is_flag=True, help="Run the lesson in plain-text mode, suitable for screen readers.")
 @click.option("--text", is_flag=True, help="Print the lesson without answers or solutions.")
-@click.option("--html", is_flag=True, help="Print the lesson as an HTML page with playable recordings.")
+@click.option(
+    "--html",
+    is_flag=False,
+    flag_value="",
+    metavar="[FILE]",
+    help="Write the lesson to FILE as an HTML page with playable recordings. Without FILE, print the page.",
+)
+@click.option("--force", is_flag=True, help="Overwrite FILE even if this command did not create it. Requires --html.")
 @click.option("--restart", is_flag=True, help="Restart the lesson with zero points instead of resuming it.")
 @click.option(
     "--lang",

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import inspect
+import os
 from collections.abc import Iterable, Mapping
+from itertools import pairwise, takewhile
 from typing import Any
 
 import click
 
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument, visible
 from playground.io.output_file import running_command
 from playground.io.terminal import say
 
@@ -16,6 +20,8 @@ SCREEN_LINES = 22
 FLAG_WIDTH = 20
 """A longer option gets a line of its own, above its description."""
 HELP_ROWS = (("-h", "Show brief help and exit."), ("--help", "Show full help and exit."))
+PRINTED_SUFFIXES = {"--json": (".json",), "--record": (".json",), "--csv": (".csv",), "--text": (".md", ".txt")}
+"""For the flags that print a document, the suffixes of a file that a user may want it in."""
 
 Rows = list[tuple[str, str]]
 
@@ -79,6 +85,35 @@ class Sectioned(click.Command):
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
         return [*super().get_params(ctx), _BRIEF_HELP]
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        if not ctx.resilient_parsing:
+            self._reject_file_after_flag(args)
+        return super().parse_args(ctx, self._with_plain_numbers(args))
+
+    def _with_plain_numbers(self, args: list[str]) -> list[str]:
+        """Remove the thousands separators from the values of options that take a count, as in `--seeds 1,000`."""
+        if not any("," in word for word in args):
+            return args
+        from playground.io.amounts import without_separators  # Imported late, because it loads msgspec.
+
+        counts = [option for option in self.params if isinstance(option.type, click.types.IntParamType)]
+        flags = {"--seeds", *(flag for option in counts for flag in option.opts)}
+        own = list(takewhile(lambda word: word != "--", args))
+        plain = [
+            without_separators(word) if previous in flags or word.partition("=")[0] in flags else word
+            for previous, word in pairwise(["", *own])
+        ]
+        return [*plain, *args[len(own) :]]
+
+    def _reject_file_after_flag(self, args: list[str]) -> None:
+        """Raise BadInput for `--json out.json` if `--json` is a flag here. In other commands, it takes a file."""
+        options = [option for option in self.params if isinstance(option, click.Option)]
+        flags = [flag for option in options if option.is_flag for flag in option.opts]
+        for flag, word in pairwise(takewhile(lambda word: word != "--", args)):
+            if flag in flags and word.lower().endswith(PRINTED_SUFFIXES.get(flag, ())) and not os.path.lexists(word):
+                problem = f"{visible(word)} does not exist, and {flag} takes no file in this command"
+                raise BadInput(f"{problem}; to save the output, use: {flag} > {as_argument(word)}")
 
     def format_help_text(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         _write_paragraphs(formatter, self._paragraphs())

@@ -27,7 +27,11 @@ GROUPED_NUMBER = r"[1-9]\d{0,2}(?:,\d{3}){1,5}"
 PER_SECOND = r" ?(?:(?:req|requests|ops)? ?/ ?s(?:ec(?:ond)?)?|rps|qps)"
 """A pattern that matches the unit of a request rate."""
 
-_RATE = re.compile(rf"({GROUPED_NUMBER}|\d{{1,18}})(?:{PER_SECOND})?", re.IGNORECASE)
+_NUMBER_WITH_COMMA = re.compile(r"(?<![\w,])(?<!\d\.)(\d+(?:,\d+)+)(?!,?\d)( ?[a-zA-Z%]*)")
+"""The groups are the number and its unit."""
+_LARGE_UNIT = re.compile(r"s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?|%|percent|pct|MB|GB", re.IGNORECASE)
+"""The units in which people write fractions."""
+_RATE = re.compile(rf"(\d{{1,18}})(?:{PER_SECOND})?", re.IGNORECASE)
 _ZERO = re.compile(r"[+-]?0(\.0+)?")
 _TIME = r"\d+(?:\.\d+)?[a-z]+|0"
 _LATENCY = re.compile(
@@ -37,6 +41,31 @@ _LATENCY = re.compile(
 _AMOUNT = re.compile(r"([+-]?)(\d+(?:\.\d+)?)([a-zA-Z%]+)(?:/s)?", re.ASCII)
 _PLAIN_WHOLE = re.compile(r"0|-?[1-9][0-9]{0,17}")
 _SHARE = re.compile(r"\d+(\.\d+)?%", re.ASCII)
+
+
+def without_separators(text: str) -> str:
+    """Rewrite the numbers in a value that have commas: `1,000ms` as `1000ms`, and `1,5s` as `1.5s`.
+
+    A comma stays if it could have either meaning, as in `1,500s` or `99,999%`, or neither, as in `3,5`.
+    """
+
+    def rewrite(found: re.Match[str]) -> str:
+        number, unit = found.groups()
+        is_ambiguous = _LARGE_UNIT.fullmatch(unit.strip()) and not number.endswith(",000")
+        if re.fullmatch(GROUPED_NUMBER, number) and not is_ambiguous:
+            return number.replace(",", "") + unit
+        if re.fullmatch(r"\d+,\d\d?", number) and unit in (*DURATION_UNITS, "%"):
+            return number.replace(",", ".") + unit
+        return found[0]
+
+    return _NUMBER_WITH_COMMA.sub(rewrite, text)
+
+
+def reject_ambiguous_comma(text: str) -> None:
+    """Raise BadInput for an amount whose comma could be a decimal point or a thousands separator."""
+    if re.fullmatch(r"[1-9]\d{0,2},\d{3} ?[a-zA-Z%]+", without_separators(text)):
+        readings = f"{brief(text.replace(',', '.'))} or {brief(text.replace(',', ''))}"
+        raise BadInput(f'the comma in "{brief(text)}" is ambiguous; write {readings}')
 
 
 def read_duration(text: str) -> int:
@@ -114,8 +143,8 @@ def whole_in(text: str) -> int | None:
 
 def plain_rate(value: object) -> object:
     """Convert a rate such as "40/s" or "1,000 req/s" to an integer. Any other value is returned unchanged."""
-    if isinstance(value, str) and (found := _RATE.fullmatch(value.strip())):
-        return int(found[1].replace(",", ""))
+    if isinstance(value, str) and (found := _RATE.fullmatch(without_separators(value.strip()))):
+        return int(found[1])
     return value
 
 

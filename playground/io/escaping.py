@@ -1,11 +1,13 @@
 """Escapes texts from outside before they reach a terminal.
 
-Characters in files, arguments and names that would control the terminal or change the reading direction are shown as
-escapes instead: `\\x1b`, `\\u202e`. A printed command is quoted for the shells of the system that prints it.
+Characters in files, arguments and names that would control the terminal or reorder the text after them are shown as
+escapes instead: `\\x1b`, `\\u202e`. Joiners and directional marks stay, because Persian, Hebrew and emoji need
+them. A printed command is quoted for the shells of the system that prints it.
 """
 
 from __future__ import annotations
 
+import json
 import re
 import shlex
 import sys
@@ -14,9 +16,13 @@ from collections.abc import Iterable
 LONGEST = 80
 """Characters of a value that an error message repeats."""
 
+DIRECTIONAL_MARKS = "\u061c\u200e\u200f"
+
+_INVISIBLE = re.compile(f"[{DIRECTIONAL_MARKS}\u00ad\u180e\u200b-\u200d\u2060]")
+"""Characters without width that belong to a text: directional marks, joiners and places for a line break."""
 _COMMANDS = (
     "\x00-\x1f\x7f-\x9f"  # C0, DEL and C1
-    "\u00ad\u061c\u180e\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff"  # invisible, line ends, directions
+    "\u2028-\u202e\u2061-\u206f\ufeff"  # line ends, directional overrides and isolates, other format controls
     "\ud800-\udfff"  # surrogates, which Python uses for bytes of a file name that are not UTF-8
 )
 _ALL = re.compile(f"[{_COMMANDS}]")
@@ -102,7 +108,25 @@ def _unquoted(part: re.Match[str]) -> str:
 
 def brief(text: str, longest: int = LONGEST) -> str:
     """A word of any length, shortened for an error message."""
-    return visible(text if len(text) <= longest else f"{text[: longest - 3]}...")
+    shown = visible(text if len(text) <= longest else f"{text[: longest - 3]}...")
+    return _INVISIBLE.sub(_escape, shown) if _looks_like_ascii(text) else shown
+
+
+def is_legible(text: str) -> bool:
+    """Return whether a key or a value can be shown as it is, without escapes."""
+    if text.isascii():
+        return text.isprintable()
+    return not _ALL.search(text) and not _looks_like_ascii(text)
+
+
+def as_literal(value: object) -> str:
+    """Format a key or a value as JSON that fits on one line. Only a text that is not legible gets escapes."""
+    return json.dumps(value, ensure_ascii=not is_legible(str(value)))
+
+
+def _looks_like_ascii(text: str) -> bool:
+    """Return whether the text cannot be told from an ASCII one, as a name that was pasted with a zero-width space."""
+    return "".join(_INVISIBLE.sub("", text).split()).isascii()
 
 
 def written(value: object) -> str:

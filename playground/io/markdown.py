@@ -23,9 +23,26 @@ _ZERO_WIDTH_SPACE = "&#8203;"
 
 def escaped(text: str) -> str:
     """Return one line of Markdown that is rendered as exactly this text."""
-    line = _INLINE_MARKUP.sub(r"\\\g<0>", visible(text).strip())
-    line = _BLOCK_MARKUP.sub(r"\1\\\2", line)
-    return re.sub(r"@(?=\w)", f"@{_ZERO_WIDTH_SPACE}", line)
+    return escaped_around_code([text])
+
+
+def escaped_around_code(parts: Sequence[str]) -> str:
+    """Return one line of Markdown for parts that are text and code by turns. The code must have no backticks."""
+    pieces = []
+    for place, part in enumerate(map(visible, parts)):
+        if place % 2:
+            pieces.append(f"`{part}`")
+        else:
+            text = _INLINE_MARKUP.sub(r"\\\g<0>", part)
+            pieces.append(re.sub(r"@(?=\w)", f"@{_ZERO_WIDTH_SPACE}", text))
+    return _BLOCK_MARKUP.sub(r"\1\\\2", "".join(pieces).strip())
+
+
+def fenced(text: str, language: str = "text") -> str:
+    """Return a code block. Its fence is longer than any run of backticks in the text, so the text cannot end it."""
+    longest_run = max(map(len, re.findall(r"`+", text)), default=0)
+    fence = "`" * max(3, longest_run + 1)
+    return f"{fence}{language}\n{visible_lines(text)}\n{fence}"
 
 
 class Document:
@@ -64,10 +81,8 @@ class Document:
         self._blocks.append("\n".join(lines))
 
     def code(self, text: str, language: str = "text") -> None:
-        """Add a code block. Its fence is longer than any run of backticks in the text, so the text cannot end it."""
-        longest_run = max(map(len, re.findall(r"`+", text)), default=0)
-        fence = "`" * max(3, longest_run + 1)
-        self._blocks.append(f"{fence}{language}\n{visible_lines(text)}\n{fence}")
+        """Add a code block."""
+        self._blocks.append(fenced(text, language))
 
     def text(self) -> str:
         """Return the document's source, which ends with a newline."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 import tomllib
+import unicodedata
 from base64 import b64decode
 from collections.abc import Callable, Iterable
 from contextlib import suppress
@@ -17,9 +18,18 @@ from typing import Any, Literal, TypeVar, get_args, get_origin, get_type_hints
 import msgspec
 
 from algorithms.machine import Microseconds, Record
-from playground.io.amounts import plain_rate, read_duration, read_share, read_size, write_duration
+from playground.io.amounts import (
+    plain_rate,
+    read_duration,
+    read_share,
+    read_size,
+    reject_ambiguous_comma,
+    without_separators,
+    write_duration,
+)
 from playground.io.errors import BadInput, nearest, valid_values
 from playground.io.escaping import brief, visible, written
+from playground.io.full_width import with_straight_quotes
 from playground.io.ranges import TIME_OR_NONE, WHOLE, Range, Ranges, range_of
 
 Settings = TypeVar("Settings", bound=Record)
@@ -35,11 +45,27 @@ def read_toml(source: str, where: str) -> Table:
     try:
         return Table(tomllib.loads(source), where, source)
     except tomllib.TOMLDecodeError as error:
-        raise BadInput(f"{where} is not valid TOML: {error}") from None
+        raise BadInput(f"{where} is not valid TOML: {error}{_notation_hint(source, str(error))}") from None
     except RecursionError:
         raise BadInput(f"{where} cannot be read: its tables or lists are nested too deeply") from None
     except ValueError as error:  # Python refuses to read numbers with thousands of digits.
         raise BadInput(f"{where} is not valid TOML: {error}") from None
+
+
+def _notation_hint(source: str, error: str) -> str:
+    """Name the cause of a syntax error if it is a notation that a chaos script accepts, but TOML does not."""
+    place = re.search(r"line (\d+), column (\d+)", error)  # The error has fields only from Python 3.14 on.
+    if place is None:
+        return ""
+    line = source.split("\n")[int(place[1]) - 1]
+    rest = line[int(place[2]) - 1 :]
+    if re.match(r",\d{3}", rest):
+        return "; TOML has no thousands separators, so write 1000 or 1_000"
+    if with_straight_quotes(rest or line) != (rest or line):
+        return "; replace the smart quotes with straight ones"
+    if not rest[:1].isascii():
+        return f"; the character there is U+{ord(rest[0]):04X} {unicodedata.name(rest[0], '')}".rstrip()
+    return ""
 
 
 def merged(usual: Any, own: Any) -> Any:
@@ -197,7 +223,8 @@ class Table:
         if not isinstance(found, str):
             return found
         try:
-            return read(found)
+            reject_ambiguous_comma(found)
+            return read(without_separators(found))
         except BadInput as error:
             raise self.wrong(key, f'"{key}": {error}') from None
 

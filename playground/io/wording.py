@@ -14,7 +14,7 @@ import msgspec
 
 from algorithms.wording import display_form
 from algorithms.wording import join_with_and as join_with_and
-from playground.io.escaping import brief
+from playground.io.escaping import as_literal, brief, is_legible
 
 LONGEST = 60
 """The most characters of each side of a difference."""
@@ -32,10 +32,10 @@ def format_value(value: object) -> str:
         case Enum():
             return value.name.lower().replace("_", " ")
         case bool() | int() | float() | str():
-            return json.dumps(value, ensure_ascii=not str(value).isprintable())
+            return as_literal(value)
         case bytes() | bytearray():
             text = value.decode(errors="replace")
-            is_text = "\ufffd" not in text and "".join(text.split()).isprintable()
+            is_text = "\ufffd" not in text and is_legible("".join(text.split()))
             return format_value(text) if is_text else f"0x{value.hex()}"
         case Mapping():
             return "{" + ", ".join(f"{format_value(key)}: {format_value(item)}" for key, item in value.items()) + "}"

@@ -10,7 +10,7 @@ from typing import Any, Literal, get_origin
 
 from algorithms.machine import Microseconds
 from algorithms.units import MS, SECOND
-from playground.io.amounts import write_duration
+from playground.io.amounts import without_separators, write_duration
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import CENTURY
@@ -86,7 +86,7 @@ def _as_ours(value: Any, hint: Any, notation: Notation) -> Any:
 
 def _read_time(text: str, unit: int) -> int:
     """The microseconds of a time with its unit, or of a number of `unit`. Raises BadInput as `read_ours` does."""
-    if found := _TIME.fullmatch(text.lower()):
+    if found := _TIME.fullmatch(without_separators(text).lower()):
         number = Decimal(found[1])
         size = TIME_UNITS.get(found[2], 0) if found[2] else unit
         if size or text == "0":

@@ -10,16 +10,22 @@ other names, adjusts dependent settings and gives better error messages.
 
 from __future__ import annotations
 
+import re
 import tomllib
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Any
 
+from playground.io.amounts import without_separators
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.io.full_width import to_ascii, with_straight_quotes
 from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 from playground.session.table_conversion import cluster_table, spec_of, workload_table
+
+_AMOUNT_START = re.compile(r"[+-]?\d")
 
 
 def apply_set_options(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
@@ -36,11 +42,18 @@ def apply_set_options(spec: Spec, settings: Sequence[str], where: str = "--set")
 
 
 def value_of(text: str) -> Any:
-    """Parse the text after a setting's equals sign as a TOML value. Invalid TOML is returned as a plain string."""
-    try:
-        return tomllib.loads(f"value = {text}")["value"]
-    except (ValueError, RecursionError):
-        return text.strip()  # A shell removes the quotes around a string.
+    """Parse the text after a setting's equals sign. Every place in which a user types a setting reads it here.
+
+    The text is a TOML value. If it is invalid as typed, it may have smart quotes, full-width punctuation or thousands
+    separators. Anything else is returned as a plain string, because a shell removes the quotes around one.
+    """
+    text = text.strip()
+    if _AMOUNT_START.match(text):
+        text = without_separators(text)
+    for spelling in dict.fromkeys((text, to_ascii(with_straight_quotes(text)))):
+        with suppress(ValueError, RecursionError):
+            return tomllib.loads(f"value = {spelling}")["value"]
+    return text
 
 
 def services_with(key: str, spec: Spec, names: Sequence[str]) -> list[str]:

@@ -12,6 +12,7 @@ from functools import lru_cache
 from rich.cells import cell_len, get_character_cell_size
 from rich.style import Style
 
+from playground.io.escaping import visible
 from tui.drawing.glyphs import Border
 
 Row = tuple[list[str], list[Style]]
@@ -55,12 +56,14 @@ class Paper:
         return x
 
     def _char(self, x: int, y: int, char: str, style: Style, end: int) -> int:
-        width = get_character_cell_size(char) if char.isprintable() else 1
+        if visible(char) != char:
+            char = "·"
+        width = get_character_cell_size(char)
         if width == 0:
             return x
         if x < 0 or x + width > end:
             return x + width
-        self.chars[y][x] = char if char.isprintable() else "·"
+        self.chars[y][x] = char
         self.styles[y][x] = style
         if width == 2:
             self.chars[y][x + 1] = ""

@@ -19,7 +19,7 @@ from rich.theme import Theme
 from textual.strip import Strip
 
 from playground.io.escaping import visible_lines
-from playground.teaching.lessons.sheet import Passage
+from playground.teaching.lessons.passage import Passage, split_at_code
 from tui.drawing.glyphs import in_ascii
 
 BOXES = {"met": "✓", "unmet": " "}
@@ -148,7 +148,7 @@ def _sentence(passage: Passage, text: str, inks: Inks) -> tuple[Text, Text]:
     is_listed = len(passage.label) == 1
     if passage.label and not is_listed:
         content.append(f"{passage.label} ", f"bold {ink}")
-    for place, part in enumerate(re.split(r"`([^`]+)`", text)):
+    for place, part in enumerate(split_at_code(text, passage.is_literal)):
         content.append(part, inks.code if place % 2 else "")
     margin = f"[{passage.label}] " if passage.tone in ("chosen", *BOXES) else f" {passage.label}  "
     return Text(margin if is_listed else "", f"bold {ink}"), content

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from playground.io.errors import BadInput
+from playground.io.escaping import is_legible
 
 LONGEST = 40
 """The most characters of a key or a value. Longer ones could not be told apart in the panel's cells."""
@@ -29,7 +30,7 @@ def parse_typed_key(text: str) -> TypedKey:
     for noun, word in typed._asdict().items():
         if len(word) > LONGEST:
             raise BadInput(f"The {noun} has {len(word):,} characters; the limit is {LONGEST}.")
-        for character in word:
-            if not character.isprintable():
-                raise BadInput(f"The {noun} contains the unprintable character U+{ord(character):04X}.")
+        if not is_legible(word):
+            character = next(character for character in word if not character.isprintable())
+            raise BadInput(f"The {noun} contains the unprintable character U+{ord(character):04X}.")
     return typed

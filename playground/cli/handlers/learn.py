@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import sys
-from collections.abc import Callable
 from typing import Any
 
 import msgspec
@@ -37,18 +36,26 @@ MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalo
 """Options that exclude each other."""
 LABS = Phrases(ENGLISH)("labs")
 PRACTICE = "For exam-style practice questions: playground practice"
-ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("check",), "name": ("record",)}
+ONLY_WITH = {
+    "json": ("check", "progress"),
+    "csv": ("progress",),
+    "seeds": ("check",),
+    "name": ("record",),
+    "force": ("html",),
+}
 SCRIPT_OPTIONS = {"seed": "--seed", "settings": "--set", "profile": "--profile"}
 NOT_FOR_SCRIPTS = ("progress", "record", "catalogue", "seeds")
 
 
 def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     """Do what the mode among the `options` asks for. Returns the exit code."""
+    lessons, page_file = _page_file(lessons, options["html"], options["force"])
+    options = options | {"html": options["html"] is not None}
     mode = _mode(options)
     course = Course(options["course"], options["lang"])
     may_be_topic = mode in ("", "plain", "text", "html")  # A guess may choose what is shown, but not whose progress.
     if mode != "new" and are_scripts(course, lessons, may_be_topic=may_be_topic):
-        return _walk_through(lessons, mode, options)
+        return _walk_through(lessons, mode, options, page_file)
     _reject_script_options(options)
 
     note = ""
@@ -70,11 +77,24 @@ def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
         _list(course)
     elif mode == "record":
         _record(course, lessons[0], options.get("name"))
-    elif mode in PRINTERS:
-        PRINTERS[mode](course, lessons[0])
+    elif mode in ("text", "html", "catalogue"):
+        _export(course, lessons[0], mode, page_file)
     else:
         return _play(course, lessons[0], options, note)
     return 0
+
+
+def _page_file(lessons: tuple[str, ...], word: str | None, force: bool) -> tuple[tuple[str, ...], Output | None]:
+    """Return the lessons, and the file for the page if there is one. `word` is the argument that follows `--html`.
+
+    In `learn --html first-look`, that argument is the lesson, and the page is printed.
+    """
+    if not word:
+        return lessons, None
+    name = word.lower()
+    if name.endswith((SCRIPT_SUFFIX, ".md")) or not (lessons or name.endswith((".html", ".htm"))):
+        return (word, *lessons), None
+    return lessons, Output("--html", word, force, lessons)
 
 
 def _reject_script_options(options: dict[str, Any]) -> None:
@@ -83,7 +103,7 @@ def _reject_script_options(options: dict[str, Any]) -> None:
             raise BadInput(f"{option} requires a chaos script, as in playground learn FILE.chaos")
 
 
-def _walk_through(names: tuple[str, ...], mode: str, options: dict[str, Any]) -> int:
+def _walk_through(names: tuple[str, ...], mode: str, options: dict[str, Any], page_file: Output | None) -> int:
     """Do what the mode requests with the walkthroughs of chaos scripts. Return the exit code."""
     for option in NOT_FOR_SCRIPTS:
         if options[option]:
@@ -93,11 +113,11 @@ def _walk_through(names: tuple[str, ...], mode: str, options: dict[str, Any]) ->
     if len(names) > 1:
         raise BadInput("expected one chaos script; only --check accepts several")
 
-    sitting = open_script(names[0], options)
+    sitting = open_script(names[0], options, is_export=mode in ("text", "html"))
     if mode == "text":
-        say(text_of(sitting.lesson))
+        say_file(text_of(sitting.lesson))
     elif mode == "html":
-        _print_page(sitting.lesson, links=[])
+        _write_page(sitting.lesson, [], page_file)
     else:
         return _open(sitting, options)
     return 0
@@ -244,29 +264,38 @@ def _new(folder: str, name: str) -> None:
     say(f"wrote {visible(path)}\npreview it as you edit: {command} --watch\nverify it: {command} --check")
 
 
-def _text(course: Course, name: str) -> None:
-    say(text_of(course.load(name)))
+def _export(course: Course, name: str, mode: str, page_file: Output | None) -> None:
+    if mode == "text":
+        say_file(text_of(course.load(name)))
+    elif mode == "html":
+        _html(course, name, page_file)
+    else:
+        say(template(course.original(name), course.catalogue(name)))
 
 
-def _html(course: Course, name: str) -> None:
+def _html(course: Course, name: str, page_file: Output | None) -> None:
     ask_about_programs(lesson := course.load(name), confirm)
     key = course.key(name)
     offers = offers_after(course, key) if key in WHOLE_COURSE else []
     words = Phrases(lesson.language)
     # A single page has no neighbours to link to, so it names their commands.
-    _print_page(lesson, [(f"{words(phrase)} {opening(course, cover.name)}", "") for phrase, cover in offers])
+    links = [(f"{words(phrase)} {opening(course, cover.name)}", "") for phrase, cover in offers]
+    _write_page(lesson, links, page_file)
 
 
-def _print_page(lesson: Lesson, links: list[tuple[str, str]]) -> None:
+def _write_page(lesson: Lesson, links: list[tuple[str, str]], page_file: Output | None) -> None:
+    """Write the web page of a lesson to the file, or print it if there is none."""
     from playground.teaching.lessons.web import web_page
 
     page = web_page(lesson, links)
-    # The page is UTF-8 in every locale. Windows PowerShell recodes what it redirects, and only ASCII survives that.
-    sys.stdout.buffer.write(page.encode("ascii" if os.name == "nt" else "utf-8", "xmlcharrefreplace"))
-
-
-def _catalogue(course: Course, name: str) -> None:
-    say(template(course.original(name), course.catalogue(name)))
+    if page_file is None:
+        # The page is UTF-8 in every locale. Windows PowerShell recodes what it redirects, and only ASCII survives that.
+        sys.stdout.buffer.write(page.encode("ascii" if os.name == "nt" else "utf-8", "xmlcharrefreplace"))
+        return
+    content = page.encode()
+    page_file.write(content)
+    if not page_file.is_device:
+        say(f"Wrote {visible(page_file.path)} ({len(content) // 1_000:,} kB); open it in a browser.")
 
 
 def _record(course: Course, name: str, learner: str | None) -> None:
@@ -275,10 +304,3 @@ def _record(course: Course, name: str, learner: str | None) -> None:
         raise BadInput(f"you have not started {visible(name)}, so there is no record of it")
     attempt.learner = visible(learner) if learner else msgspec.UNSET
     say_json(msgspec.json.encode(attempt).decode())
-
-
-PRINTERS: dict[str, Callable[[Course, str], None]] = {
-    "text": _text,
-    "html": _html,
-    "catalogue": _catalogue,
-}

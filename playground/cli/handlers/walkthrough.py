@@ -11,11 +11,12 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from algorithms.machine import counted
 from playground.debug.travel.links import script_in
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.input_file import read_text
-from playground.io.notices import inform
+from playground.io.notices import inform, warn
 from playground.io.terminal import confirm
 from playground.runs.scenarios.built_in import SCRIPT_SUFFIX, SCRIPTS, source_of
 from playground.session.plugin.catalogue import system_called
@@ -52,8 +53,11 @@ def _is_link(word: str) -> bool:
     return bool(script_in(word))
 
 
-def open_script(name: str, options: dict[str, Any]) -> LessonSession:
-    """Run a script, warn about its misplaced captions, and return a reader's session with its walkthrough."""
+def open_script(name: str, options: dict[str, Any], *, is_export: bool) -> LessonSession:
+    """Run a script, warn about its misplaced captions, and return a reader's session with its walkthrough.
+
+    For an export, also warn if the run does not pass, because the author may share the result without reading it.
+    """
     from playground.teaching.walkthroughs import WalkthroughSession
 
     if _is_link(name) and options["watch"]:
@@ -61,10 +65,16 @@ def open_script(name: str, options: dict[str, Any]) -> LessonSession:
     if sys.stderr.isatty():  # A comparison can take many seconds.
         inform(f"running {'the linked script' if _is_link(name) else visible(name)} to prepare its walkthrough")
     walkthrough = _read(name, options, compares=True)
-    if _is_link(name):  # The warnings are for its sender.
+    if is_export:
+        for failure in walkthrough.failures:
+            warn(f"the script does not pass, and its walkthrough ends with that verdict: {failure}")
+    if _is_link(name):  # The other warnings are for its sender.
         return WalkthroughSession(walkthrough, "LINK")
     for warning in walkthrough.warnings:
         inform(f"{visible(name)}, {warning}")
+    if ignored := walkthrough.ignored_comments:
+        count = counted(len(ignored), "comment")
+        inform(f"{visible(name)}: ignored {count}, starting at line {ignored[0].line}; use --check for the reasons")
 
     sitting = WalkthroughSession(walkthrough, name, read_again=lambda: _read(name, options, compares=True))
     sitting.is_watched = options["watch"]
@@ -77,7 +87,7 @@ def check_script(name: str, options: dict[str, Any]) -> Proof:
     walkthrough = _read(name, options, compares=False)
     lesson = walkthrough.lesson
     flaws = list(walkthrough.failures)
-    advice = list(walkthrough.warnings)
+    advice = sorted((*walkthrough.warnings, *walkthrough.ignored_comments), key=lambda flaw: flaw.line)
     if walkthrough.has_own_text and not walkthrough.has_expectations:
         advice.append(Flaw(0, 'the captions are not verified; add an "expect" step for each claim', []))
     return Proof(lesson.name, lesson.cover.title, not flaws, [lesson.seed], [], flaws, advice)

@@ -18,6 +18,7 @@ from playground.debug.stored.telling import about
 from playground.debug.travel.sharing import as_line
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible, visible_json, visible_lines
+from playground.io.notices import inform
 from playground.io.pages import render, source
 from playground.runs.playing.background import in_background
 from playground.runs.playing.evidence import earned
@@ -66,6 +67,8 @@ def page(
             if name not in diverged:
                 raise
             continue
+        if isinstance(run, Scenario) and result.outcome != "pass":  # A recording is often saved because it fails.
+            inform(f'{visible(name)} does not pass, and its page shows the verdict "{result.outcome}"')
         first = first or steps
         line = as_line(recording, origin)
         label = visible(name)

@@ -5,10 +5,12 @@ from __future__ import annotations
 import os
 import re
 import tomllib
-from functools import cache
+from functools import cache, reduce
 from itertools import chain, takewhile
 from pathlib import Path
+from unicodedata import east_asian_width
 
+from playground.io.escaping import DIRECTIONAL_MARKS
 from playground.io.input_file import read_text
 
 FOLDER = Path(__file__).parents[2] / "scenarios"
@@ -73,12 +75,40 @@ def source_of(name: str) -> str:
     return path.read_text(encoding="utf-8")
 
 
+def comment_text(line: str) -> str:
+    """Return the text of a line that has only a comment, without the `#` or `##` around it."""
+    text = line.strip()
+    if text.startswith("##") and text.rstrip("#").endswith(" "):
+        text = text.rstrip("#")
+    return " ".join(text.lstrip("#").split())
+
+
+def join_lines(first: str, second: str) -> str:
+    """Join two lines of a paragraph. Chinese and Japanese have no spaces between words."""
+    if all(east_asian_width(character) in ("W", "F") for character in first[-1:] + second[:1]):
+        return first + second
+    return f"{first} {second}".strip()
+
+
+def title_line_of(script: str) -> int:
+    """Return the number of the line with a script's title, or 0. That is its first text, if it is a question."""
+    for number, line in enumerate(script.split("\n"), 1):
+        if line.startswith("#!") or not any(map(str.isalnum, line)):
+            continue
+        text = comment_text(line).rstrip(DIRECTIONAL_MARKS)
+        is_title = line.lstrip().startswith("#") and text.endswith(QUESTION_MARKS) and not text.startswith(">")
+        return number if is_title else 0
+    return 0
+
+
 def question_of(script: str) -> tuple[str, str]:
-    """The question in a script's first line, and the comment right below it. Both are empty if it asks none."""
-    comments = [line.lstrip("#").strip() for line in takewhile(lambda line: line.startswith("#"), script.split("\n"))]
-    if not comments or not comments[0].endswith(QUESTION_MARKS):
+    """Return a script's title, and the comment right below it. Both are empty if it has no title."""
+    title_line = title_line_of(script)
+    if not title_line:
         return "", ""
-    return comments[0], " ".join(comments[1:])
+    block = takewhile(lambda line: line.lstrip().startswith("#"), script.split("\n")[title_line - 1 :])
+    title, *others = map(comment_text, block)
+    return title, reduce(join_lines, (text for text in others if any(map(str.isalnum, text))), "")
 
 
 def lab_rules(part: str) -> list[Path]:

@@ -8,9 +8,10 @@ from itertools import product
 from math import prod
 
 from algorithms.machine import Record
+from playground.io.amounts import GROUPED_NUMBER, without_separators
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.io.full_width import ascii_setting, to_ascii
+from playground.io.full_width import SMART_QUOTES, ascii_setting, to_ascii, with_straight_quotes
 from playground.io.ranges import DESIGNS
 from playground.session.plugin.catalogue import IMITATIONS
 from playground.session.setting_names import plain, real_names_of
@@ -22,8 +23,18 @@ Design = tuple[str, ...]
 EXAMPLE = "nodes=3,5,7"
 LONGEST = 5_000
 
-_PIECE = re.compile(r"""(?:"[^"]*"|'[^']*'|\[[^\]]*\]|[^\s,])+""")
+_QUOTED = rf"""(?:"[^"]*"|'[^']*'|[{SMART_QUOTES}][^"{SMART_QUOTES}]*["{SMART_QUOTES}]|\[[^\]]*\])"""
+_PIECE = re.compile(rf"(?:{_QUOTED}|[^\s,])+")
 """A value, or a setting with its first value. Quotes and lists may have commas and spaces in them."""
+_WORD = re.compile(rf"(?:{_QUOTED}|\S)+")
+"""Pieces with only commas between them."""
+_AMOUNT = re.compile(rf"{GROUPED_NUMBER}[a-zA-Z%/]*")
+"""A word that can be one amount with thousands separators."""
+_ROUND_THOUSANDS = re.compile(r"(?<![\w.])[1-9]\d{0,2}(?:,0\d\d)+(?!\d)")
+"""A number whose commas cannot separate values, because no value has leading zeros."""
+_POSSIBLE_SEPARATOR = re.compile(r"(?<![\w.])\d{1,3},[1-9]\d\d(?!\d)|,0\d\d,[1-9]\d\d(?!\d)")
+_DIP = re.compile(r"\d{3}[a-zA-Z%/]*,\d{1,2},[1-9]\d\d(?!\d)")
+"""A small number between two large ones, as in `500,1,500`, which is more likely the start of a larger one."""
 _SETTING = re.compile(r"([\w.-]+)=(.*)")
 
 
@@ -43,21 +54,56 @@ def read_alternatives(texts: Iterable[str], where: str) -> tuple[Alternatives, .
         text = ascii_setting(text)
         if _PIECE.fullmatch(text):  # A single value cannot be compared, so a full-width comma is a separator.
             text = to_ascii(text)
-        pieces = _PIECE.findall(re.sub(r"(?<=\w) ?= ?", "=", " ".join(text.split())))
-        key = ""
-        if not (pieces and _SETTING.fullmatch(pieces[0])):
-            raise BadInput(f'{where}: expected a setting and its values, such as {EXAMPLE}, not "{brief(text)}"')
-        for piece in pieces:
-            if setting := _SETTING.fullmatch(piece):
-                key = key_of(piece)
-                piece = setting[2]
-            values.setdefault(key, {}).update(dict.fromkeys([piece] if piece else []))
+        for key, words in _words_by_setting(text, where):
+            pieces = (piece for word in words for piece in _values_in(word, where, is_spaced=len(words) > 1))
+            values.setdefault(key, {}).update(dict.fromkeys(pieces))
     for key, own in values.items():
         if len(own) < 2:
             raise BadInput(f'{where}: comparing "{brief(key)}" requires two or more different values, as in {EXAMPLE}')
     found = tuple(Alternatives(key, tuple(own)) for key, own in values.items())
     _refuse_too_many(found, where)
     return found
+
+
+def _words_by_setting(text: str, where: str) -> list[tuple[str, list[str]]]:
+    """Return each key in the text with the words that follow it. Raises BadInput unless the text starts with a key."""
+    spaced = re.sub(r"(?<=\w) ?= ?", "=", " ".join(text.split()))
+    # A comma before a key separates two settings, as a space does.
+    spaced = re.sub(rf"({_QUOTED})|,(?=[\w.-]+=)", lambda found: found[1] or " ", spaced)
+    words = [word.strip(",") for word in _WORD.findall(spaced) if word.strip(",")]
+    if not (words and _SETTING.fullmatch(words[0])):
+        raise BadInput(f'{where}: expected a setting and its values, such as {EXAMPLE}, not "{brief(text)}"')
+
+    settings: list[tuple[str, list[str]]] = []
+    for word in words:
+        if setting := _SETTING.fullmatch(word):
+            if not settings or settings[-1][0] != key_of(word):
+                settings.append((key_of(word), []))
+            word = setting[2]
+        if word:
+            settings[-1][1].append(word)
+    return settings
+
+
+def _values_in(word: str, where: str, *, is_spaced: bool) -> list[str]:
+    """Split a word at the commas that separate values. Raises BadInput if one of them could be a thousands separator.
+
+    `is_spaced` means that the setting has further words, so that spaces separate its values: `1,500, 2,500`.
+    """
+    if re.search(_QUOTED, word):
+        return _PIECE.findall(word)
+
+    has_round_thousands = _ROUND_THOUSANDS.search(word) is not None
+    if is_spaced and _AMOUNT.fullmatch(word):
+        if has_round_thousands or re.match(r"\d\d?,", word):
+            return [without_separators(word)]
+        is_ambiguous = True  # As in `100,200 300`.
+    else:
+        is_ambiguous = bool(_DIP.search(word) or (has_round_thousands and _POSSIBLE_SEPARATOR.search(word)))
+    if is_ambiguous:
+        problem = f'the commas in "{brief(word)}" could separate either values or thousands'
+        raise BadInput(f"{where}: {problem}; separate all values with spaces, and write 1500 for 1,500")
+    return _PIECE.findall(_ROUND_THOUSANDS.sub(lambda number: number[0].replace(",", ""), word))
 
 
 def unfixed_alternatives(alternatives: Sequence[Alternatives], settings: Iterable[str]) -> tuple[Alternatives, ...]:
@@ -103,7 +149,7 @@ def shown_settings(design: Design) -> list[tuple[str, str]]:
     short_names = [_short_name(key_of(setting)) for setting in design]
     shown = []
     for short_name, setting in zip(short_names, design, strict=True):
-        name, _, value = setting.replace('"', "").partition("=")
+        name, _, value = with_straight_quotes(setting).replace('"', "").partition("=")
         if short_names.count(short_name) == 1 and len(short_name) > 1:
             name = short_name.replace('"', "")
         shown.append((name, value))

@@ -6,12 +6,13 @@ A *block* is a sequence of adjacent lines that have only a comment. docs/guide/w
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from itertools import groupby
 from typing import NamedTuple
+from unicodedata import east_asian_width
 
-from playground.io.escaping import visible
-from playground.runs.scenarios.built_in import QUESTION_MARKS, question_of
+from playground.io.escaping import brief, visible
+from playground.runs.scenarios.built_in import QUESTION_MARKS, comment_text, join_lines, title_line_of
 from playground.runs.scenarios.chaos_script import has_valid_syntax
 from playground.runs.scenarios.script_header import NumberedText, is_header_line
 
@@ -22,7 +23,7 @@ QUOTE = "> "
 
 _LABEL = re.compile(r"[a-z][\w-]*:")
 """The start of a directive for another tool, or of a command with its service."""
-_TILES = re.compile(r"#\s+tiles:(.*)")
+_TILES = re.compile(r"#+\s*tiles:(.*)")
 _REMINDER = re.compile(r"(TODO|FIXME)\b")
 _SENTENCE_ENDS = (".", "!", "。", "！", *QUESTION_MARKS)
 
@@ -34,33 +35,58 @@ class Comment(NamedTuple):
     text: str
 
 
+class IgnoredComment(NamedTuple):
+    """A line with only a comment that is shown nowhere, and a sentence that gives the reason and the remedy."""
+
+    line: int
+    explanation: str
+
+
 class Commentary(NamedTuple):
     """The prose of a script, apart from its title."""
 
     introduction: list[str]
     captions: list[Comment]
+    ignored: list[IgnoredComment]
 
 
 def commentary_of(source: str) -> Commentary:
-    """Find the introduction and the captions of a valid script."""
+    """Find the introduction and the captions of a valid script, and the comments that are neither."""
     lines = list(enumerate(map(str.strip, source.split("\n")), 1))
-    header_end = max((number for number, text in lines if is_header_line(text)), default=0)
-    has_title = bool(question_of(source)[0])
+    header_lines = [number for number, text in lines if is_header_line(text)]
+    header_start = min(header_lines, default=0)
+    header_end = max(header_lines, default=0)
+    title_line = title_line_of(source)
+    first_text_line = next((number for number, text in lines if text and not text.startswith("#!")), 0)
 
     opening: list[Comment] = []
     captions: list[Comment] = []
+    ignored: list[IgnoredComment] = []
     for is_comment, group in groupby(lines, key=lambda line: line[1].startswith("#")):
+        if not is_comment:
+            continue
         block = list(group)
         first_line, _ = block[0]
-        if is_comment and first_line == 1:
-            opening = list(_paragraphs(block[1:] if has_title else block))
-        elif is_comment and first_line > header_end:
-            captions += _paragraphs(block)
+        last_line, _ = block[-1]
+        paragraphs, skipped = _read_block([line for line in block if line[0] != title_line])
+        ignored += skipped
+        if first_line <= max(first_text_line, title_line) or last_line + 1 < header_start:
+            opening += paragraphs
+        elif first_line > header_end:
+            captions += paragraphs
+        else:
+            skipped_lines = {comment.line for comment in skipped}
+            reason = f"it stands above a setting; to show it, move it below line {header_end}"
+            ignored += [
+                _ignore(number, line, reason)
+                for number, line in block
+                if number not in skipped_lines and not _is_markup(line)
+            ]
 
     # Without a title or a header, the first block of a captioned script is the caption of its first step.
-    if captions and not has_title and not header_end:
-        return Commentary([], [*opening, *captions])
-    return Commentary([comment.text for comment in opening], captions)
+    if captions and not title_line and not header_end:
+        return Commentary([], [*opening, *captions], sorted(ignored))
+    return Commentary([comment.text for comment in opening], captions, sorted(ignored))
 
 
 def as_comment(text: str) -> str:
@@ -71,7 +97,7 @@ def as_comment(text: str) -> str:
     text = visible(" ".join(text.split()))
     if not text:
         return ""
-    if text.startswith(QUOTE.strip()) or not _is_prose(text):
+    if text.startswith(QUOTE.strip()) or _why_not_prose(text):
         text = QUOTE + text
     return f"\n# {text}\n"  # The blank line separates it from a comment above.
 
@@ -89,38 +115,52 @@ def tiles_in(source: str) -> tuple[str, ...]:
     return ()
 
 
-def _paragraphs(block: Sequence[NumberedText]) -> Iterator[Comment]:
-    """Yield the captions in a block. A line that is not prose separates two of them."""
-    paragraph: Comment | None = None
+def _read_block(block: Sequence[NumberedText]) -> tuple[list[Comment], list[IgnoredComment]]:
+    """Return the captions in a block, and its ignored lines. A line that is not prose separates two captions."""
+    captions: list[Comment] = []
+    ignored: list[IgnoredComment] = []
+    paragraph = ""
     for number, line in block:
-        text = _prose_in(line, previous=paragraph.text if paragraph else "")
-        if text and paragraph:
-            paragraph = paragraph._replace(text=f"{paragraph.text} {text}")
-        elif text:
-            paragraph = Comment(number, text)
+        text = visible(comment_text(line))
+        if _is_markup(line):
+            paragraph = ""
+        elif not _ends_sentence(text, paragraph) and (reason := _why_not_prose(text)):
+            ignored.append(_ignore(number, line, f'{reason}; to show it, start it with "# {QUOTE}"'))
+            paragraph = ""
         elif paragraph:
-            yield paragraph
-            paragraph = None
-    if paragraph:
-        yield paragraph
+            paragraph = join_lines(paragraph, text.removeprefix(QUOTE))
+            captions[-1] = captions[-1]._replace(text=paragraph)
+        else:
+            paragraph = text.removeprefix(QUOTE)
+            captions.append(Comment(number, paragraph))
+    return captions, ignored
 
 
-def _prose_in(line: str, previous: str) -> str:
-    """Return the text of a comment line, or "" if it is ignored. `previous` is the caption directly above it."""
-    if not line[1:2].isspace():
-        return ""
-    text = visible(" ".join(line[1:].split()))
+def _ignore(number: int, line: str, reason: str) -> IgnoredComment:
+    return IgnoredComment(number, f'the comment "{brief(comment_text(line))}" is not a caption because {reason}')
+
+
+def _is_markup(line: str) -> bool:
+    """Return whether a comment line has a purpose other than its text: a separator, a shebang or a choice of tiles."""
+    return not comment_text(line) or line.startswith("#!/") or _TILES.fullmatch(line) is not None
+
+
+def _ends_sentence(text: str, paragraph: str) -> bool:
+    """Return whether the text is the last line of a wrapped sentence, which may start with "heal" or "leader:"."""
+    is_unfinished = bool(paragraph) and not paragraph.endswith(_SENTENCE_ENDS)
+    return is_unfinished and text[:1].islower() and text.endswith(_SENTENCE_ENDS)
+
+
+def _why_not_prose(text: str) -> str:
+    """Return the reason why the text of a comment is not a caption, or "" if it is one."""
     if text.startswith(QUOTE):
-        return text.removeprefix(QUOTE)
-
-    # The last line of a wrapped sentence may start with a word such as "heal" or "leader:".
-    is_unfinished = bool(previous) and not previous.endswith(_SENTENCE_ENDS)
-    ends_sentence = is_unfinished and text[:1].islower() and text.endswith(_SENTENCE_ENDS)
-    return text if ends_sentence or _is_prose(text) else ""
-
-
-def _is_prose(text: str) -> bool:
-    if not any(map(str.isalnum, text)) or _LABEL.match(text) or _REMINDER.match(text):
-        return False
+        return ""
+    # Emoji are wide, unlike the characters with which people draw a rule.
+    if not any(character.isalnum() or east_asian_width(character) == "W" for character in text):
+        return "it has no words"
+    if marker := _LABEL.match(text) or _REMINDER.match(text):
+        return f'it starts with "{brief(marker[0])}"'
     # "Heal the network" parses too, so only a lowercase line can be a command that was commented out.
-    return not (text[0].islower() and has_valid_syntax(text))
+    if text[0].islower() and has_valid_syntax(text):
+        return "it could be a step or setting that was commented out"
+    return ""

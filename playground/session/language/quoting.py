@@ -6,6 +6,7 @@ import json
 import re
 
 from algorithms import kv
+from playground.io.escaping import as_literal
 from playground.session.language.grammar import is_bare
 
 PATH = re.compile(r"/([^\s\"()]|\([^\s\"()]*\))*(?<![,;])")
@@ -47,4 +48,4 @@ def write_number(number: float) -> str:
 
 def quote(text: str) -> str:
     """The text as a JSON string, which fits on one line whatever it contains."""
-    return json.dumps(text, ensure_ascii=not text.isprintable())
+    return as_literal(text)

@@ -5,7 +5,6 @@ A system's verbs import its algorithm's commands, so they are loaded when one of
 
 from __future__ import annotations
 
-import json
 import sys
 from collections.abc import Callable
 from importlib import import_module
@@ -15,6 +14,7 @@ import msgspec
 
 from algorithms import kv
 from algorithms.machine import Record, counted
+from playground.io.escaping import as_literal
 from playground.session.language.values import Ask, Command, Group, Named, OnNodes, PluginRequest, Several
 from playground.session.plugin.catalogue import all_forms, cached_per_language, command_packages
 
@@ -79,12 +79,7 @@ class Request(NamedTuple):
     """(service's ledger, request id, items to skip), for a subscription: what it has received so far."""
 
 
-_SAID = Request("", lambda request: " ".join((request.verb, *map(_written, request.arguments))), answer=its_value)
-
-
-def _written(value: kv.Value) -> str:
-    """Does what `texts.write_value` does; importing that here would be a cycle."""
-    return json.dumps(value, ensure_ascii=not str(value).isprintable())
+_SAID = Request("", lambda request: " ".join((request.verb, *map(as_literal, request.arguments))), answer=its_value)
 
 
 def _write_several(several: Several) -> str:

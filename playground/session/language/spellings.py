@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator, Sequence
 from decimal import Decimal
 from typing import NamedTuple
 
-from playground.io.amounts import DURATION_UNITS, GROUPED_NUMBER, PER_SECOND, write_duration
+from playground.io.amounts import DURATION_UNITS, GROUPED_NUMBER, PER_SECOND, without_separators, write_duration
 from playground.io.full_width import FULL_WIDTH, to_ascii
 from playground.session.language.figures import BY_QUESTION
 from playground.session.language.keywords import NAME
@@ -27,7 +27,9 @@ MOST_CHARACTERS = 20_000
 """The same in characters, since a try takes longer in a long line, and the screen waits for the answer."""
 
 _STRING = re.compile(r'"(?:\\.|[^"\\])*"')
-_COMMENT = re.compile(rf"{_STRING.pattern}|(?<!\w)'[^']*'|(\s#(?!\d+\b).*)")
+_SMART_STRING = r'[“„”]([^“”]*)[”“]|“([^“”"]*)"|‘([^’]*)’'
+"""A string in smart quotes. An editor may have converted only the first of the pair."""
+_COMMENT = re.compile(rf"{_STRING.pattern}|(?<!\w)'[^']*'|{_SMART_STRING}|(?P<comment>\s#(?!\d+\b).*)")
 
 StuckAt = Callable[[str], int | None]
 """The index in a line at which the parser gives up; None if it accepts the line."""
@@ -175,13 +177,12 @@ def _in_ascii(found: re.Match[str]) -> str:
 
 
 def _ungrouped(found: re.Match[str]) -> str | None:
-    """Remove thousands separators, unless the comma is as likely to be a decimal point, as in `1,500s` or `99,999%`."""
+    """Remove thousands separators, unless the unit makes the comma ambiguous."""
     number = found["number"]
-    large_units = "|".join(UNITS[unit] for unit in ("s", "min", "h", "%", "MB", "GB"))
-    has_large_unit = re.match(rf"\s*(?i:{large_units})(?!\w)", found.string[found.end() :])
-    if has_large_unit and not number.endswith(",000"):
+    plain = number.replace(",", "")
+    if not without_separators(found.string[found.start("number") :]).startswith(plain):
         return None
-    return found[0].rstrip().removesuffix(number) + number.replace(",", "")
+    return found[0].rstrip().removesuffix(number) + plain
 
 
 def _in_digits(found: re.Match[str]) -> str:
@@ -201,7 +202,7 @@ def _role(found: re.Match[str]) -> str:
 _SIGNS = (
     Spelling(r"[^\S \t]+|[\u200b\ufeff]", " "),
     Spelling(r"^\s*[:$>]\s*", ""),
-    Spelling(r"(?<!\w)'([^']*)'(?!\w)|[“„]([^“”]*)[”“]|‘([^’]*)’", lambda found: _quoted(found[found.lastindex or 1])),
+    Spelling(rf"(?<!\w)'([^']*)'(?!\w)|{_SMART_STRING}", lambda found: _quoted(found[found.lastindex or 1])),
     Spelling(r"<-+>|<=>|[⇄↔—–]", " -- ", _LINK_VERBS),
     Spelling(r"-->|=>|→|(?<![-<])>", " -> ", _LINK_VERBS),
     Spelling(r"(\S+)\s*<-\s*(\S+)", r"\2 -> \1", r"^\s*\w+\s+\S+\s*<-(?!-*>)\s*\S+(\s+\d.*)?$"),
@@ -405,7 +406,7 @@ def respell(text: str, stuck_at: StuckAt, spellings: Sequence[Spelling]) -> str 
     """The first line that these rules make of `text` and that is accepted; None if there is none."""
     if len(text) > LONGEST_LINE:
         return None
-    comment = next((match.start() for match in _COMMENT.finditer(text) if match[1]), len(text))
+    comment = next((match.start() for match in _COMMENT.finditer(text) if match["comment"]), len(text))
     line = text[:comment].strip(" \t")
     stuck = stuck_at(line)
     tries = min(MOST_TRIES, MOST_CHARACTERS // max(1, len(line)))

@@ -16,7 +16,7 @@ from typing import Any, TypeVar
 from algorithms.machine import Append, Erase, Note, Record, Rule, Save, Send, Trim, Words
 from nodes.observation import Turn
 from nodes.world import World
-from playground.io.escaping import brief
+from playground.io.escaping import brief, is_legible
 from playground.io.wording import format_value
 from playground.session.plugin.followed import Remark, Step, Tone
 from playground.session.workload import Workload
@@ -380,5 +380,5 @@ def said(note: Note, nodes: Sequence[str]) -> str:
 
 def shown(value: object) -> str:
     """A key or a value in a sentence: short, printable, and without quotes."""
-    is_plain = isinstance(value, str) and value.isprintable() and value.strip()
+    is_plain = isinstance(value, str) and is_legible(value) and value.strip()
     return brief(str(value) if is_plain else format_value(value), LONGEST_NAME)

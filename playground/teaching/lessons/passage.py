@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Literal, NamedTuple
 
 Tone = Literal[
@@ -34,3 +35,10 @@ class Passage(NamedTuple):
     tone: Tone
     text: str = ""
     label: str = ""
+    is_literal: bool = False
+    """Whether backticks are ordinary characters, as in a text that quotes a user's keys and values."""
+
+
+def split_at_code(text: str, is_literal: bool = False) -> list[str]:
+    """Split a text into parts that are plain text and code by turns. A run of several backticks is plain text."""
+    return [text] if is_literal else re.split(r"(?<!`)`([^`]+)`(?!`)", text)

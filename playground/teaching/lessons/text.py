@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
+from playground.io.markdown import escaped, escaped_around_code, fenced
 from playground.teaching.first_steps import SECTIONS
 from playground.teaching.lessons.catalogue import HOME, Phrases
 from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Lesson, Predict
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import next_to_take
+from playground.teaching.lessons.passage import Passage, split_at_code
 from playground.teaching.lessons.progress import AttemptSummary
 from playground.teaching.lessons.sheet import needed, rules
 from playground.teaching.lessons.vocabulary import preview
@@ -97,7 +99,22 @@ def text_of(lesson: Lesson) -> str:
         parts += _parts(lesson, number, say)
         parts.append(_walk(lesson, number, say))
     parts += _how_to_hand_in(lesson, say)
-    return "\n\n".join([f"# {lesson.cover.title}", f"*{lesson.cover.about}*", *filter(None, (lesson.notice, *parts))])
+    if lesson.verdict is not None:
+        parts.append(_markdown([lesson.verdict]))
+    heading = [f"# {escaped(lesson.cover.title)}", f"*{escaped(lesson.cover.about)}*"]
+    return "\n\n".join([*heading, *filter(None, (lesson.notice, *parts))])
+
+
+def _markdown(passages: Iterable[Passage]) -> str:
+    """Format passages that are not Markdown themselves, one per line, so that they are rendered as they are."""
+    lines = []
+    for passage in passages:
+        if passage.tone == "table":
+            lines.append(f"\n{fenced(passage.text)}\n")
+        else:
+            text = escaped_around_code(split_at_code(passage.text, passage.is_literal))
+            lines.append(f"{passage.label} {text}".strip())  # A label is ours, and may number a list.
+    return "\n".join(lines).strip()
 
 
 def _walk(lesson: Lesson, number: int, say: Phrases) -> str:
@@ -107,7 +124,7 @@ def _walk(lesson: Lesson, number: int, say: Phrases) -> str:
         steps = steps_on(lesson, number)
     except BadInput:  # The text of a lesson can be read without the consent to run its programs.
         return ""
-    return "\n".join(f"{passage.label} {passage.text}".strip() for passage in told(steps, say))
+    return _markdown(told(steps, say))
 
 
 def _how_to_hand_in(lesson: Lesson, say: Phrases) -> list[str]:
@@ -128,7 +145,7 @@ def _parts(lesson: Lesson, index: int, say: Phrases) -> Iterator[str]:
     page = lesson.pages[index]
     yield page.text
     for passages in (page.responses, page.earlier_results, *page.captions, page.results):
-        yield "\n".join(f"{passage.label} {passage.text}".strip() for passage in passages)
+        yield _markdown(passages)
     if isinstance(page.task, Demonstration):
         yield say("runs-next")
         yield textwrap.indent(preview(page.task), "    ")

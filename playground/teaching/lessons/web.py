@@ -7,7 +7,6 @@ would have been right. Without JavaScript the whole text is there, and no pictur
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing
 from html import escape
@@ -24,6 +23,7 @@ from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.free_hint import has_free_hint
 from playground.teaching.lessons.glossary import terms_in, terms_of
 from playground.teaching.lessons.lesson import CounterRun, Demonstration, Goal, Lesson, Predict, Quiz
+from playground.teaching.lessons.passage import split_at_code
 from playground.teaching.lessons.player import LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet
 from playground.teaching.lessons.scene import attempted
@@ -134,7 +134,7 @@ class _Author:
         self.live = live
 
     def scenes(self) -> Iterator[WebScene]:
-        """Yield the scenes of all pages, and the verdicts on the last one's run."""
+        """Yield the scenes of all pages, the verdicts on the last one's run, and a walkthrough's own verdict."""
         player = self.player
         while player.stage is not Stage.OVER:
             self.camera.aim(player)
@@ -153,6 +153,8 @@ class _Author:
 
         self.camera.follow(player)
         yield from self._stills([slide for slide in slides_of(player) if slide.kind == "verdict"])
+        if player.lesson.verdict is not None:
+            yield WebScene(_html([player.lesson.verdict]), [self.camera.still(player, _NO_SLIDE)])
 
     def _stills(self, slides: list[Slide]) -> Iterator[WebScene]:
         """Yield a scene for each slide of the current page. The counter-runs of a verdict follow it."""
@@ -323,7 +325,7 @@ def _folded(summary: str, content: str, kind: str = "") -> str:
 
 def _html(passages: Iterable[Passage]) -> str:
     parts = []
-    for tone, text, label in passages:
+    for tone, text, label, is_literal in passages:
         if tone == "gap":
             continue
         if tone == "prose":
@@ -334,9 +336,10 @@ def _html(passages: Iterable[Passage]) -> str:
             parts.append(f'<p class="{tone}"><b role="img" aria-label="{escape(label)}">{BOXES[tone]}</b> ')
             parts.append(f"{_inline(text)}</p>")
         else:
-            parts.append(f'<p class="{tone}"><b>{escape(label)}</b> {_inline(text)}</p>')
+            parts.append(f'<p class="{tone}"><b>{escape(label)}</b> {_inline(text, is_literal)}</p>')
     return "".join(parts)
 
 
-def _inline(text: str) -> str:
-    return re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(text))
+def _inline(text: str, is_literal: bool = False) -> str:
+    parts = map(escape, split_at_code(text, is_literal))
+    return "".join(f"<code>{part}</code>" if place % 2 else part for place, part in enumerate(parts))

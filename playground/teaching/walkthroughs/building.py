@@ -50,6 +50,8 @@ class Walkthrough(NamedTuple):
     lesson: Lesson
     warnings: tuple[Flaw, ...]
     """The captions that stand too early."""
+    ignored_comments: tuple[Flaw, ...]
+    """The lines with only a comment that the walkthrough does not show."""
     failures: tuple[Flaw, ...]
     """The steps and checks that keep the run from passing."""
     repeat: str
@@ -121,6 +123,7 @@ def walkthrough_of(
     return Walkthrough(
         lesson=replace(lesson, pages=(first_page, *other_pages), verdict=verdict_of(report)),
         warnings=tuple(early_captions(stops, run)) if commentary.captions else (),
+        ignored_comments=tuple(Flaw(line, explanation, []) for line, explanation in commentary.ignored),
         failures=tuple(Flaw(0, describe_failure(entry), []) for entry in failed_checks(report)),
         repeat=result.repeat,
         has_own_text=bool(commentary.captions or commentary.introduction or scenario.question),

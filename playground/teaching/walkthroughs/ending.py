@@ -31,7 +31,7 @@ def verdict_of(report: RunReport) -> Passage:
     if result.outcome == "pass":
         return Passage("good", visible(closing_words(result, verbose=True)), "Verdict:")
     failed = [visible(entry.label) for entry in failed_checks(report)]
-    return Passage("bad", "; ".join(failed), "Undecided:" if result.is_undecided else "Failed:")
+    return Passage("bad", "; ".join(failed), "Undecided:" if result.is_undecided else "Failed:", is_literal=True)
 
 
 def failed_checks(report: RunReport) -> list[CheckEntry]:
@@ -49,13 +49,13 @@ def result_slides(report: RunReport) -> Iterator[tuple[Passage, ...]]:
     """Yield a slide for each failure and for each paragraph of the headline."""
     for entry in failed_checks(report):
         label = "Failed:" if entry.sign == "fail" else "Undecided:"
-        yield (Passage("bad", describe_failure(entry), label),)
+        yield (Passage("bad", describe_failure(entry), label, is_literal=True),)
 
     paragraphs = [*report.points, *report.headline]
     if not paragraphs and report.result.outcome == "pass":
         paragraphs = [closing_words(report.result, verbose=True)]
     for paragraph in paragraphs:
-        yield (Passage("ask", visible(paragraph), "Result:"),)
+        yield (Passage("ask", visible(paragraph), "Result:", is_literal=True),)
 
 
 def has_expectations(scenario: Scenario) -> bool:

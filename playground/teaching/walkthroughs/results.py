@@ -39,9 +39,10 @@ def _claims(run: Run) -> Iterator[StepResult]:
     commands_before = {line.number: start_of(run, index).commands for index, line in enumerate(run.scenario.lines)}
     for claim in run.script.checked_claims():
         if claim.held:
-            passage = Passage("good", visible(claim.text), f"Met at {in_tenths(claim.at)}:")
+            passage = Passage("good", visible(claim.text), f"Met at {in_tenths(claim.at)}:", is_literal=True)
         else:
-            passage = Passage("bad", visible(f"{claim.text} ({claim.detail})"), f"Failed at {in_tenths(claim.at)}:")
+            text = visible(f"{claim.text} ({claim.detail})")
+            passage = Passage("bad", text, f"Failed at {in_tenths(claim.at)}:", is_literal=True)
         yield StepResult(Position(claim.at, commands_before.get(claim.line, 0)), claim.line, passage)
 
 
@@ -58,7 +59,7 @@ def _shown_values(run: Run) -> Iterator[StepResult]:
 def _format_block(block: ReportBlock) -> Passage:
     label = f"At {in_tenths(block.at)}:"
     if block.summary or not block.columns:
-        return Passage("plain", visible(block.summary or " ".join(block.lines)), label)
+        return Passage("plain", visible(block.summary or " ".join(block.lines)), label, is_literal=True)
     lines = [f"{label} {block.label}", *_aligned([block.columns, *block.rows]), *block.lines]
     return Passage("table", "\n".join(map(visible, lines)))
 
@@ -85,5 +86,5 @@ def _responses(run: Run) -> Iterator[StepResult]:
         command = request.text
         if len(session.spec.services) == 1:
             command = command.removeprefix(f"{ask.service}: ")
-        passage = Passage("muted", f"{brief(command)}: {text}", f"At {in_tenths(ended_at)}:")
+        passage = Passage("muted", f"{brief(command)}: {text}", f"At {in_tenths(ended_at)}:", is_literal=True)
         yield StepResult(Position(ended_at, 0), request.line, passage, request.request_id)

@@ -59,6 +59,54 @@ def test_a_failed_expectation_is_visible_and_fails_the_check(shell):
     assert shell("learn my.chaos --check", RAFT + "kill leader\n")[0] == 0
 
 
+@pytest.mark.parametrize(("script", "label"), [(FAILING, "Failed:"), (RAFT + "kill leader\n", "Verdict:")])
+def test_every_export_ends_with_the_verdict_and_warns_unless_the_script_passes(shell, script, label):
+    _, dialogue = shell("learn my.chaos --plain", script)
+    verdict = [line for line in dialogue.splitlines() if line.startswith(label)][-1]
+
+    code, messages = shell("learn my.chaos --html page.html")
+    assert (code, "does not pass" in messages) == (0, script == FAILING)
+    assert flat(scenes_in(Path("page.html").read_text(encoding="utf-8"))[-1].caption) == verdict
+
+    text, _, messages = shell("learn my.chaos --text")[1].partition("playground: ")
+    assert text.splitlines()[-1].replace("\\", "") == verdict
+    assert ("does not pass" in messages) == (script == FAILING)
+    assert ("does not pass" in shell("export my.chaos --html player.html")[1]) == (script == FAILING)
+
+
+def test_the_page_is_written_to_the_file_that_follows_the_option_and_is_printed_without_one(shell):
+    _, page = shell("learn my.chaos --html", RAFT + "wait 100ms\n")
+    assert shell("learn --html my.chaos") == (0, page)
+    for line in ("learn my.chaos --html page.html", "learn --html page.html my.chaos"):
+        assert shell(line)[0] == 0
+        assert scenes_in(Path("page.html").read_text(encoding="utf-8")) == scenes_in(page)
+
+
+def test_the_page_replaces_another_file_only_with_force(shell):
+    Path("page.html").write_text("mine", encoding="utf-8")
+    assert shell("learn my.chaos --html page.html", RAFT + "wait 100ms\n")[0] == 2
+    assert shell("learn --html my.chaos page.html --force")[0] == 2
+    assert Path("page.html").read_text(encoding="utf-8") == "mine"
+    assert shell("learn my.chaos --html page.html --force")[0] == 0
+
+
+@pytest.mark.parametrize(
+    "line", ["learn my.chaos --text a.md", "learn my.chaos --check --json a.json", "list --json a.json"]
+)
+def test_an_option_that_prints_explains_how_to_get_a_file(shell, line):
+    *_, option, path = line.split()
+    code, error = shell(line, "wait 1s\n")
+    assert (code, f"{option} > {path}" in error) == (2, True)
+
+
+def test_the_check_names_each_ignored_comment(shell):
+    script = "# Why?\nseed 2\n# Three suffice.\n" + RAFT + "# heal the network\nwait 1s\nexpect leader(raft)\n"
+    code, output = shell("learn my.chaos --check --json", script)
+    (proof,) = json.loads(output)["lessons"]
+    assert (code, [advice["line"] for advice in proof["advice"]]) == (0, [3, 6])
+    assert "--check" in shell("learn my.chaos --text")[1]
+
+
 def test_a_comparison_names_the_value_that_plays_and_ends_with_the_table_of_the_run(shell):
     _, report = shell("run my.chaos", 'compare nodes=3,5\nset services=["raft"]\nkill n1 n2\nwait 1s\n')
     rows = [flat(line) for line in report.splitlines() if line.strip().startswith("raft ")]

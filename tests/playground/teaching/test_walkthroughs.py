@@ -10,7 +10,7 @@ from helpers.tiers import cases
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
 from playground.runs.playing.run import Run
-from playground.runs.scenarios.built_in import SCRIPTS, source_of
+from playground.runs.scenarios.built_in import SCRIPTS, question_of, source_of
 from playground.runs.scenarios.scenario import script_scenario
 from playground.runs.scenarios.script_comments import commentary_of
 from playground.session.digest import Digest
@@ -188,14 +188,51 @@ def captions_in(text):
 
 @pytest.mark.parametrize(
     "comment",
-    ["# exit: 0", "# raft: put x 1", "# TODO check", "#No space", "# -----", "#", "# kill n3", "# kill n1; wait 2s",
-     "# follow kill leader", "# set nodes=3", "# use production", "wait 1s  # After a command."],
+    ["# exit: 0", "# raft: put x 1", "# TODO check", "#kill n3", "# -----", "# kill n3", "# kill n1; wait 2s",
+     "# follow kill leader", "# set nodes=3", "# use production", "# heal the network"],
 )  # fmt: skip
-def test_a_comment_that_is_not_prose_is_ignored(comment):
-    assert captions_in(f"{RAFT}{comment}\nwait 1s\n") == []
+def test_a_comment_that_is_not_prose_is_ignored_and_reported(comment):
+    commentary = commentary_of(f"{RAFT}{comment}\nwait 1s\n")
+    assert (commentary.captions, [ignored.line for ignored in commentary.ignored]) == ([], [4])
 
 
-@pytest.mark.parametrize("text", ["Heal the network", "n3 leads.", "use the other side", "网络恢复了"])
+@pytest.mark.parametrize("line", ["#", "# tiles: raft", "#!/usr/bin/env playground", "wait 1s  # After a command."])
+def test_a_comment_with_another_purpose_is_not_reported(line):
+    assert commentary_of(f"{RAFT}{line}\nwait 1s\n") == ([], [], [])
+
+
+@pytest.mark.parametrize("start", ["", "\n\n", "#!/usr/bin/env playground\n", "# ------\n"])
+@pytest.mark.parametrize("form", ["# {}", "#{}", "## {}", "### {} ###", "  # {}"])
+def test_the_form_of_the_comments_does_not_change_the_text(start, form):
+    title, introduction, caption = map(form.format, ("为什么？", "Because.", "Next."))
+    script = f"{start}{title}\n{introduction}\n{RAFT}{caption}\nwait 1s\n"
+    scenario = script_scenario(script, "script", "script")
+    assert (scenario.question, scenario.story) == ("为什么？", "Because.")
+    assert (commentary_of(script).introduction, captions_in(script)) == (["Because."], ["Next."])
+
+
+def test_lines_of_chinese_are_joined_without_a_space():
+    assert captions_in(f"{RAFT}#接下来，\n#领导者崩溃。\nwait 1s\n") == ["接下来，领导者崩溃。"]
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_every_comment_is_either_shown_or_reported(seed):
+    chance = Random(seed)
+    forms = ("# Text {}.", "#Why {}?", "## text {}", "# note: {}", "# wait {}ms", "# TODO {}", "# > heal {}", "", "#")
+    lines = []
+    for code in ("seed 2", "set nodes=3", "wait 1s", "heal", "")[chance.choice((0, 2)) :]:
+        lines += [*chance.choices(forms, k=chance.randrange(4)), code]
+    script = "\n".join(line.format(1000 + number) for number, line in enumerate(lines, 1))
+
+    commentary = commentary_of(script)
+    shown = " ".join([question_of(script)[0], *commentary.introduction, *captions_in(script)])
+    reported = [ignored.line for ignored in commentary.ignored]
+    for number, line in enumerate(lines, 1):
+        if "{}" in line:
+            assert shown.count(str(1000 + number)) + reported.count(number) == 1, script
+
+
+@pytest.mark.parametrize("text", ["Heal the network", "n3 leads.", "use the other side", "网络恢复了", "🎉"])
 def test_any_other_comment_is_a_caption(text):
     assert captions_in(f"{RAFT}# {text}\nwait 1s\n") == [text]
 
@@ -210,7 +247,7 @@ def test_the_first_block_is_the_introduction_and_comments_on_settings_are_ignore
     "text", ["Plain.", "kill n3", "TODO", "exit: 0", "set nodes=3", "!!!", "> quoted", ">", "# hash", "Why?", "heal."]
 )
 def test_any_text_is_read_back_as_its_own_caption(text):
-    for header in ("", RAFT):
+    for header in ("wait 1s\n", RAFT):
         script = f"{header}{as_comment(text)}{as_comment('Unfinished')}{as_comment(text)}wait 1s\n"
         assert captions_in(script) == [text, "Unfinished", text]
 
