@@ -10,7 +10,7 @@ from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.sections import Sectioned
 
 GRADE_SECTIONS = {
-    "Common options": "--part --full --csv --json",
+    "Common options": "--part --full --csv --json --force",
     "Lessons": "--course --edition",
     "Labs": "--check --junit --gradescope",
     "Grading a class": "--reports --layout --gradebook --column",
@@ -57,6 +57,7 @@ GRADE_SECTIONS = {
     metavar="NAME",
     help="Assignment column to fill in if the Canvas export has more than one. Requires --gradebook.",
 )
+@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @node_options
 def grade(**options: Any) -> int:
     """Grade a student's solution to a lesson or lab.

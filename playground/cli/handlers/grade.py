@@ -24,13 +24,11 @@ from playground.io.output_file import Output, outputs
 from playground.io.processes import cores
 from playground.io.terminal import confirm, say, say_file, say_json, tell
 from playground.session.own_code import OPTIONS
+from playground.session.saved_files import keep_new
 from playground.teaching.lessons import grading
 from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.lesson import Lesson
 from playground.teaching.lessons.library import Course
-
-FILLED = "gradebook.csv"
-"""The name of the filled-in export, among the reports."""
 
 
 def grade_work(
@@ -49,6 +47,7 @@ def grade_work(
     check: bool = False,
     full: bool = False,
     edition: str | None = None,
+    force: bool = False,
 ) -> int:
     """Print the marks. Returns the exit code."""
     for option, value in (("--reports", reports), ("--layout", layout), ("--gradebook", gradebook)):
@@ -71,11 +70,11 @@ def grade_work(
         export = None if gradebook is None else read_export(gradebook, column)
         folder = reports or f"{ARCHIVE.sub('', Path(os.path.abspath(solution)).name)}-reports"
         if not is_lesson or not (course or Course().has(name)):  # An unknown name is more likely a lab's.
-            return _grade_class(Gradebook(find(name), solution, part, folder, layout), folder, export)
+            return _grade_class(Gradebook(find(name), solution, part, folder, layout), folder, export, force)
         lesson = _lesson(name, course, part)
-        return _grade_class(LessonGradebook(lesson, solution, edition, folder, layout), folder, export)
+        return _grade_class(LessonGradebook(lesson, solution, edition, folder, layout), folder, export, force)
     if not is_lesson:
-        return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope}, full)
+        return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope}, full, force)
     if solution is None or part or junit or gradescope or full:
         raise BadInput(
             "grading a lesson requires a SOLUTION and accepts only --course, --edition and --json. "
@@ -109,16 +108,15 @@ def _check_lab(name: str, folder: str, part: str | None) -> int:
     return int(expected < len(found))
 
 
-def _grade_class(book: Gradebook | LessonGradebook, folder: str, export: Export | None) -> int:
+def _grade_class(book: Gradebook | LessonGradebook, folder: str, export: Export | None, force: bool) -> int:
     rows = list[Row]()
     with closing(book):
         places = export.places(book.submissions, book.layout) if export else []
         try:
-            os.makedirs(folder, exist_ok=True)
+            os.makedirs(folder, mode=0o700, exist_ok=True)
         except OSError as error:
             raise BadInput(f"cannot create {visible(folder)}: {error.strerror}; try another --reports path") from None
-        files = {name: Output("--reports", os.path.join(folder, name)) for name in book.report_names}
-        filled = Output("--gradebook", os.path.join(folder, FILLED), True, (export.path,)) if export else None
+        files = {name: Output("--reports", os.path.join(folder, name), force) for name in book.report_names}
         tell(f"Using layout {book.layout}: {LAYOUTS[book.layout]}. Override it with --layout.")
         tell(f"Grading {counted(len(files), 'submission')}. Writing reports to {visible(folder)}.")
         for row in book.rows(cores()):
@@ -128,15 +126,21 @@ def _grade_class(book: Gradebook | LessonGradebook, folder: str, export: Export 
             outcome = outcome if row.has_score else row.note
             tell(f"{len(rows)}/{len(files)} {visible(row.submission.student)}: {outcome}")
     say_file(as_csv(rows))
-    if export and filled:
+    if export:
         remarks = export.enter(rows, places)
-        filled.write(export.content())
-        tell("\n".join((*remarks, f"Import {visible(filled.path)} into {export.platform.title()}.")))
+        filled = keep_new(Path(folder), "gradebook", ".csv", export.content())
+        tell("\n".join((*remarks, f"Import {visible(str(filled))} into {export.platform.title()}.")))
     return 0
 
 
 def grade_lab(
-    name: str, submission: str | None, part: str | None, json: bool, files: dict[str, str | None], full: bool = False
+    name: str,
+    submission: str | None,
+    part: str | None,
+    json: bool,
+    files: dict[str, str | None],
+    full: bool = False,
+    force: bool = False,
 ) -> int:
     """Print the marks, and write the `files`, which are by option. Returns the exit code."""
     found = find(name)
@@ -147,7 +151,7 @@ def grade_lab(
         raise BadInput(f"specify either the directory that contains {found.skeleton.name}, or a program with --node")
     if submission is not None and ARCHIVE.search(submission) and os.path.isfile(submission):
         raise BadInput(f"{visible(submission)} is an archive; add --csv if it holds a class, or else unpack it")
-    written = outputs(files)
+    written = outputs(files, force)
     marks: list[Mark] = []
     for mark in grade(found, submission, part, cores()):
         if not json:

@@ -22,7 +22,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_cell, visible
 from playground.io.folders import data_folder
 from playground.io.input_file import read_text
-from playground.io.output_file import Output
+from playground.io.output_file import PRIVATE, Output
 from playground.teaching.first_steps import BEFORE_THE_LABS, WHOLE_COURSE
 from playground.teaching.lessons.attempt import Attempt, Score, read_attempt
 from playground.teaching.lessons.consent import ask_about_programs
@@ -59,6 +59,7 @@ class ProgressStore:
         try:
             if create:
                 self.path.parent.mkdir(parents=True, exist_ok=True)
+                self.path.touch(PRIVATE)
             with closing(sqlite3.connect(self.path if create or os.path.exists(self.path) else ":memory:")) as db, db:
                 (version,) = db.execute("PRAGMA user_version").fetchone()
                 if version > VERSION:

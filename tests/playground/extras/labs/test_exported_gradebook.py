@@ -160,3 +160,9 @@ def test_the_command_writes_a_copy_beside_the_reports():
         CANVAS.replace("4.00,,", "4.00,20.00,")
     )
     assert Path("export.csv").read_text("utf-8") == CANVAS
+
+    adjusted = Path("class-reports/gradebook.csv").read_bytes().replace(b"20.00", b"19.00")
+    Path("class-reports/gradebook.csv").write_bytes(adjusted)
+    again = playground("grade", "echo-lab", "class", "--csv", "--gradebook", "export.csv", "--column", "Lab 1")
+    assert (again.code, "gradebook-2.csv" in again.err) == (0, True), again.both
+    assert Path("class-reports/gradebook.csv").read_bytes() == adjusted
