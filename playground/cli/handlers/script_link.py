@@ -58,5 +58,5 @@ def _instructions(path: str, address: str) -> str:
         "For a browser, it needs a site. Build one with: playground web --static site\n"
         "  to try it here:  python -m http.server --bind 127.0.0.1 --directory site\n"
         f"  for others:      upload it, and share with --site URL (or set {SITE_VARIABLE})\n"
-        f"Or send one file that needs neither: playground learn {as_argument(path)} --html > demo.html"
+        f"Or send one file that needs neither: playground learn {as_argument(path)} --html demo.html"
     )

@@ -44,6 +44,11 @@ def test_a_setting_is_read_alike_in_a_header_an_option_and_the_console(typed, pl
     assert varied(usual, settings_in(f"set {typed}", usual)) == varied(usual, [plain])
 
 
+def test_the_other_lines_of_a_header_accept_the_same_notations():
+    typed = read_script("use “production”\nseed 1,000\nset expect.settle=“5s”\nwait 1s\n", "script")
+    assert (typed.cluster, typed.seed, typed.settle) == ("production", 1000, 5_000_000)
+
+
 @pytest.mark.parametrize("typed", ["“a # b”", "„a # b“", "”a # b”", '“a # b"', "‘a # b’"])
 def test_a_step_accepts_the_same_quotes(typed):
     assert parse_step(f"put x {typed}  # A comment.") == parse_step('put x "a # b"')
