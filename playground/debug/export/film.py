@@ -129,6 +129,8 @@ class _Camera:
         self.tiles.run_until(until)
 
     def _tap(self, packet: Arrival, what: Send | str) -> None:
+        if self.recording.spec.head_start and packet.sent <= 0:
+            return  # A head start is over before the session exists, and before the page begins.
         if isinstance(what, Send):
             if packet.source != packet.target:
                 kind = self.log.message_words(packet.service, packet.message)
@@ -145,7 +147,8 @@ class _Camera:
             self._is_disturbed = self._is_disturbed or type(seen) is not Lost
             return
         deciders = self._changed.setdefault(seen.service, [])
-        if type(seen.event) is Received and (message := self.messages.get(self.session.world.received_message_number)):
+        may_end_message = type(seen.event) is Received and self.messages
+        if may_end_message and (message := self.messages.get(self.session.world.received_message_number)):
             message.ended = seen.at
             message.lost = False
         for effect in seen.effects:
