@@ -28,6 +28,8 @@ class Findings:
         self._found: dict[str, list[Finding]] = {}
         self._count: dict[str, int] = {}
         self._began_at: dict[str, list[int]] = {}
+        self._first_in_topic: dict[str, dict[tuple[str, str], Finding]] = {}
+        """By check, and by topic and weakness: the first finding, even if it came too late for `_found`."""
 
     def add(
         self,
@@ -45,24 +47,31 @@ class Findings:
         is_deadlock: bool = False,
         is_survived: bool = False,
         excuse: Excuse | None = None,
+        topic: str = "",
     ) -> None:
         """Add a finding. Its sentence need not repeat the time; `Finding` explains the other fields.
 
-        Findings without an `excuse` come first, so that any number of excused ones cannot hide a bug.
+        Findings without an `excuse` come first, so that any number of excused ones cannot hide a bug. For the
+        same reason, each topic keeps a finding: a weakness may explain those of one topic and not those of another.
         """
         self._count[check] = self._count.get(check, 0) + 1
         if lasting and at is not None:
             self._began_at.setdefault(check, []).append(at)
         kept = self._found.setdefault(check, [])
         place = len(kept) if excuse else sum(not finding.weakness for finding in kept)
-        if place >= MAX_FINDINGS:
+        first_in_topic = self._first_in_topic.setdefault(check, {})
+        kind = topic, excuse.weakness if excuse else ""
+        is_first_in_topic = bool(topic) and kind not in first_in_topic
+        if place >= MAX_FINDINGS and not is_first_in_topic:
             return
         if at is None and self._world is not None:
             at = self._world.now
         details = leads, which, is_minor, exception, missed, is_deadlock, is_survived
-        finding = Finding(sentence, at, nodes, cause, lasting, (), *details)
+        finding = Finding(sentence, at, nodes, cause, lasting, (), *details, topic=topic)
         if excuse:
             finding = replace(finding, weakness=excuse.weakness, cause=excuse.cause, leads=excuse.leads)
+        if is_first_in_topic:
+            first_in_topic[kind] = finding
         kept.insert(place, finding)
         del kept[MAX_FINDINGS:]
 
@@ -81,5 +90,6 @@ class Findings:
             return CheckResult(check, "pass", fine)
         kept = self._found[check]
         detail = f"{kept[0]}{in_total(count)}"
+        later = [finding for finding in self._first_in_topic[check].values() if finding not in kept]
         began_at = tuple(self._began_at.get(check, ()))
-        return CheckResult(check, "fail", detail, tuple(kept), promise=fine, total=count, began_at=began_at)
+        return CheckResult(check, "fail", detail, (*kept, *later), promise=fine, total=count, began_at=began_at)

@@ -143,9 +143,9 @@ class ProtocolInvariants(Generic[S]):
         """For the checks in `receiving`: what `promised` returned before this turn."""
         return self._promises[node]
 
-    def broken(self, node: str, what: str, source: str) -> None:
+    def broken(self, node: str, what: str, source: str, topic: str = "") -> None:
         """Report a finding. `what` continues a sentence that begins with the node."""
-        self._findings.add(INVARIANTS, f"{node} {what} [{source}]", (node,), which=source)
+        self._findings.add(INVARIANTS, f"{node} {what} [{source}]", (node,), which=source, topic=topic)
 
     # ------------------------------------------------------------ as a checker
 

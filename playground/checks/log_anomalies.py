@@ -7,6 +7,7 @@ neither lost nor unseen.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection, Container, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
@@ -169,9 +170,8 @@ class _Search:
                 self.tombstones[partition, offset] = None
             elif value in self.place:
                 first = self.place[value]
-                self.findings.add(
-                    DUPLICATE, f"{value} is stored twice: at {_at(*first)} and at {_at(partition, offset)}"
-                )
+                sentence = f"{value} is stored twice: at {_at(*first)} and at {_at(partition, offset)}"
+                self.findings.add(DUPLICATE, sentence, topic=topic_of(partition))
             else:
                 self.place[value] = (partition, offset)
             following[previous] = offset
@@ -183,7 +183,7 @@ class _Search:
         if known != value:
             sentence = f"{_at(partition, offset)} holds {known}, but {value} according to {who}"
             excuse = self._excuse_for_either(partition, offset, value, known)
-            self.findings.add(INCONSISTENT_OFFSETS, sentence, at=at, excuse=excuse)
+            self.findings.add(INCONSISTENT_OFFSETS, sentence, at=at, excuse=excuse, topic=topic_of(partition))
 
     def _excuse_for_either(self, partition: Partition, offset: int, one: str, other: str) -> Excuse | None:
         """Two records do not contradict each other if the log has lost one of them."""
@@ -216,7 +216,7 @@ class _Search:
                 where = _at(send.partition, send.offset)
                 sentence = f"{send.value} was sent after {last[1]} but is before it in the log, at {where}"
                 excuse = self._excuse_for_either(send.partition, -1, send.value, last[1])
-                self.findings.add(NONMONOTONIC_SEND, sentence, (send.process,), at=send.at, excuse=excuse)
+                self._add_at(NONMONOTONIC_SEND, sentence, send, excuse)
             self.sent_last[key] = send.offset, send.value
 
     def _is_after(self, offset: int, value: str, send: Send) -> bool:
@@ -243,7 +243,7 @@ class _Search:
         if poll.offset <= last:
             sentence = f"the consumer went back from offset {last} to {_at(poll.partition, poll.offset)}"
             excuse = self.known.excuse_for_reuse(poll.partition, last)
-            self.findings.add(NONMONOTONIC_POLL, sentence, (poll.process,), at=poll.at, excuse=excuse)
+            self._add_at(NONMONOTONIC_POLL, sentence, poll, excuse)
             return
         if poll.partition in self.known.compacted or not self._is_comparable(poll.partition, poll.offset, poll.value):
             return
@@ -254,7 +254,7 @@ class _Search:
             )
             excuse = self.known.excuse_for_reuse(poll.partition, expected)
             excuse = excuse or self.known.excuses_for_outcomes.get(self.at.get((poll.partition, expected)))
-            self.findings.add(NONMONOTONIC_POLL, sentence, (poll.process,), at=poll.at, excuse=excuse)
+            self._add_at(NONMONOTONIC_POLL, sentence, poll, excuse)
 
     def _is_comparable(self, partition: Partition, offset: int, value: str) -> bool:
         """Whether the log holds the record, or held it until it was deleted intentionally.
@@ -299,12 +299,18 @@ class _Search:
                 why = "its transaction failed" if is_aborted else f"{failed.process} had reported it as failed"
                 sentence = f"{poll.value}{self._who(poll.value)} was read, but {why}"
                 excuse = self.known.excuses_for_outcomes.get(poll.value)
-                self.findings.add(ABORTED_READ, sentence, (poll.process,), at=poll.at, excuse=excuse)
+                self._add_at(ABORTED_READ, sentence, poll, excuse)
         for sends in self.transactions.values():
             self._torn(sends)
 
     def _add(self, check: str, sentence: str, send: Send, cause: str, excuse: Excuse | None) -> None:
-        self.findings.add(check, sentence, (send.process,), cause, send.at, lasting=True, excuse=excuse)
+        topic = topic_of(send.partition)
+        self.findings.add(check, sentence, (send.process,), cause, send.at, lasting=True, excuse=excuse, topic=topic)
+
+    def _add_at(self, check: str, sentence: str, operation: Operation, excuse: Excuse | None) -> None:
+        """Add an anomaly that occurred at the moment of an operation."""
+        topic = topic_of(operation.partition)
+        self.findings.add(check, sentence, (operation.process,), at=operation.at, excuse=excuse, topic=topic)
 
     def _excuse_for_unseen(self, partition: Partition, offset: int) -> Excuse | None:
         blocked_at, excuse = self.known.excuses_for_blocking.get(partition, (FOREVER, None))
@@ -354,6 +360,11 @@ class _Search:
                 self._add(TORN_TRANSACTION, sentence, missing[0], "", excuses[0])
             else:
                 self._add_loss(TORN_TRANSACTION, sentence, missing[0])
+
+
+def topic_of(partition: Partition) -> str:
+    """Return the topic of a partition in a history, which is named like `orders/0` or `orders-0 (topic id 2)`."""
+    return re.sub(r"[/-]\d+( \(.*\))?$", "", partition)
 
 
 def _at(partition: Partition, offset: int) -> str:

@@ -91,6 +91,8 @@ class Finding(Record, frozen=True):
     """Whether an exception terminated only a thread or a task, rather than the whole program."""
     weakness: str = ""
     """The name of the documented weakness that caused this violation, if any. The last of the `leads` shows when."""
+    topic: str = ""
+    """The topic in which the violation occurred, if it concerns only one."""
 
     def __post_init__(self) -> None:
         """Escape the texts, so that a user's key or value in them cannot start a new line of a report."""

@@ -62,7 +62,7 @@ def read_markers(
     try:
         if node and not base:
             tables["cluster"] = hosting.cluster_for(node, given)
-        found = read_scenario(tomli_w.dumps(tables), name, where)
+        found = replace(read_scenario(tomli_w.dumps(tables), name, where), is_from_python=True)
         return replace(found, spec=hosting.with_node(found.spec, node, lockstep=True)) if node else found, limit
     except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
         reasons = (re.sub(rf"^{re.escape(where)}(, line \d+)?: ", "", message) for message in mistakes_in(error))

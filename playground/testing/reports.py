@@ -30,8 +30,11 @@ class HtmlReport(str):
 def require_checks(running: Run) -> None:
     """Raise ChecksFailed unless all checks pass in a run that has ended."""
     __tracebackhide__ = True
-    if failed := [check for check in running.result().checks if check.verdict != "pass"]:
-        error = ChecksFailed("\n".join(f"{check.name}: {check.printable}" for check in failed))
+    result = running.result()
+    if failed := [check for check in result.checks if check.verdict != "pass"]:
+        lines = [f"{check.name}: {check.printable}" for check in failed]
+        lines += (line for finding in result.by_design if not finding.is_accepted for line in finding.lines())
+        error = ChecksFailed("\n".join(lines))
         error.checks = tuple(check.name for check in failed)
         raise error
 

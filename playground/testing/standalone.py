@@ -88,7 +88,8 @@ def _read_arguments(spec: object, settings: dict[str, Any]) -> tuple[Scenario, f
     name = "open_cluster"
     if isinstance(spec, Spec | None) and not settings:
         spec = spec or Spec()
-        return Scenario.of_spec(spec, name, settle=time_to_settle(spec, SETTLE)), inf
+        scenario = Scenario.of_spec(spec, name, settle=time_to_settle(spec, SETTLE))
+        return replace(scenario, is_from_python=True), inf
     if isinstance(spec, Spec):
         raise BadInput(f"open_cluster takes either a Spec or settings such as {next(iter(settings))}, not both")
     if not isinstance(spec, str | Path | None):

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from playground.debug.travel.same_faults import acks_set_by, new_acks
 from playground.io.errors import BadInput
 from playground.io.wording import join_with_and
-from playground.runs.scenarios.script_header import SETTLE
+from playground.runs.scenarios.script_header import MAY_FAIL, SETTLE
 from playground.session.language import parse
 from playground.session.language.sockets import is_socket_line
 from playground.session.settings_in_force import active_settings
@@ -29,8 +29,9 @@ LONGEST_VALUE = 16
 
 def own_question(run: LiveRun, present: WhatIf, settings: Sequence[str]) -> Question:
     """Return the question for these settings, which covers all faults of the run. Raises BadInput."""
-    if SETTLE in map(key_of, settings):
-        raise BadInput(f'"{SETTLE}" applies only to the end of a script')
+    for key in map(key_of, settings):
+        if key in (SETTLE, MAY_FAIL):
+            raise BadInput(f'"{key}" applies only to the end of a script')
     old = run.session.spec
     new = spec_of(present.with_further(settings).applied(WHERE))
     names = [service.name for service in old.services]

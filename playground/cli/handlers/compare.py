@@ -31,6 +31,7 @@ from playground.io.terminal import say, say_json, tell
 from playground.io.wording import join_with_and
 from playground.runs.playing.run import refuse_unknown_checks
 from playground.runs.playing.shortcuts import needs_invariants
+from playground.runs.reports.headline import lasting_harm_in
 from playground.runs.reports.terminal import MARKS, width_of_tables
 from playground.runs.scenarios.compared_designs import Design, heading_of
 from playground.runs.scenarios.scenario import Scenario, name_for_ci, typed_with
@@ -236,7 +237,10 @@ class Comparison:
         return f"playground run {typed_with(self._scenario, options, spec)}"
 
     def _opening(self, outcome: Outcome) -> str:
-        return f"{MARKS[outcome][0]} {self._name}:"
+        runs = (result.details.run for results in self._finished() for result in results)
+        is_degraded = not self._request.each_fault and any(lasting_harm_in(list(run.services.values())) for run in runs)
+        sign = "degraded" if outcome == "pass" and is_degraded else outcome
+        return f"{MARKS[sign][0]} {self._name}:"
 
     def _say(self, lines: Sequence[str]) -> None:
         """Print those lines of the report that have not been printed yet."""
@@ -296,6 +300,7 @@ def _under(scenario: Scenario, settings: Sequence[str], design: Design) -> Scena
     scenario = edited(scenario, (*settings, *design), where)
     if design:
         refuse_too_few_nodes(scenario, where)
+        scenario = replace(scenario, expect=replace(scenario.expect, tabulates_loss=True))
     refuse_unknown_checks(scenario)
     return scenario
 

@@ -13,7 +13,7 @@ from typing import NamedTuple
 import tomli_w
 
 from algorithms.machine import counted
-from playground.debug.travel.as_script import header_of
+from playground.debug.travel.as_script import accepting, header_of
 from playground.debug.travel.sharing import as_scenario, named, tidied
 from playground.debug.violations import checked, expectations_of, violation
 from playground.extras.own_code.options import Limits
@@ -164,7 +164,7 @@ def _shrink_script(run: Recording | Scenario, end: float, output: Output | None)
             tell(f"Stopped before any step was removed. The step on line {failing} fails.")
         else:
             tell(f"No steps were removed, because each is needed to reproduce the failure on line {failing}.")
-        text = header + "".join(f"{write_step(line.step)}\n" for line in lines)
+        text = accepting(header, run.expect.may_fail) + "".join(f"{write_step(line.step)}\n" for line in lines)
         if output is None:
             say_file(text.rstrip())
         else:

@@ -345,15 +345,19 @@ class ComparisonTable:
             yield from of_misread(self._subject(row, heading), figures, row.figure)
 
     def _weaknesses(self) -> Iterator[str]:
-        """Why a check may fail under a design that passes."""
+        """The documented weaknesses that explain failed checks, and how to accept those that have failed a run."""
         checks: dict[tuple[str, str], dict[str, None]] = {}
+        advice: dict[str, None] = {}
         for finding in (finding for column in self.columns for run in column.runs for finding in run.by_design):
-            excused = finding.checks if finding.is_accepted else ()
-            checks.setdefault((finding.service, finding.explanation), {}).update(dict.fromkeys(excused))
+            if finding.is_accepted:
+                checks.setdefault((finding.service, finding.explanation), {}).update(dict.fromkeys(finding.checks))
+            else:
+                advice.update(dict.fromkeys(map(str.strip, finding.lines())))
         for (service, explanation), excused_checks in checks.items():
             names = join_with_and([f"`{check}`" for check in excused_checks])
             allowed = f", so {names} may fail" if excused_checks else ""
             yield f"expected ({self.name_of(service)}): {explanation}{allowed}."
+        yield from advice
 
     def assumptions(self) -> list[StepWarning]:
         """What the runs have assumed."""

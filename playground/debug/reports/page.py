@@ -56,7 +56,7 @@ class Chapter(NamedTuple):
     """The part of a page that is about one run."""
 
     name: str
-    verdict: str
+    sign: str
     html: str
 
 
@@ -97,7 +97,7 @@ def chapter(
         repeat=repeat or result.repeat,
         line=line,
     )
-    return Chapter(result.scenario, result.outcome, html)
+    return Chapter(result.scenario, report.sign, html)
 
 
 def _report_values(report: RunReport) -> dict[str, object]:
@@ -263,7 +263,7 @@ def _operations(histories: Mapping[str, Sequence[Operation]], found: Finding) ->
 
 
 def page(chapters: Sequence[Chapter]) -> bytes:
-    title = ", ".join(f"{MARKS[chapter.verdict][0]} {chapter.name}" for chapter in chapters)
+    title = ", ".join(f"{MARKS[chapter.sign][0]} {chapter.name}" for chapter in chapters)
     return _render("page.html", title=title, chapters=chapters).encode()
 
 

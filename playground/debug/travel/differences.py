@@ -258,7 +258,7 @@ def recorded_and_measured(run: Recording | Scenario) -> tuple[Recording, RunFigu
     """Play the run once, for both its recording and its figures. Nothing is expected of it, so it gets no verdict."""
     plant = run.plant if isinstance(run, Recording) else None
     if isinstance(run, Scenario):
-        run = replace(run, expect=Expectations(run.expect.settle))
+        run = replace(run, expect=Expectations(run.expect.settle, tabulates_loss=True))
     with with_bug(plant), Run.guarded(run) as running:
         result = running.play().result()
         services = result.figures or running.figures()

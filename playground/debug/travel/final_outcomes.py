@@ -1,17 +1,20 @@
 """Makes the steps of a saved session expect what happens to its commands after the recording has ended.
 
 A recording just stops, but a scenario must resolve every step. A pending request may still be rejected, and a
-membership change may be blocked or rolled back. Only running the steps shows which.
+membership change may be blocked or rolled back. An acknowledged write may turn out to be lost. Only running the steps
+shows which.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput, RunFailed
 from playground.runs.playing.run import Run
+from playground.runs.playing.shortcuts import may_lose_writes
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.claims import should_say_refused
 from playground.runs.steps.script import Script
@@ -23,25 +26,38 @@ from playground.session.recording import Intervention, Recording
 LATER_REJECTION = "it did not succeed in the saved scenario"
 
 
-def with_final_outcomes(run: Recording, read: Callable[[Recording], Scenario]) -> Recording:
-    """Return the recording with commands whose steps pass. `read` gives the scenario that a recording is saved as.
+class FinalOutcomes(NamedTuple):
+    """What a saved scenario needs in order to pass."""
+
+    run: Recording
+    """The recording, with commands whose steps pass."""
+    may_fail: tuple[str, ...] = ()
+    """The checks that fail because of a documented weakness, and that the scenario must therefore accept."""
+
+
+def final_outcomes(run: Recording, read: Callable[[Recording], Scenario]) -> FinalOutcomes:
+    """Run a recording to its end as a scenario. `read` gives the scenario that a recording is saved as.
 
     A run with a planted bug or a user's code is returned unchanged, because it cannot be repeated in a second thread.
     """
     if run.plant or is_hosted(run.spec) or programs_of(run.spec):
-        return run
-    if not any(isinstance(parse(command.text), Ask) for command in run.interventions):
-        return run
+        return FinalOutcomes(run)
 
+    has_requests = any(isinstance(parse(command.text), Ask) for command in run.interventions)
     try:
-        with Run.guarded(replace(read(run), is_lean=True)) as trial:
-            trial.play()
+        scenario = read(run)
+        if not has_requests and not may_lose_writes(scenario):
+            return FinalOutcomes(run)
+        with Run.guarded(replace(scenario, is_lean=True)) as trial:
+            findings = trial.play().result().by_design
     except (BadInput, RunFailed):  # The session must be saved all the same.
-        return run
+        return FinalOutcomes(run)
 
     numbers = [line.number for line in trial.scenario.lines if isinstance(line.step, At)]
     steps = zip(run.interventions, numbers, strict=True)
-    return replace(run, interventions=tuple(_as_it_ended(command, number, trial.script) for command, number in steps))
+    commands = tuple(_as_it_ended(command, number, trial.script) for command, number in steps)
+    may_fail = tuple(name for finding in findings for name in finding.unaccepted)
+    return FinalOutcomes(replace(run, interventions=commands), may_fail)
 
 
 def _as_it_ended(recorded: Intervention, line: int, script: Script) -> Intervention:

@@ -66,12 +66,16 @@ def read_line(line: str) -> StoredRun:
 # ---------------------------------------------------------------- a scenario
 
 
-def as_scenario(run: Recording, title: str, settle: int = Expectations().settle, story: str = "") -> str:
+def as_scenario(
+    run: Recording, title: str, settle: int = Expectations().settle, story: str = "", may_fail: Sequence[str] = ()
+) -> str:
     """The TOML of a scenario that has the same history up to the run's end, and then settles within `settle` (us)."""
-    tables = {
-        **settings_tables(run.spec),
-        "expect": {"settle": write_duration(settle)} if settle != Expectations().settle else {},
-    }
+    expect: dict[str, object] = {}
+    if settle != Expectations().settle:
+        expect["settle"] = write_duration(settle)
+    if may_fail:
+        expect["may_fail"] = list(may_fail)
+    tables = {**settings_tables(run.spec), "expect": expect}
     head = {
         "title": title,
         **({"story": story} if story else {}),

@@ -69,10 +69,7 @@ def against_expectations(
 
     A check may fail where the scenario says so, or where the design is documented to break it.
     """
-    allowed = allowed_to_fail(scenario)
-    for finding in by_design:
-        if finding.is_accepted:
-            allowed = (*allowed, *finding.checks)
+    allowed = (*allowed_to_fail(scenario), *(name for finding in by_design for name in finding.excused))
     return tuple(expected(check, scenario.expect.fails, allowed) for check in checks)
 
 

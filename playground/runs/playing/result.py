@@ -119,7 +119,7 @@ class RunResult(Record, frozen=True):
     @property
     def excused(self) -> list[str]:
         """The checks whose failure is reported as a finding."""
-        return [name for finding in self.by_design if finding.is_accepted for name in finding.checks]
+        return [name for finding in self.by_design for name in finding.excused]
 
     @property
     def held(self) -> bool | None:

@@ -1,4 +1,4 @@
-"""What the runs of a comparison may leave out without changing its table. Times are microseconds."""
+"""What the runs of a comparison may leave out without changing its result. Times are microseconds."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from algorithms.units import SECOND
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import LINEARIZABLE
 from playground.figures.meter import ServiceMeter
-from playground.runs.playing.weaknesses import HARMS, weaknesses_of
+from playground.runs.playing.weaknesses import HARMS, reports_loss, weaknesses_of
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.single_fault import NO_FAULT, SHUT_DOWN, SingleFault
 from playground.session.language.steps import commands_in
@@ -44,6 +44,15 @@ def _weaknesses(scenario: Scenario) -> Iterator[tuple[str, Weakness]]:
 
 def _checks(weakness: Weakness) -> set[str]:
     return {check.rpartition(":")[2] for check in weakness.checks}
+
+
+def may_lose_writes(scenario: Scenario) -> bool:
+    """Whether its settings or its steps expose a weakness that can lose acknowledged writes."""
+    for service, weakness in _weaknesses(scenario):
+        has_small_quorums = not weakness.checks  # Only such a weakness breaks no check until a write is lost.
+        if has_small_quorums or any(reports_loss(name, service, scenario.spec) for name in weakness.checks):
+            return True
+    return False
 
 
 def may_end_early(scenario: Scenario) -> bool:

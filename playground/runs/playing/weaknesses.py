@@ -2,22 +2,25 @@
 
 This is the only place that excuses a failed check. It sees the settings, the commands that were carried out and what
 the checkers found, but not who gave the commands. So a script, random faults, a recording and an attempt of the
-shrinker get the same verdict for the same run.
+shrinker find the same weaknesses in the same run. A weakness that loses acknowledged writes is excused only if the
+scenario accepts that; see `accepted_losses`.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import product
 
 from msgspec import field
 from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
-from playground.checks.verdict import LINEARIZABLE, CheckResult
+from playground.checks.verdict import LINEARIZABLE, CheckResult, in_total
 from playground.figures.record import ServiceFigures
 from playground.io.wording import join_with_and
+from playground.runs.scenarios.scenario import Syntax
+from playground.runs.scenarios.script_header import may_fail_line
 from playground.runs.steps.line import Claim
 from playground.session.language.conditions import Word
 from playground.session.language.validity import checks_of
@@ -73,26 +76,43 @@ class DesignFinding(Record, frozen=True):
     first_cause: str = ""
     """How the first violation came about, if the checkers have traced it to the weakness."""
 
+    tolerated: tuple[str, ...] = ()
+    """If it is not accepted: those of the `checks` that would not fail the run by themselves."""
+    syntax: Syntax = "toml"
+
+    @property
+    def excused(self) -> tuple[str, ...]:
+        """The checks whose failure does not fail the run."""
+        return self.checks if self.is_accepted else self.tolerated
+
+    @property
+    def unaccepted(self) -> list[str]:
+        """The checks that fail the run, until `may_fail` names them."""
+        return [name for name in self.checks if name not in self.excused]
+
     def lines(self) -> Iterator[str]:
         harm = join_with_and([counted(count, noun) for noun, count in self.harm.items()]) if self.harm else ""
         if self.is_accepted:
             here = f" In this run, {self.first_cause}." if self.first_cause else ""
             yield f"expected ({self.service}): {harm and f'{harm}; '}{self.explanation}.{here}"
         else:
-            yield f"The design of {self.service} allows this: {self.explanation}."
-            yield f"  To accept it, add under [expect]: may_fail = {json.dumps(self.checks)}"
+            yield f"The configuration of {self.service} allows this: {self.explanation}."
+            yield f"  To accept it, {_how_to_accept(self.unaccepted, self.syntax)}"
         settings = (self.prevention, *self.further_preventions) if self.prevention else ()
-        if settings and self.is_accepted:
-            yield f"  To prevent it: {' '.join(f'--set {setting}' for setting in settings)}"
+        if not settings:
+            return
+        if self.syntax == "python":
+            yield f"  To prevent it, set {join_with_and(settings)}"
         else:
-            yield from (f"  To prevent it, add under {_in_toml(setting)}" for setting in settings)
+            yield f"  To prevent it: {' '.join(f'--set {setting}' for setting in settings)}"
 
 
-def _in_toml(setting: str) -> str:
-    path, _, value = setting.partition("=")
-    table, _, key = path.rpartition(".")
-    value = value if value in ("true", "false") else json.dumps(value)
-    return f"[cluster.{table}]: {key} = {value}"
+def _how_to_accept(checks: Sequence[str], syntax: Syntax) -> str:
+    if syntax == "script":
+        return f"add at the top: {may_fail_line(checks)}"
+    if syntax == "python":
+        return f"pass may_fail={json.dumps(checks)}"
+    return f"add under [expect]: may_fail = {json.dumps(checks)}"
 
 
 def weaknesses_of(
@@ -114,54 +134,92 @@ def weaknesses_of(
                 yield service.name, weakness._replace(checks=checks)
 
 
-def _explaining(check: CheckResult, weaknesses: Sequence[Weakness]) -> list[Weakness]:
-    """The weaknesses that may have broken a check; none if they leave one of its violations unexplained."""
-    named = {finding.weakness for finding in check.violations}
-    able = [weakness for weakness in weaknesses if check.name in weakness.checks]
-    suspects = [weakness for weakness in able if not weakness.needs_evidence or weakness.name in named]
-    explains_any = any(not weakness.needs_evidence for weakness in suspects)
-    return suspects if explains_any or named <= {weakness.name for weakness in suspects} else []
+def harm_of_check(name: str) -> str:
+    """Return what each finding of a check is to a client, such as `LOST`; empty if clients cannot notice it."""
+    return HARMS.get(name.rpartition(":")[2], "")
 
 
-def design_findings(
-    spec: Spec,
-    commands: Sequence[Command],
-    failed: Sequence[CheckResult],
-    figures: Mapping[str, ServiceFigures],
-    checkers: Mapping[str, Sequence[Checker]],
-) -> Iterator[DesignFinding]:
-    """The weaknesses that explain some of the `failed` checks. `checkers` has those of each service.
+def reports_loss(name: str, service: str, spec: Spec) -> bool:
+    """Return whether a failure of a service's check means that acknowledged writes were lost, or may have been."""
+    owners = (system_of(candidate.kind) for candidate in spec.services if candidate.name == service)
+    is_durability = any(name.rpartition(":")[2] in system.checking.durability for system in owners)
+    return is_durability or harm_of_check(name) == LOST
 
-    A weakness without checks shows if the `figures` of its service have lost writes or stale reads.
-    """
-    possible = list(weaknesses_of(spec, commands, checkers))
-    accepted: set[str] = set()
-    explained: dict[tuple[str, tuple[Suspect, ...]], list[CheckResult]] = {}
-    for check, service in product(failed, checkers):
-        if own := _explaining(check, [weakness for owner, weakness in possible if owner == service]):
-            suspects = tuple(dict.fromkeys(_suspect(spec, service, weakness) for weakness in own))
-            explained.setdefault((service, suspects), []).append(check)
-            if spec.script_rules or any(weakness.is_accepted for weakness in own):
-                accepted.add(check.name)
-    for service, weakness in possible:
-        if not weakness.checks and (counts := _counted_harm(figures.get(service))):
-            yield DesignFinding(service, (), weakness.explanation, "", True, counts)
-    for (service, suspects), checks in explained.items():
-        is_certain = len(suspects) == 1
-        names = tuple(check.name for check in checks)
-        prevention = suspects[0].prevention if is_certain else ""
-        first_cause = _first_cause(checks) if is_certain else ""
-        open_suspects = () if is_certain else suspects
-        yield DesignFinding(
-            service=service,
-            checks=names,
-            explanation=explanation_of(suspects, ", or "),
-            prevention=prevention,
-            is_accepted=accepted.issuperset(names),
-            harm=_harm_of(checks, _counted_harm(figures.get(service))),
-            suspects=open_suspects,
-            first_cause=first_cause,
-        )
+
+class ExposedWeaknesses:
+    """The weaknesses that a run's settings and commands have exposed. `checkers` has those of each service."""
+
+    def __init__(self, spec: Spec, commands: Sequence[Command], checkers: Mapping[str, Sequence[Checker]]) -> None:
+        self._spec = spec
+        self._by_service: dict[str, list[Weakness]] = {service: [] for service in checkers}
+        for service, weakness in weaknesses_of(spec, commands, checkers):
+            self._by_service[service].append(weakness)
+
+    def with_unexplained_first(self, check: CheckResult) -> CheckResult:
+        """Start the check's result with a violation in a topic that has no weakness, since a report shows only one."""
+        able = self._able_to_break(check, check.service)
+        for place, finding in enumerate(check.findings):
+            if not any(weakness.explains(finding) for weakness in able):
+                if place == 0 or not finding.topic:
+                    break
+                findings = (finding, *check.findings[:place], *check.findings[place + 1 :])
+                return replace(check, findings=findings, detail=f"{finding}{in_total(check.total)}")
+        return check
+
+    def findings(
+        self,
+        failed: Sequence[CheckResult],
+        figures: Mapping[str, ServiceFigures],
+        accepts_loss: Callable[[CheckResult], bool],
+        syntax: Syntax,
+    ) -> Iterator[DesignFinding]:
+        """Yield the weaknesses that explain some of the `failed` checks.
+
+        A weakness without checks shows if the `figures` of its service have stale reads.
+        """
+        spec = self._spec
+        accepted: set[str] = set()
+        explained: dict[tuple[str, tuple[Suspect, ...]], list[CheckResult]] = {}
+        for check, service in product(failed, self._by_service):
+            if own := self._explaining(check, service):
+                suspects = tuple(dict.fromkeys(_suspect(spec, service, weakness) for weakness in own))
+                explained.setdefault((service, suspects), []).append(check)
+                is_tolerated = spec.script_rules or any(weakness.is_accepted for weakness in own)
+                if is_tolerated and (not reports_loss(check.name, service, spec) or accepts_loss(check)):
+                    accepted.add(check.name)
+
+        for service, weaknesses in self._by_service.items():
+            stale_reads = _counted_harm(figures.get(service)).get(STALE)
+            for weakness in weaknesses:
+                if stale_reads and not weakness.checks:
+                    yield DesignFinding(service, (), weakness.explanation, "", True, {STALE: stale_reads})
+
+        for (service, suspects), checks in explained.items():
+            is_certain = len(suspects) == 1
+            names = tuple(check.name for check in checks)
+            is_accepted = accepted.issuperset(names)
+            yield DesignFinding(
+                service=service,
+                checks=names,
+                explanation=explanation_of(suspects, ", or "),
+                prevention=suspects[0].prevention if is_certain else "",
+                is_accepted=is_accepted,
+                harm=_harm_of(checks, _counted_harm(figures.get(service))),
+                suspects=() if is_certain else suspects,
+                first_cause=_first_cause(checks) if is_certain else "",
+                tolerated=() if is_accepted else tuple(name for name in names if name in accepted),
+                syntax=syntax,
+            )
+
+    def _able_to_break(self, check: CheckResult, service: str) -> list[Weakness]:
+        return [weakness for weakness in self._by_service.get(service, ()) if check.name in weakness.checks]
+
+    def _explaining(self, check: CheckResult, service: str) -> list[Weakness]:
+        """The weaknesses that may have broken a check; none if they leave one of its violations unexplained."""
+        able = self._able_to_break(check, service)
+        if not all(any(weakness.explains(finding) for weakness in able) for finding in check.violations):
+            return []
+        return [weakness for weakness in able if any(map(weakness.explains, check.violations))]
 
 
 def _first_cause(checks: Sequence[CheckResult]) -> str:
@@ -196,7 +254,7 @@ def _harm_of(checks: Sequence[CheckResult], counted_by_figures: Mapping[str, int
     for check in checks:
         name = check.name.rpartition(":")[2]
         count = check.total or len(check.findings) or 1
-        if noun := HARMS.get(name):
+        if noun := harm_of_check(name):
             noticed[noun] = counted_by_figures.get(noun, count)
         elif name == LINEARIZABLE and counted_by_figures:
             noticed |= counted_by_figures

@@ -23,7 +23,7 @@ from playground.io.escaping import visible
 from playground.io.wording import join_with_and
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import STEPS, RunResult
-from playground.runs.playing.weaknesses import HANGING, HARMS
+from playground.runs.playing.weaknesses import HANGING, HARMS, harm_of_check
 from playground.runs.reports.group_sentences import group_headline, group_title
 from playground.runs.reports.impact import ServiceImpact, unaffected_sentences
 from playground.runs.reports.outcomes import leader_outcome, outcome_sentences
@@ -59,12 +59,17 @@ def headline_sentences(result: RunResult, results: Results | None) -> list[str]:
     if result.outcome != "pass" or result.interrupted:
         return sentences
 
+    services = list(result.figures.values())
     if broken := broken_checks(result):
         verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
         verdict = f"A guarantee was broken, as the scenario {verb}."
+    elif any(service.lost_writes for service in services):
+        verdict = "The scenario accepts that loss."
     elif result.excused:
         verdict = f"{_nothing_lost(result)} This configuration allows {_allowed(result)}.".lstrip()
-    elif any(figures.stale_reads for figures in result.figures.values()):
+    elif any(_losses(services)):  # Skipping deleted records breaks no guarantee, but the consumers have lost them.
+        return sentences
+    elif any(service.stale_reads for service in services):
         verdict = "No guarantee was broken: this configuration allows stale reads."
     elif sentences:
         verdict = "No guarantee was broken."
@@ -245,7 +250,7 @@ def _nothing_lost(result: RunResult) -> str:
     lost = [
         result.figures[finding.service].lost_writes for finding in result.by_design if finding.service in result.figures
     ]
-    if not lost or _noticed(result) or any(service.lost_writes for service in result.figures.values()):
+    if not lost or _noticed(result):
         return ""
     return "No write is known to be lost." if None in lost else "No write was lost."
 
@@ -255,8 +260,6 @@ def _allowed(result: RunResult) -> str:
     harms = _noticed(result)
     if any(noun == HANGING for _, noun, _ in harms):
         return "that harm"
-    if any(service.lost_writes for service in result.figures.values()):
-        return "that loss"
     if not harms:
         return "some checks to fail" if len(result.excused) > 1 else "one check to fail"
     counts: Counter[str] = Counter()
@@ -267,16 +270,14 @@ def _allowed(result: RunResult) -> str:
 
 
 def lasting_harm(result: RunResult) -> str:
-    """The `_lasting_damage`, or else the overloads that clients still feel at the last step."""
-    felt = [
-        service for service in result.figures.values() if service.is_lower_bound("overloaded_for") and service.waiting
-    ]
-    return _lasting_damage(result) or load_headline(felt)
+    """Describe the data that is lost or blocked, and what was down or behind at the last step; empty if nothing was."""
+    return lasting_harm_in(list(result.figures.values()), list(_stuck_consumers(result)))
 
 
-def _lasting_damage(result: RunResult) -> str:
-    """The data that is lost or blocked, and what was down or behind at the last step; empty if there is neither."""
-    return _harm(list(result.figures.values()), list(_stuck_consumers(result)))
+def lasting_harm_in(services: Sequence[ServiceFigures], found_by_checks: Sequence[str] = ()) -> str:
+    """Describe the lasting damage to these services, or else the overloads that still delay their clients."""
+    overloaded = [service for service in services if service.is_lower_bound("overloaded_for") and service.waiting]
+    return _harm(services, found_by_checks) or load_headline(overloaded)
 
 
 def _harm(services: Sequence[ServiceFigures], found_by_checks: Sequence[str] = ()) -> str:
@@ -298,7 +299,7 @@ def _losses(services: Sequence[ServiceFigures]) -> Iterator[str]:
 
 
 def _stuck_consumers(result: RunResult) -> Iterator[str]:
-    checks = (check for check in result.checks if HARMS.get(check.name.rpartition(":")[2]) == HANGING)
+    checks = (check for check in result.checks if harm_of_check(check.name) == HANGING)
     if count := sum(check.total for check in checks):
         yield f"consumers of committed records are stuck at {counted(count, HANGING)}"
 

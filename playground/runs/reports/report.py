@@ -100,6 +100,11 @@ class RunReport(NamedTuple):
     next_command: str
 
     @property
+    def sign(self) -> str:
+        """The outcome, or `degraded` for a pass despite lasting damage. It chooses the mark of every format."""
+        return "degraded" if self.is_degraded and self.result.outcome == "pass" else self.result.outcome
+
+    @property
     def decisive_assumptions(self) -> list[StepWarning]:
         """The `assumptions` that could change the run's answer, which belong beside the headline."""
         return [assumption for assumption in self.assumptions if not assumption.is_minor]

@@ -54,10 +54,10 @@ MARKS = {
     "unknown": ("?", "yellow"),
     "undecided": ("?", "yellow"),
     "nothing": ("-", "dim"),
+    "degraded": ("!", "yellow"),
+    EXPECTED: ("!", "yellow"),
 }
-"""The symbol and the colour for each sign of a check, and for each outcome of a run."""
-_WARNING_MARK = ("!", "yellow")
-"""The mark of a check that fails as expected, and of the verdict of a run that passes despite lasting damage."""
+"""The symbol and the colour for each sign of a check or of a run."""
 
 
 def print_report(
@@ -126,11 +126,13 @@ class _ReportPrinter:
         if self._result.outcome != "pass" or report.results is None:
             self._print_sentence(report.tally)
         for line in report.other_weaknesses:
-            self._print_line(Text(line, "yellow"))
+            is_advice = line.startswith(" ")  # It has a line to copy, so it is not wrapped.
+            for part in wrapped(line, self._width) if self._wraps_prose and not is_advice else [line]:
+                self._print_line(Text(part, "yellow"))
 
     def _print_title(self) -> None:
         result = self._result
-        mark, colour = MARKS[result.outcome]
+        mark, colour = MARKS[self._report.sign]
         heading = Text()
         heading.append(f"{mark} {result.scenario}", colour)
 
@@ -201,7 +203,7 @@ class _ReportPrinter:
             self._print_sentence(entry.summary)
             return
 
-        mark, colour = _WARNING_MARK if entry.sign == EXPECTED else MARKS[entry.sign]
+        mark, colour = MARKS[entry.sign]
         label = f"{mark} {entry.label}"
         heading = label + entry.summary
         wraps_heading = self._wraps_prose and not entry.is_step  # A step stays as it is in the script.
@@ -293,8 +295,7 @@ class _ReportPrinter:
             self._print_unbroken(line, "dim")
         if report.results is not None:
             # Repeat the outcome, because the timeline may have scrolled the first lines away.
-            is_qualified = report.is_degraded and result.outcome == "pass"
-            mark, colour = _WARNING_MARK if is_qualified else MARKS[result.outcome]
+            mark, colour = MARKS[report.sign]
             self._print_wrapped(f"{mark} {report.verdict}", colour)
 
         if report.blame_command:

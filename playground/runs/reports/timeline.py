@@ -24,7 +24,7 @@ from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.account import Kind, Moment
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
-from playground.runs.playing.weaknesses import HARMS, LOST
+from playground.runs.playing.weaknesses import LOST, harm_of_check
 from playground.runs.reports.incident import Reaction, Step, steps_of
 from playground.runs.reports.leader_notes import leader_note
 from playground.runs.reports.member_remarks import member_remarks, place_of
@@ -186,10 +186,8 @@ def lost_write_times(result: RunResult) -> dict[str, Sequence[int]]:
     """Return, by service, when the writes were acknowledged that the checks have found to be lost."""
     lost_at: dict[str, Sequence[int]] = {}
     for check in result.checks:
-        name_without_service = check.name.rpartition(":")[2]
-        if HARMS.get(name_without_service) != LOST:
-            continue
-        lost_at[check.service] = acknowledged_at(check)
+        if harm_of_check(check.name) == LOST:
+            lost_at[check.service] = acknowledged_at(check)
     return lost_at
 
 

@@ -25,6 +25,7 @@ from playground.runs.scenarios.scenario import (
     script_scenario,
     typed_with,
 )
+from playground.runs.scenarios.script_header import MAY_FAIL, read_checks
 from playground.runs.scenarios.single_fault import FAULT, ONLY_FAULT, with_fault, without_fault
 from playground.runs.steps.show import VALUE_PLACEHOLDER
 from playground.session.corrected_consumers import has_corrected_consumers, with_chosen_consumers
@@ -57,6 +58,9 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
     if not settings:
         return scenario
     settings = list(map(ascii_setting, settings))
+    if accepting := [setting for setting in settings if key_of(setting) == MAY_FAIL]:
+        of_cluster = [setting for setting in settings if setting not in accepting]
+        return _accepting(edited(scenario, of_cluster, where), accepting, where)
     others = [setting for setting in settings if key_of(setting) != PRODUCTION_EDITION]
     if scenario.spec.production and (naming := [setting for setting in settings if setting not in others]):
         edition = varied(scenario.spec, naming, where).production_edition
@@ -83,6 +87,16 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
         recipe=scenario.recipe and scenario.recipe.then(Change(settings=tuple(settings))),
         typed=scenario.typed and typed_with(scenario, options, changed.spec),
         is_edition_typed=scenario.is_edition_typed or len(others) < len(settings),
+    )
+
+
+def _accepting(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario:
+    """Let the checks fail that these settings of `expect.may_fail` name."""
+    checks = [check for setting in settings for check in read_checks(setting.partition("=")[2], where)]
+    return replace(
+        scenario,
+        expect=replace(scenario.expect, may_fail=(*scenario.expect.may_fail, *checks)),
+        typed=scenario.typed and typed_with(scenario, as_options(settings), scenario.spec),
     )
 
 
@@ -116,6 +130,7 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
         spec = with_chosen_consumers(spec, stated, is_earlier_file=scenario.keeps_consumers)
     _check(scenario, spec, where)
     lines = with_fault(scenario.lines, spec, settings, scenario.where)
+    removed_checks = set(checks_of(scenario.spec)) - set(checks_of(spec))
     settle = scenario.expect.settle
     if has_real_start(spec, settings):
         lines = after_real_start(lines)
@@ -127,7 +142,7 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
         spec=spec,
         stated=(*scenario.stated, *without_fault(settings)),
         lines=lines,
-        expect=replace(scenario.expect, settle=settle),
+        expect=replace(scenario.expect.without(removed_checks), settle=settle),
         remarks=_remarks(scenario, spec, settings),
         title=f"{scenario.title} (with {told})",
         story=scenario.story and f"This run has {told}. Without that:\n\n{scenario.story}",

@@ -80,9 +80,15 @@ class Outcomes:
             key = finding.service, finding.explanation
             earlier = self._by_design.get(key, replace(finding, harm={}))
             checks = {*finding.checks, *earlier.checks}
+            unaccepted = {*finding.unaccepted, *earlier.unaccepted}
             harm = Counter(earlier.harm) + Counter(finding.harm)
             self._by_design[key] = replace(
-                finding, checks=tuple(sorted(checks)), harm=dict(sorted(harm.items())), first_cause=""
+                finding,
+                checks=tuple(sorted(checks)),
+                harm=dict(sorted(harm.items())),
+                first_cause="",
+                is_accepted=not unaccepted,
+                tolerated=tuple(sorted(checks - unaccepted)) if unaccepted else (),
             )
         if cause := self.cause(result):
             is_listed = cause in self.groups or len(self.groups) < MOST_CAUSES

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from playground.runs.scenarios.scenario import Scenario, script_scenario
 from playground.session.language.steps import After, At, Every, Now, Step, Wait, commands_in
+from playground.session.language.validity import checks_of
 from playground.session.language.values import (
     AnyOf,
     But,
@@ -83,7 +84,8 @@ def without_services(scenario: Scenario, names: Collection[str]) -> Scenario:
     workload = None if spec.services[0].name in names else spec.workload
     workloads = tuple(work for work in spec.workloads if work.service not in names)
     smaller = replace(spec, services=services, workload=workload, workloads=workloads)
-    return replace(scenario, spec=smaller, eases_at_once=_would_ease(spec, names))
+    expect = scenario.expect.without(set(checks_of(spec)) - set(checks_of(smaller)))
+    return replace(scenario, spec=smaller, expect=expect, eases_at_once=_would_ease(spec, names))
 
 
 def _would_ease(spec: Spec, names: Collection[str]) -> bool:

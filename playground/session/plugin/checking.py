@@ -9,7 +9,7 @@ from nodes.observation import Observation, Observer
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS, ProtocolInvariants
-from playground.checks.verdict import CheckResult
+from playground.checks.verdict import CheckResult, Finding
 from playground.session.language.values import Command, OnNodes, OnPoint, Who
 
 if TYPE_CHECKING:
@@ -121,11 +121,19 @@ class Weakness(NamedTuple):
     name: str = ""
     """By which `Checking.as_shown` and `Finding.weakness` know it."""
     is_accepted: bool = False
-    """Whether the settings say that it fails no run. In a script, no weakness does."""
+    """Whether the settings say that it fails no run. In a script, only one that loses writes does."""
     real_remedy: str = ""
     """If the real system has no such `prevention`: a clause on what its operators do. Production advises only that."""
     needs_evidence: bool = False
     """Whether it explains only the findings that name it. Otherwise it explains any failure of its `checks`."""
+    covers_topic: Callable[[str], bool] | None = None
+    """Whether a topic has the weakness, as `Finding.topic` names it. None if the whole service has it."""
+
+    def explains(self, finding: Finding) -> bool:
+        """Return whether the weakness can have caused a finding of one of its `checks`."""
+        if self.needs_evidence:
+            return finding.weakness == self.name
+        return self.covers_topic is None or not finding.topic or self.covers_topic(finding.topic)
 
 
 def injects(commands: Iterable[Command], fault: str) -> bool:

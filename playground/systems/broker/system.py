@@ -64,7 +64,7 @@ from playground.systems.broker import checks, topic_keys
 from playground.systems.broker.checks.checker import BrokerChecker
 from playground.systems.broker.checks.translator import BrokerTranslator, answer
 from playground.systems.broker.checks.watcher import BrokerWatcher
-from playground.systems.broker.checks.weaknesses import weaknesses
+from playground.systems.broker.checks.weaknesses import as_shown, weaknesses
 from playground.systems.broker.dashboard_defaults import SHOWING
 from playground.systems.broker.faults import variations as group_variations
 from playground.systems.broker.faults.kinds import faults_for
@@ -288,6 +288,7 @@ class BrokerChecking(Checking):
     planted_bugs = "playground.systems.broker.checks.planted_bugs"
     watcher = staticmethod(BrokerWatcher)  # Checks invariants live, for the dashboard.
     weaknesses = staticmethod(weaknesses)  # Lists what the configuration does not guarantee.
+    as_shown = staticmethod(as_shown)
     settling = staticmethod(BrokerSettling)  # Waits for recovery after the last fault.
     repair_time = staticmethod(repair_time)  # Extends that wait according to the damage.
     backlog = staticmethod(replica_lags)  # The wait also continues while these lags shrink.

@@ -124,6 +124,10 @@ class Collector:
     def has_unconfirmed_sends(self) -> bool:
         return any(send.acks == "0" for send in self._sends)
 
+    def topics_sent_with(self, acks: str) -> set[str]:
+        """Return the topics to which a record was sent with this value of `acks`."""
+        return {send.topic for send in self._sends if send.acks == acks}
+
     @property
     def count(self) -> int:
         """The number of operations."""

@@ -17,10 +17,9 @@ from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from nodes.world import World
 from playground.checks.findings import Excuse
-from playground.checks.log_anomalies import FOREVER, LogFacts, Operation, Send
+from playground.checks.log_anomalies import FOREVER, LogFacts, Operation, Send, topic_of
 from playground.systems.broker.checks.client_history import Collector
 from playground.systems.broker.checks.lost_decisions import lost_decision, lost_epoch, transactions_in
-from playground.systems.broker.checks.record_names import topic_of
 from playground.systems.broker.checks.replication import Replication
 from playground.systems.broker.checks.retained import Log, log_of
 from playground.systems.broker.lookup import (

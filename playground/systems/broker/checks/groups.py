@@ -484,7 +484,7 @@ class GroupRules:
         # A power loss may have taken the commit from the offsets topic, or the record it refers to from the partition.
         losses = self._replication.power_losses
         excuse = losses.of_any(partial(_is_commit, group, partition, previous)) or losses.of_offset(log, previous - 1)
-        self._findings.add(COMMITTED_OFFSETS, sentence, (coordinator,), cause, excuse=excuse)
+        self._findings.add(COMMITTED_OFFSETS, sentence, (coordinator,), cause, excuse=excuse, topic=partition.topic)
 
     def _is_above_high_watermark(self, log: Log, offset: int) -> bool:
         """Return whether the offset is above the leader's high watermark, or the partition has no leader.

@@ -6,6 +6,7 @@ Each controller is compared only with its own log. So the invariants also hold w
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from typing import Protocol
 
 from algorithms.broker.controller.active import is_catching_up
 from algorithms.broker.errors import Error
@@ -37,8 +38,13 @@ from algorithms.replicated.messages import Carried
 from nodes.observation import Turn
 from playground.checks.invariants import Held
 
-Broken = Callable[[str, str, str], None]
-"""Reports a finding: the node, what it has done, and the source of the rule."""
+
+class Broken(Protocol):
+    """Reports a finding: the node, what it has done, the source of the rule, and the topic if there is one."""
+
+    def __call__(self, node: str, what: str, source: str, topic: str = "") -> None: ...
+
+
 Changed = Callable[[Image, PartitionRecord, PartitionRecord], None]
 """Takes a committed change of a partition: the metadata after it, the record before, and the record after."""
 FromBroker = AlterPartitionRequest | BrokerHeartbeatRequest | AllocateProducerIdsRequest
@@ -147,7 +153,8 @@ class Decisions:
             changes: list[tuple[PartitionRecord, PartitionRecord]] = []
             for record in _records_at(state, index):
                 for what in self._wrong_record(state, image, record):
-                    self._broken(state.name, what, "KIP-631")
+                    topic = record.partition.topic if type(record) is PartitionRecord else ""
+                    self._broken(state.name, what, "KIP-631", topic)
                 if type(record) is PartitionRecord and record.partition in image.partitions:
                     changes.append((image.partitions[record.partition], record))
                 image.apply(record, index)

@@ -6,12 +6,11 @@ an offset gets the name of the send that was acknowledged there.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 
 from playground.checks import log_anomalies
 from playground.checks.findings import Excuse, Findings
-from playground.checks.log_anomalies import Log, LogFacts, Operation, Partition, Send
+from playground.checks.log_anomalies import Log, LogFacts, Operation, Partition, Send, topic_of
 
 
 def find(
@@ -109,11 +108,6 @@ class _Names:
         ]
         before = max((other_offset for other_offset in offsets if other_offset < offset), default=-1)
         return self._at.get((partition, min(retried, default=before), value), value)
-
-
-def topic_of(partition: Partition) -> str:
-    """Return the topic of a partition in a history, which is named like `orders/0` or `orders-0 (topic id 2)`."""
-    return re.sub(r"[/-]\d+( \(.*\))?$", "", partition)
 
 
 def _may_be_in(send: Send, partition: Partition) -> bool:

@@ -157,7 +157,7 @@ class Replication:
         if high_watermark > replica.log.end_offset:
             end = replica.log.end_offset
             sentence = f"the high watermark of {log[0]} is {high_watermark}, but its log ends at {end}"
-            self._findings.add(HIGH_WATERMARK, sentence, (node,), cause(turn, log[0]))
+            self._findings.add(HIGH_WATERMARK, sentence, (node,), cause(turn, log[0]), topic=log[0].topic)
         if replica.leading is None:
             return
         epoch = replica.leader_epoch
@@ -173,7 +173,7 @@ class Replication:
             self._findings.add(ONE_LEADER, f"{leader} and {node} both led {log[0]} in epoch {epoch}", (leader, node))
         if not began and known is not None and known[1] > high_watermark:
             sentence = f"the high watermark of {log[0]} went back from {known[1]} to {high_watermark}"
-            self._findings.add(HIGH_WATERMARK, sentence, (node,), cause(turn, log[0]))
+            self._findings.add(HIGH_WATERMARK, sentence, (node,), cause(turn, log[0]), topic=log[0].topic)
 
     # ------------------------------------------------------------ logs
 
@@ -206,7 +206,7 @@ class Replication:
             if place and batches[place - 1].next_offset != batch.base_offset:
                 last = batches[place - 1].last_offset
                 sentence = f"the log of {where[0]} jumps from offset {last} to offset {batch.base_offset}"
-                self._findings.add(OFFSETS, sentence, (node,))
+                self._findings.add(OFFSETS, sentence, (node,), topic=where[0].topic)
             known = reference.get(batch.base_offset)
             if known is None and self._world.nodes[node].waiting[self._service]:
                 break  # Nobody has heard of this high watermark yet, and a crash may still undo it.
@@ -224,4 +224,4 @@ class Replication:
         )
         why = self.why_lost(log, batch.base_offset, epoch=known.partition_leader_epoch)
         excuse = self.power_losses.of_batch(log, known) or self.power_losses.of_batch(log, batch)
-        self._findings.add(EQUAL_REPLICAS, sentence, (node,), why, excuse=excuse)
+        self._findings.add(EQUAL_REPLICAS, sentence, (node,), why, excuse=excuse, topic=log[0].topic)

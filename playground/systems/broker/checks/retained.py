@@ -333,7 +333,8 @@ class RetainedLogs:
             sentence = f"the batch with {words(lost[0])} was committed at {where}, but the log dropped it{more}"
             excuses = [self.power_losses.of_batch(log, batch) for batch in lost]
             excuse = excuses[0] if all(excuses) else None
-            self._findings.add(COMMITTED_STAYS, sentence, (turn.node,), cause(turn, log[0]), excuse=excuse)
+            why = cause(turn, log[0])
+            self._findings.add(COMMITTED_STAYS, sentence, (turn.node,), why, excuse=excuse, topic=log[0].topic)
 
     def _compacted(self, node: str, journal: _Journal, before: list[RecordBatch]) -> None:
         """A record of an open transaction replaces nothing yet, because the transaction may still abort."""

@@ -24,6 +24,8 @@ from playground.systems.ring.checks.translator import value_text
 
 ACKNOWLEDGED_WRITES = "acknowledged-writes"
 GUARANTEE = "Dynamo 4.5: R + W > N"
+SMALL_QUORUM = "small quorum"
+"""The name of the weakness that loses a write for which R + W ≤ N."""
 LEAST_ERROR = 1_000
 """A stamp that is closer to the true time shows no wrong clock (us)."""
 
@@ -35,7 +37,7 @@ def acknowledged_writes(evidence: Evidence) -> CheckResult:
 
 def has_vanished_writes(evidence: Evidence) -> bool:
     """Whether an acknowledged write is lost although no other write has won over it."""
-    return any(not written.dropped for written in _fates(evidence).lost)
+    return any(written.guaranteed and not written.dropped for written in _fates(evidence).lost)
 
 
 def _fates(evidence: Evidence) -> Findings:
@@ -48,10 +50,8 @@ def _fates(evidence: Evidence) -> Findings:
 
 
 def count_lost(evidence: Evidence) -> int:
-    """How many acknowledged writes are lost, including those whose quorum was too small to promise anything."""
-    found = Findings(evidence)
-    writes = (written for known in evidence.ledger.writes.values() for written in known.values())
-    return sum(written.acked_at is not None and found.is_lost(written) for written in writes)
+    """How many acknowledged writes are lost."""
+    return len(_fates(evidence).lost)
 
 
 def watch_for_drops(evidence: Evidence, node: str, key: str, held: Versions) -> None:
@@ -110,10 +110,10 @@ class Findings:
 
     def check(self, written: Written) -> None:
         """Classify one acknowledged write."""
-        if not written.guaranteed:
-            self.unguaranteed += 1
-        elif self.is_lost(written):
+        if self.is_lost(written):
             self.lost.append(written)
+        elif not written.guaranteed:
+            self.unguaranteed += 1
         elif self._is_away(written):
             self.under_way.append(written)
         else:
@@ -137,8 +137,9 @@ class Findings:
         shares = ", ".join(f"{count:,} {what}" for what, count in self.counts.items())
         size = f"{counted(total, 'acknowledged write')}: {shares}"
         if self.unguaranteed:
-            size += f" ({self.unguaranteed:,} more with R+W≤N, which promise nothing)"
+            size += f" ({self.unguaranteed:,} more with R+W≤N)"
         if self.lost:
+            self.lost.sort(key=_is_due_to_small_quorum)  # Those must not hide a loss that has another cause.
             findings = tuple(map(self._finding, self.lost[:MAX_FINDINGS]))
             detail = f"{self._tell(self.lost)}; {size} [{GUARANTEE}]"
             began_at = tuple(write.acked_at for write in self.lost if write.acked_at)
@@ -161,13 +162,19 @@ class Findings:
     def _finding(self, written: Written) -> Finding:
         sentence = f"{version(written.key, written.version)} was acknowledged and is lost"
         cause = written.dropped or f"it {self._missing(written)}"
-        return Finding(sentence, written.acked_at, (written.client, written.coordinator), cause, lasting=True)
+        weakness = SMALL_QUORUM if _is_due_to_small_quorum(written) else ""
+        nodes = written.client, written.coordinator
+        return Finding(sentence, written.acked_at, nodes, cause, lasting=True, weakness=weakness)
 
     def _missing(self, written: Written) -> str:
         others = _others(self.evidence, written)
         where = f"; {names(others)} has it" if others else ""
         homes = names(self.evidence.tables.homes(written.key))
         return f"is not on its replicas {homes}, and neither is a newer write{where}"
+
+
+def _is_due_to_small_quorum(lost: Written) -> bool:
+    return not lost.guaranteed and not lost.dropped
 
 
 def _others(evidence: Evidence, written: Written) -> list[str]:

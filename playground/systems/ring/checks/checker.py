@@ -56,7 +56,7 @@ from playground.systems.ring.checks.sentences import moment
 from playground.systems.ring.checks.tables import ONE_OWNER
 
 GUARANTEES = {
-    ACKNOWLEDGED_WRITES: "every acknowledged write survives, unless a later write replaced it (given R + W > N)",
+    ACKNOWLEDGED_WRITES: "every acknowledged write survives, unless a later write replaced it",
     FRESH_READS: "a read returns the last acknowledged write or a newer one, provided that R + W > N",
     MONOTONIC_READS: "no client reads an older value after a newer one (given strict quorums, `blocking_read_repair`)",
     DISTINCT_REPLICAS: "each success is confirmed by R or W different replicas, or by nodes with hints for them",

@@ -12,7 +12,12 @@ from algorithms.ring.settings import RingSettings
 from playground.session.language.values import Ask, Command
 from playground.session.plugin.checking import Checker, Weakness, erases_disks, injects
 from playground.session.spec import ServiceSpec
-from playground.systems.ring.checks.acknowledged import ACKNOWLEDGED_WRITES, clocks_in_words, has_vanished_writes
+from playground.systems.ring.checks.acknowledged import (
+    ACKNOWLEDGED_WRITES,
+    SMALL_QUORUM,
+    clocks_in_words,
+    has_vanished_writes,
+)
 from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.replicas import waits_for_an_operator
 from playground.systems.ring.language.verbs import RemoveNode
@@ -30,6 +35,8 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
     checks: tuple[str, ...]
     if settings.r + settings.w <= settings.n:
         yield Weakness((), "unless R + W > N, a read can miss an acknowledged write")
+    explanation = "unless R + W > N, an acknowledged write may be on too few replicas to survive a failure"
+    yield Weakness((ACKNOWLEDGED_WRITES,), explanation, name=SMALL_QUORUM, needs_evidence=True)
     if any(map(_removes_by_force, commands)):
         checks = (*LOSS, "durable-copies", "strict-reads", "monotonic-reads")
         yield Weakness(checks, "a forced removal does not copy the node's keys first")

@@ -23,7 +23,7 @@ def test_a_blind_write_loses_nothing_that_it_replaces():
 def test_a_write_that_loses_to_an_earlier_one_is_lost():
     result = result_of("skew app1 +5s\nwait 1s")
     assert result.figures["ring"].lost_writes
-    assert "acknowledged-writes" in result.excused
+    assert [name for finding in result.by_design for name in finding.unaccepted] == ["acknowledged-writes"]
 
 
 @pytest.mark.slow

@@ -9,6 +9,7 @@ from algorithms.ring.commands import Quorum
 from algorithms.ring.hints import Hint
 from algorithms.ring.versions import Versions
 from nodes.faults import Calm, Kill
+from playground.systems.ring.checks.acknowledged import SMALL_QUORUM
 
 CHECK = "acknowledged-writes"
 
@@ -148,12 +149,12 @@ def test_a_tombstone_may_go_once_its_grace_is_over(stage, grace: int, verdict: s
     assert play.verdict(CHECK).verdict == verdict
 
 
-def test_a_write_with_a_narrow_quorum_promises_nothing(stage) -> None:
+def test_a_write_with_a_narrow_quorum_is_lost_like_any_other(stage) -> None:
     play = stage()
     play.put("k", "a", at=(), quorum=Quorum(r=1, w=2))
     result = play.verdict(CHECK)
-    assert result.verdict == "pass"
-    assert "1 more with R+W≤N, which promise nothing" in result.detail
+    assert result.verdict == "fail"
+    assert [finding.weakness for finding in result.findings] == [SMALL_QUORUM]
 
 
 def test_a_write_that_nobody_was_told_of_is_not_missed(stage) -> None:
