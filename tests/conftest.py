@@ -74,6 +74,7 @@ def _away_from_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_STATE_HOME", str(tmp_path_factory.mktemp("state")))
         patch.setenv("XDG_DATA_HOME", str(tmp_path_factory.mktemp("data")))
+        patch.setenv("PLAYGROUND_RUN_PROGRAMS", "1")  # As in users' CI. The tests of consent remove it.
         for name in ("GITHUB_ACTIONS", "GITHUB_WORKSPACE", "PLAYGROUND_STORE"):
             patch.delenv(name, raising=False)
         yield

@@ -133,7 +133,7 @@ def test_the_released_variables_are_still_read():
         "PAUSED": "1",
         "COACH": "0",
     }
-    others = dict.fromkeys(("DEBUG", "STORE", "LAB_SECRET", "RUN_PROGRAMS", "APPROVED_NODES", "APPROVED_PROGRAMS"), "1")
+    others = dict.fromkeys(("DEBUG", "STORE", "LAB_SECRET", "RUN_PROGRAMS", "APPROVED_PROGRAMS"), "1")
     config = from_environment(Config(), {f"PLAYGROUND_{name}": text for name, text in (screen | others).items()})
     assert config == Config(speed=2, hurry=3, glyphs="ascii", theme="nord", frames=9, paused=True, coach=False)
     code = "".join(

@@ -199,7 +199,6 @@ OF_1_2_0 = {
     "playground.session.language.resolve:concerned": ":affected_nodes",
     "playground.session.language.table:asked_of_services": ":service_function_names",
     "playground.session.language:concerned": ":affected_nodes",
-    "playground.session.own_code:listed": ":describe_programs",
     "playground.session.plugin.adapter:Witness": ":ProtocolObserver",
     "playground.session.plugin.assumptions:Circumstances": ":ServiceFacts",
     "playground.session.plugin.replicas:value_words": ":unquoted_value",

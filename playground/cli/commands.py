@@ -145,10 +145,22 @@ use_option = click.option(
     metavar="CLUSTER",
     help='Cluster preset to start from. The "production" preset uses the real systems\' default settings.',
 )
+
+
+def noting_settings(context: click.Context, option: click.Parameter, settings: tuple[str, ...]) -> tuple[str, ...]:
+    """Handle `--set` or `--compare`. A program that it names needs no consent."""
+    if settings:
+        from playground.io.consent import note_typed_settings
+
+        note_typed_settings(settings)
+    return settings
+
+
 settings_option = click.option(
     "--set",
     "settings",
     multiple=True,
+    callback=noting_settings,
     metavar="KEY=VALUE",
     help="Override a cluster setting, such as nodes=3, ring.w=1 or broker.client.acks=1.",
 )

@@ -64,7 +64,7 @@ def grade(**options: Any) -> int:
 
     For a lesson, SOLUTION is a file of commands that achieve the lesson's goals, or the output of `playground learn
     --record`. For a lab, it is the directory containing the student's Python file, which runs in a sandbox. Use --node
-    to grade a program instead.
+    to grade a program instead. The sandbox cannot confine a program, so it starts only after confirmation.
 
     With --csv, SOLUTION contains the submissions of a whole class, as downloaded from Moodle, Canvas, Blackboard,
     Gradescope or GitHub Classroom. The scores do not affect the exit code.

@@ -48,6 +48,7 @@ from playground.cli.commands import (
     cluster_options,
     dask_option,
     jobs_option,
+    noting_settings,
     plantable,
     profile_of,
     unfair_option,
@@ -206,6 +207,7 @@ RUN_EXIT_CODES = (
     "--compare",
     multiple=True,
     metavar="KEY=A,B",
+    callback=noting_settings,
     help="Compare values of a setting side by side, such as nodes=3,5,7. With several settings, every "
     "combination is run.",
 )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import nullcontext
 from functools import wraps
 from typing import Any
 
@@ -11,7 +12,7 @@ import click
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 
-NODE_SECTION = {"Your own servers": "--node --with --real-time --lockstep"}
+NODE_SECTION = {"Your own servers": "--node --with --real-time --lockstep --sandbox"}
 """The help section for `node_options`."""
 
 lockstep_option = click.option(
@@ -39,24 +40,37 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
     @click.option(
         "--node", metavar="COMMAND|FILE.py", help="Run your own Maelstrom program or Python class as the servers."
     )
+    @click.option(
+        "--sandbox",
+        is_flag=True,
+        help="Run the class given with --node in the grader's sandbox. Any other program needs confirmation.",
+    )
     @real_time_option
     @lockstep_option
     @with_option
     @wraps(command)
     def with_options(
-        *arguments: Any, node: str | None, lockstep: bool, real_time: bool, varied: tuple[str, ...], **others: Any
+        *arguments: Any,
+        node: str | None,
+        sandbox: bool,
+        lockstep: bool,
+        real_time: bool,
+        varied: tuple[str, ...],
+        **others: Any,
     ) -> Any:
-        if node is None and not (lockstep or real_time or varied):
+        if node is None and not (sandbox or lockstep or real_time or varied):
             return command(*arguments, **others)
         from playground.session.own_code import OPTIONS, NodeOptions
+        from playground.session.sandboxing import sandboxed, without_secret
 
-        if node == "" or (lockstep and node is None):
+        if node == "" or ((sandbox or lockstep) and node is None):
             raise BadInput('specify your program with --node, as in --node "python3 my_node.py"')
         if node is not None and node.isdecimal():
             raise BadInput(_number_for_a_program(node))
         before = OPTIONS.set(NodeOptions(node or "", lockstep, ",".join(varied), real_time))
         try:
-            return command(*arguments, **others)
+            with without_secret(), sandboxed() if sandbox else nullcontext():
+                return command(*arguments, **others)
         finally:
             OPTIONS.reset(before)
 

@@ -18,6 +18,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 
+from playground.io.consent import note_saved
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.own_files import is_written_by, with_checksum
@@ -98,6 +99,8 @@ class Output:
         except (OSError, ValueError) as error:
             reason = getattr(error, "strerror", None) or error
             raise BadInput(f"{visible(self.path)} cannot be written: {reason}") from None
+        if isinstance(content, bytes):
+            note_saved(content)
 
 
 def outputs(paths: Mapping[str, str | None], force: bool = False, inputs: tuple[str, ...] = ()) -> dict[str, Output]:
@@ -122,6 +125,7 @@ def create(path: str, content: bytes) -> None:
         except OSError:
             os.unlink(path)
             raise
+    note_saved(content)
 
 
 def replace(path: str, content: bytes | Iterable[bytes], private: bool = False) -> None:

@@ -13,7 +13,7 @@ import re
 import struct
 import sys
 import sysconfig
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from errno import EPERM
 from pathlib import Path
@@ -89,14 +89,14 @@ TRAP = (FINISH, 0, 0, 0x00030000)  # SECCOMP_RET_TRAP: instead of the call, the 
 ALLOW = (FINISH, 0, 0, 0x7FFF0000)  # SECCOMP_RET_ALLOW
 
 
-def confine(folder: str, seconds: int = SECONDS) -> bool:
-    """Confine this process for good; Python's libraries and the files in `folder` stay readable.
+def confine(paths: Iterable[str | Path], seconds: int = SECONDS) -> bool:
+    """Confine this process for good; Python's libraries and these files and directories stay readable.
 
     Returns whether the kernel has taken the filter of system calls.
     """
     _limit_resources(seconds)
     is_filtered = refuse_system_calls()
-    readable = [os.path.realpath(path) for path in (folder, *LIBRARIES)]
+    readable = [os.path.realpath(path) for path in (*paths, *LIBRARIES)]
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
         if event == "open":

@@ -201,7 +201,15 @@ def _print(text: str, stream: TextIO) -> None:
 
 def confirm(sentence: str) -> bool:
     """Ask whether to allow what the sentence says. Without a person at a terminal the answer is no."""
-    if not (sys.stdin is not None and sys.stdin.isatty() and sys.stderr.isatty()):
+    if not (_is_terminal(sys.stdin) and sys.stderr.isatty()) or _is_screen_open():
         return False
     print(f"playground: {visible_lines(sentence)}. Allow that? [y/N] ", end="", file=sys.stderr, flush=True)
     return sys.stdin.readline().strip().lower() in ("y", "yes")
+
+
+def _is_screen_open() -> bool:
+    """Return whether Textual has replaced standard error by its own, which claims to be a terminal."""
+    try:
+        return sys.stderr.fileno() < 0
+    except OSError:
+        return False

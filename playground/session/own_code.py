@@ -12,9 +12,10 @@ from importlib import import_module
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
 
-from playground.io.escaping import as_argument, visible
+from playground.io.escaping import as_argument
 from playground.session.plugin.catalogue import OWN_CODE, module_of
 from playground.session.plugin.registry import system_of
+from playground.session.sandboxing import is_sandboxed
 
 if TYPE_CHECKING:
     from playground.session.spec import Spec
@@ -22,10 +23,6 @@ if TYPE_CHECKING:
 S = TypeVar("S")
 """A scenario, whose type belongs to a higher layer."""
 
-SECRET = "PLAYGROUND_LAB_SECRET"
-"""The environment variable from which labs derive their hidden seeds. Without it they are fixed."""
-RUN_PROGRAMS = "PLAYGROUND_RUN_PROGRAMS"
-"""The environment variable that lets recordings and lessons start programs without a question."""
 ONLY_READING = ContextVar("ONLY_READING", default=False)
 """Set while a cluster is read that will not run. Its programs then need not exist, and nobody has to trust them."""
 
@@ -39,8 +36,12 @@ class Hosting(Protocol):
         """The cluster with this command or Python file as its servers. The code may run in this process from now on.
 
         A program in Python runs in virtual time, unless `real_time` is asked for or the runtime refuses it. `lockstep`
-        applies to programs that run as ordinary processes.
+        applies to programs that run as ordinary processes. Within `sandboxed`, a class is confined instead, and a
+        program needs consent.
         """
+
+    def is_class(self, node: str) -> bool:
+        """Whether this is a file with a class, which the sandbox can confine. Nothing is run."""
 
     def confined(self, path: str) -> AbstractContextManager[Callable[[Spec], Spec]]:
         """Like `with_node`, for a class that is not trusted: it runs in a sandbox, until the end of the block."""
@@ -112,12 +113,6 @@ def programs_of(spec: Spec) -> list[str]:
     ]
 
 
-def describe_programs(programs: Sequence[str]) -> str:
-    """The end of a sentence that says what is started. Nothing is shortened, or a long line could hide its end."""
-    lines = ", ".join(f'"{visible(program)}"' for program in programs)
-    return f"the program{'s' if len(programs) > 1 else ''} {lines} with your privileges, outside the sandbox"
-
-
 def with_node(spec: Spec, node: str, source: str | None = None) -> Spec:
     """The cluster with the class in the file `node` as its servers, as it is now or as in `source`. Raises BadInput."""
     return hosting().with_node(spec, node, source)
@@ -136,6 +131,8 @@ class NodeOptions(NamedTuple):
         flags = ""
         if self.node:
             flags += f" --node {as_argument(self.node)}"
+        if self.node and is_sandboxed():
+            flags += " --sandbox"
         if self.real_time:
             flags += " --real-time"
         if self.lockstep:

@@ -37,6 +37,7 @@ from nodes.faults import WipeDisk
 from nodes.observation import Observer, Watch
 from nodes.random_streams import RandomStream
 from nodes.world import World
+from playground.io import consent
 from playground.io.errors import BadInput
 from playground.io.job import checkpoint
 from playground.session.assembly import add_server, build_world, reinstall
@@ -332,6 +333,9 @@ class Session:
         is_generated = form.needs_input is not None and form.needs_input(ask.request) and not self.given
         if BUDGET.get() is not None and not is_generated:
             raise BadInput("a link may not read files")
+        if self.given:
+            with consent.named():  # The recording of this run names the file, and should need no consent for it.
+                consent.require(consent.Access("read", self.given), "--input")
         return msgspec.structs.replace(ask, request=form.read_in(ask.request, self))
 
     def _inject_faults(self, command: Command) -> None:

@@ -12,6 +12,7 @@ import tomli_w
 from msgspec.structs import replace
 
 from playground.extras.hosts.maelstrom import hosting
+from playground.io import consent
 from playground.io.errors import BadInput, mistakes_in
 from playground.io.input_file import read_text
 from playground.io.tables import merged, read_toml
@@ -39,10 +40,14 @@ def read_markers(
     chaos: Mapping[str, Any] | None,
     seed: int | None,
     given_as: str = "markers",
+    project: Path | None = None,
 ) -> tuple[Scenario, int]:
-    """The scenario of the test `name` in `file`, and its limit of virtual time (us). Raises BadInput."""
+    """The scenario of the test `name` in `file`, and its limit of virtual time (us). Raises BadInput.
+
+    A scenario file below `project`, pytest's root directory, needs no consent, as that project's code already runs.
+    """
     given = dict(cluster)
-    where, base = _base(file, given.pop("scenario", None))
+    where, base = _base(file, given.pop("scenario", None), project)
     node = _node(file, given.pop("node", ""))
     own_seed = given.pop("seed", base.get("seed", 1))
     limit = read_duration(str(given.pop("limit", LIMIT)))
@@ -62,21 +67,23 @@ def read_markers(
     try:
         if node and not base:
             tables["cluster"] = hosting.cluster_for(node, given)
-        found = replace(read_scenario(tomli_w.dumps(tables), name, where), is_from_python=True)
-        return replace(found, spec=hosting.with_node(found.spec, node, lockstep=True)) if node else found, limit
+        with consent.named():  # `_base` has obtained consent for the rest.
+            found = replace(read_scenario(tomli_w.dumps(tables), name, where), is_from_python=True)
+            return replace(found, spec=hosting.with_node(found.spec, node, lockstep=True)) if node else found, limit
     except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
         reasons = (re.sub(rf"^{re.escape(where)}(, line \d+)?: ", "", message) for message in mistakes_in(error))
         raise BadInput(f"the {given_as} of {name}: " + "\n".join(reasons)) from None
 
 
-def _base(file: Path, scenario: object) -> tuple[str, dict[str, Any]]:
+def _base(file: Path, scenario: object, project: Path | None) -> tuple[str, dict[str, Any]]:
     """The file that paths start from, and the tables of the scenario if one is named. Its steps are not played."""
     if scenario is None:
         return str(file), {}
     if scenario in CLUSTERS:
         return str(file), {"use": scenario}
     path = beside(file, scenario)
-    found = load(path)  # Its errors have their lines.
+    with consent.named(project is not None and consent.is_inside(path, project)):
+        found = load(path)  # Its errors have their lines.
     source = source_of(path) if is_built_in(path) else read_text(path)
     if is_script(source, path):
         return path, {"seed": found.seed, "cluster": cluster_table(found.spec), "workload": workload_table(found.spec)}

@@ -74,7 +74,8 @@ def _trial(item: pytest.Function, seed: int | None) -> Trial:
         settings |= dict(zip(("scenario",), marker.args, strict=False), **marker.kwargs)
     chaos = item.get_closest_marker("chaos")
     path = item.config.option.chaos_schedule
-    scenario, limit = read_markers(item.path, item.originalname, settings, chaos.kwargs if chaos else None, seed)
+    faults = chaos.kwargs if chaos else None
+    scenario, limit = read_markers(item.path, item.originalname, settings, faults, seed, project=item.config.rootpath)
     given = _read_schedule(item.config.invocation_params.dir / path) if path and chaos else None
     return Trial(scenario, limit, *item.stash.get(ATTEMPT, Attempt(given)))
 

@@ -17,8 +17,3 @@ def refuse_programs(spec: Spec, what: str) -> None:
     """Raise BadInput if the cluster needs what a page does not have."""
     if starts_programs(spec):
         raise BadInput(f"{what} starts programs, and a browser has no processes or sockets for them")
-
-
-def refuse_files(sentence: str) -> bool:
-    """The page's answer when a run asks whether it may read a file."""
-    raise BadInput(f"{sentence}, and a page has no such file")

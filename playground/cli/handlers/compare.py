@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.checks.decision import EXIT_CODES, Outcome, decide
 from playground.checks.invariants import INVARIANTS
-from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, read_seeds, without_secret
+from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, read_seeds
 from playground.cli.handlers.sweep_files import as_case
 from playground.debug.reports.cases import Suite, annotate, junit
 from playground.debug.reports.comparison_files import as_json, as_page
@@ -42,6 +42,7 @@ from playground.search.sweeps.sweep import Sweep
 from playground.search.sweeps.untouched import untouched_services, without_services
 from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language.steps import Expect, ExpectFor, WaitUntil
+from playground.session.sandboxing import without_secret
 from playground.session.timings import cluster_line, short_timeouts
 from playground.session.variation import as_options, format_for_title, key_of
 

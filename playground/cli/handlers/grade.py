@@ -22,11 +22,10 @@ from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_lines
 from playground.io.output_file import Output, outputs
 from playground.io.processes import cores
-from playground.io.terminal import confirm, say, say_file, say_json, tell
+from playground.io.terminal import say, say_file, say_json, tell
 from playground.session.own_code import OPTIONS
 from playground.session.saved_files import keep_new
 from playground.teaching.lessons import grading
-from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.lesson import Lesson
 from playground.teaching.lessons.library import Course
 
@@ -87,7 +86,7 @@ def _lesson(name: str, course: str | None, part: str | None = None) -> Lesson:
     lesson = Course(course).load(name)
     if part:
         raise BadInput("--part applies to labs, not lessons")
-    ask_about_programs(lesson, confirm)
+    lesson.require_consent()
     return lesson
 
 

@@ -16,13 +16,12 @@ from playground.io.escaping import as_argument, brief, visible
 from playground.io.input_file import replies
 from playground.io.notices import inform
 from playground.io.output_file import Output
-from playground.io.terminal import can_show_screen, confirm, say, say_file, say_json, tell
+from playground.io.terminal import can_show_screen, say, say_file, say_json, tell
 from playground.runs.scenarios.built_in import SCRIPT_SUFFIX, SCRIPTS
 from playground.session.plugin.catalogue import INTRODUCTIONS, system_called
 from playground.teaching.first_steps import UNLISTED, WHOLE_COURSE
 from playground.teaching.lessons.catalogue import HOME, Phrases, drift, template
 from playground.teaching.lessons.check import Flaw, Proof, prove
-from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.guessing import advice_on_options, choices_in
 from playground.teaching.lessons.lesson import ENGLISH, Lesson
 from playground.teaching.lessons.library import Course
@@ -178,7 +177,6 @@ def _mode(options: dict[str, Any]) -> str:
 
 
 def _play(course: Course, name: str, options: dict[str, Any], note: str) -> int:
-    ask_about_programs(course.original(name), confirm)
     sitting = LessonSession(course, name, None if options["watch"] else ProgressStore(), options["restart"])
     if not options["plain"]:
         sitting.note = note  # The screen covers what was printed before it opened.
@@ -226,7 +224,7 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
 
     lessons = {name: course.original(name) for name in names or (cover.name for cover in course.covers)}
     for lesson in lessons.values():
-        ask_about_programs(lesson, confirm)
+        lesson.require_consent()
     misplaced = [] if names else course.misplaced()
     proofs = []
     choices = []
@@ -274,7 +272,8 @@ def _export(course: Course, name: str, mode: str, page_file: Output | None) -> N
 
 
 def _html(course: Course, name: str, page_file: Output | None) -> None:
-    ask_about_programs(lesson := course.load(name), confirm)
+    lesson = course.load(name)
+    lesson.require_consent()
     key = course.key(name)
     offers = offers_after(course, key) if key in WHOLE_COURSE else []
     words = Phrases(lesson.language)

@@ -16,7 +16,7 @@ from playground.debug.travel.sharing import stored_or_scenario
 from playground.debug.violations import expectations_of
 from playground.io.errors import ANOTHER_RUN, BadInput, NothingFails
 from playground.io.escaping import brief
-from playground.io.terminal import confirm, tell
+from playground.io.terminal import tell
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.runs.scenarios.what_if import edited
@@ -113,7 +113,7 @@ def opened(
     the sentence `follows`. `settings` are those with which it will be `varied`.
     """
     try:
-        found = stored_or_scenario(argument, confirm, settings)
+        found = stored_or_scenario(argument, settings)
     except ProgramUnavailable as error:
         tell("\n".join(without_programs(error)))
         raise click.exceptions.Exit(ANOTHER_RUN) from None

@@ -20,7 +20,7 @@ from playground.io.errors import ANOTHER_RUN, BadInput, RunFailed
 from playground.io.escaping import visible
 from playground.io.output_file import Output, outputs
 from playground.io.release import this_release
-from playground.io.terminal import confirm, tell
+from playground.io.terminal import tell
 from playground.runs.playing.result import LIVENESS, STEPS
 from playground.runs.playing.run import Run
 from playground.session.failure import crash_handler
@@ -50,7 +50,7 @@ def replay(argument: str, options: Options) -> ReplayReport:
     """Repeat a recording or a share line, and compare it with the saved run. Raises BadInput and RunFailed."""
     options.events.check()
     try:
-        stored = read_stored(argument, confirm)
+        stored = read_stored(argument)
         unavailable = None
     except ProgramUnavailable as error:
         stored = error.stored

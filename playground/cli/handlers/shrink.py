@@ -37,7 +37,7 @@ from playground.search.shrinking.script_lines import fewest_lines, first_failed_
 from playground.search.shrinking.shrinker import Shrinker
 from playground.session.failure import EXCEPTION, Crash, crash_handler
 from playground.session.language import write_step
-from playground.session.own_code import node_of
+from playground.session.own_code import NodeOptions, node_of
 from playground.session.planted_bugs.catalogue import planted_bug, with_bug
 from playground.session.recording import Recording
 
@@ -191,7 +191,7 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
         spec = shrinker.best.spec
         node = node_of(spec)
         # The screen cannot be opened with a user's class, and a scenario may not run one by itself.
-        command = f"why {file} {check.name} --node {as_argument(node)}" if node else f"open {file} --check {check.name}"
+        command = f"why {file} {check.name}{NodeOptions(node)}" if node else f"open {file} --check {check.name}"
         tell(f"To investigate the failure: playground {command}{planting}")
 
 

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import math
-import os
 import re
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import contextmanager, nullcontext
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import nullcontext
 from functools import partial
 from importlib.util import find_spec
 from typing import Any, NamedTuple
@@ -39,8 +38,9 @@ from playground.search.sweeps.progress import SweepProgress
 from playground.search.sweeps.store import BROKEN_OFF, Store, Summary, open_store, usual_path
 from playground.search.sweeps.sweep import Sweep
 from playground.search.sweeps.unmeasured import without_unused_meters
-from playground.session.own_code import SECRET, NodeOptions, node_options
+from playground.session.own_code import NodeOptions, node_options
 from playground.session.production import product_names
+from playground.session.sandboxing import without_secret
 
 USUAL_SEEDS = 100
 MOST_ANNOTATIONS = 10
@@ -186,17 +186,6 @@ def _searched(experiment: Experiment, options: Options, limit: float, files: Fil
     files.speak(how_to_look(saved(failure, None, experiment.name), experiment.name))
     with node_options(NodeOptions(experiment.name)):
         return load(saved(failure, None, experiment.name, ".toml")), Evidence()
-
-
-@contextmanager
-def without_secret() -> Iterator[None]:
-    """Workers on this machine inherit the environment, and they may run a learner's code."""
-    secret = os.environ.pop(SECRET, None)
-    try:
-        yield
-    finally:
-        if secret is not None:
-            os.environ[SECRET] = secret
 
 
 def hired(asked: int | None, dask: str | None, runs: float) -> Workers:

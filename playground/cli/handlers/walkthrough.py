@@ -17,7 +17,6 @@ from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.input_file import read_text
 from playground.io.notices import inform, warn
-from playground.io.terminal import confirm
 from playground.runs.scenarios.built_in import SCRIPT_SUFFIX, SCRIPTS, source_of
 from playground.session.plugin.catalogue import system_called
 from playground.teaching.lessons.catalogue import HOME
@@ -121,5 +120,4 @@ def _read(name: str, options: dict[str, Any], *, compares: bool) -> Walkthrough:
         settings=options["settings"],
         profile=options["profile"],
         compares=compares,
-        allows_programs=confirm,
     )

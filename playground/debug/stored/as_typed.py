@@ -8,10 +8,10 @@ from contextlib import suppress
 from functools import partial
 from typing import TypeVar
 
-from playground.debug.stored.consent import reads_a_file
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.runs.playing.run import Run
+from playground.session.file_access import reads_a_file
 from playground.session.language import parse
 from playground.session.language.values import Group, Named, OnNodes
 from playground.session.recording import Intervention, Name, Recording

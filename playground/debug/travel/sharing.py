@@ -7,12 +7,11 @@ import re
 import zlib
 from base64 import b64decode, urlsafe_b64encode
 from codecs import BOM_UTF8
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
 import msgspec
 import tomli_w
 
-from playground.debug.stored.consent import must_be_allowed
 from playground.debug.travel.links import Address, address_in
 from playground.debug.travel.script_links import linked_scenario
 from playground.io.errors import BadInput, nearest
@@ -125,16 +124,13 @@ def _without_empty(table: dict[str, object]) -> dict[str, object]:
 # ---------------------------------------------------------------- the argument of a command
 
 
-Asking = Callable[[str], bool]
-
-
-def read_stored(argument: str, ask: Asking | None = None) -> StoredRun:
-    """A share line or link, or a file with one or a recording. Raises BadInput, also if `ask` refuses to read files."""
+def read_stored(argument: str) -> StoredRun:
+    """A share line or link, or a file with one or a recording. Raises BadInput."""
     if address := address_in(argument):
-        return _linked_run(address, "the link", ask)
+        return _linked_run(address)
     if LINE.fullmatch(argument):
-        return _allowed(read_line(argument), "the line", ask)
-    return _stored_in(_content(argument), visible(argument), ask)
+        return read_line(argument)
+    return _stored_in(_content(argument), visible(argument))
 
 
 def _content(path: str) -> bytes:
@@ -145,11 +141,11 @@ def _content(path: str) -> bytes:
     return content.removeprefix(BOM_UTF8)
 
 
-def _stored_in(content: bytes, where: str, ask: Asking | None) -> StoredRun:
+def _stored_in(content: bytes, where: str) -> StoredRun:
     if address := _address_in(content):
-        return _linked_run(address, where, ask)
+        return _linked_run(address)
     line = _line_in(content)
-    return _allowed(read_line(line) if line else recording.read(content, where), where, ask)
+    return read_line(line) if line else recording.read(content, where)
 
 
 def _address_in(content: bytes) -> Address | None:
@@ -164,14 +160,14 @@ def _line_in(content: bytes) -> str:
     return text.decode(errors="replace") if LINE.match(text[:32].decode(errors="replace")) else ""
 
 
-def _linked_run(address: Address, where: str, ask: Asking | None) -> StoredRun:
+def _linked_run(address: Address) -> StoredRun:
     if address.script:
         from playground.debug.stored.saving import stored_run_of
 
         return stored_run_of(linked_scenario(address.script))
     if not address.run:
         raise BadInput(f'the link names the scenario "{brief(address.scenario)}", but a saved run is required')
-    return _allowed(read_line(address.run), where, ask)
+    return read_line(address.run)
 
 
 def _linked_scenario(address: Address) -> Scenario:
@@ -183,26 +179,21 @@ def _linked_scenario(address: Address) -> Scenario:
     return load(name) if address.seed is None else msgspec.structs.replace(load(name), seed=address.seed)
 
 
-def _allowed(stored: StoredRun, where: str, ask: Asking | None) -> StoredRun:
-    must_be_allowed(stored.recording, where, ask)
-    return stored
-
-
-def stored_or_scenario(argument: str, ask: Asking | None = None, settings: Sequence[str] = ()) -> StoredRun | Scenario:
+def stored_or_scenario(argument: str, settings: Sequence[str] = ()) -> StoredRun | Scenario:
     """What `read_stored` takes, or a scenario, perhaps as `NAME@SEED[:PROFILE]`. Raises BadInput."""
     if (address := address_in(argument)) and address.scenario:
         return _linked_scenario(address)
     if address and address.script:
         return linked_scenario(address.script)
     if address or LINE.fullmatch(argument):
-        return read_stored(argument, ask)
+        return read_stored(argument)
     if not is_built_in(argument) and os.path.isfile(argument):
         content = _content(argument)
         address = _address_in(content)
         if address and address.script:
             return linked_scenario(address.script)
         if address or _line_in(content) or content.lstrip().startswith(b"{"):
-            return _stored_in(content, visible(argument), ask)
+            return _stored_in(content, visible(argument))
     elif found := WITH_SEED.fullmatch(argument):
         return msgspec.structs.replace(load(found[1], settings).with_profile(found[3]), seed=int(found[2]))
     return load(argument, settings)

@@ -34,7 +34,8 @@ from playground.runs.playing.result import LIVENESS
 from playground.runs.playing.run import played
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.search.own_nodes import SIZES, can_search, search_node
-from playground.session.own_code import OPTIONS, SECRET, hosting
+from playground.session.own_code import NO_OPTIONS, OPTIONS, NodeOptions, hosting, node_options
+from playground.session.sandboxing import lab_secret, sandboxed
 from playground.session.spec import Spec
 
 POINTS = 100
@@ -135,38 +136,42 @@ def grade(lab: Lab, submission: str | None, part: str | None = None, jobs: int =
     """The marks of all tests, or of those of one part. They do not depend on `jobs`. Raises BadInput.
 
     `submission` is a file, or a folder with a file named like the skeleton. It runs in a sandbox, and if it is missing
-    from the folder or is not Python, every test fails. With None, the code of `--node` runs, and is not confined.
+    from the folder or is not Python, every test fails. With None, the code of `--node` is graded. A class
+    runs in the sandbox too, and a program needs consent.
     """
     parts = lab.chosen(part)
     if submission is not None and not os.path.exists(submission):
         raise BadInput(f'no such file or directory "{visible(submission)}"')
     path = os.path.join(submission, lab.skeleton.name) if submission and os.path.isdir(submission) else submission
+    node = OPTIONS.get().node
+    if path is None and hosting().is_class(node):
+        path = node
     validate(lab)
     was_unsafe = False
     # A worker would not know of `--node`, and programs that run in real time should not compete for the processor.
-    for marks in spread(partial(grade_part, lab, path), parts, min(jobs, len(parts)) if path else 1):
+    for marks in spread(partial(grade_part, lab, path, lab_secret()), parts, min(jobs, len(parts)) if path else 1):
         for mark in marks:
             # One mistake may make many tests unsafe, and only the first of them is about its rule.
             yield mark._replace(hint="") if was_unsafe and mark.is_unsafe and not mark.story else mark
             was_unsafe |= mark.is_unsafe
 
 
-def grade_part(lab: Lab, path: str | None, part: str) -> list[Mark]:
+def grade_part(lab: Lab, path: str | None, secret: str, part: str) -> list[Mark]:
     """A mark for each test, and one more if the search finds a failure. Each part has a sandbox and a time limit."""
     names = lab.parts()[part]
     search = lab.search(part)
-    with ExitStack() as stack:
+    with sandboxed(), node_options(NO_OPTIONS if path else OPTIONS.get()), ExitStack() as stack:
         try:
             admit: Callable[[Spec], Spec] = stack.enter_context(hosting().confined(path)) if path else lambda spec: spec
         except BadInput as error:
             return unearned(lab, part, str(error))
-        node = f" --node {as_argument(path)}" if path else ""
+        node = str(NodeOptions(path or ""))
         tests = [replace(test, spec=admit(test.spec), typed=test.typed + node) for test in map(load, names)]
         for test in tests:
             validate_requests(test)
         is_searched = search.steps > 0 and can_search(tests[-1])
         marks = [
-            _graded(lab, mark, test, read_text(lab.file_of(name)), is_searched)
+            _graded(lab, mark, test, read_text(lab.file_of(name)), is_searched, secret)
             for mark, name, test in zip(_passed(lab, part, tests), names, tests, strict=True)
         ]
         # Code that passes no test has no points to lose, and the tests' hints help it more than a story.
@@ -187,8 +192,8 @@ def _passed(lab: Lab, part: str, tests: Sequence[Scenario]) -> Iterator[Mark]:
         yield Mark(part, test.name.rpartition("/")[2].lstrip("0123456789-"), test.title, POINTS * share)
 
 
-def _graded(lab: Lab, mark: Mark, test: Scenario, source: str, is_searched: bool) -> Mark:
-    seeds = (*VISIBLE, *hidden_seeds(os.environ.get(SECRET, ""), mark.name))
+def _graded(lab: Lab, mark: Mark, test: Scenario, source: str, is_searched: bool, secret: str) -> Mark:
+    seeds = (*VISIBLE, *hidden_seeds(secret, mark.name))
     # The search finds more in a second than further seeds do.
     is_brief = is_searched or hosting().is_real_time(test.spec)
     failure = _failure(test, (seeds[0], seeds[-1]) if is_brief else seeds, source, lab.hints(mark.part))
@@ -198,7 +203,7 @@ def _graded(lab: Lab, mark: Mark, test: Scenario, source: str, is_searched: bool
     is_unsafe = bool(failure.unsafe.difference(lab.marking(mark.part).goals))
     mark = mark._replace(hint=failure.feedback.hint, check=failure.feedback.check, is_unsafe=is_unsafe)
     complaint = failure.feedback.complaint
-    if failure.seed in VISIBLE or not os.environ.get(SECRET):
+    if failure.seed in VISIBLE or not secret:
         return mark._replace(complaint=complaint, command=f"playground run {test.typed} --seed {failure.seed}")
     return mark._replace(complaint=f"under a hidden seed, {complaint}", command=f"playground sweep {test.typed}")
 

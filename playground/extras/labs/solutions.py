@@ -14,6 +14,7 @@ from playground.extras.labs import reports
 from playground.extras.labs.gradebook import status_of
 from playground.extras.labs.grading import SEARCH, LabError, Mark, grade
 from playground.extras.labs.lab import Lab, short_name
+from playground.extras.labs.validation import validate
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.io.notices import warn
@@ -73,6 +74,7 @@ def _entries(folder: Path) -> list[Path]:
 
 def check(lab: Lab, solutions: Sequence[Solution], jobs: int = 1) -> Iterator[Outcome]:
     """Grade each solution exactly as a submission. Raises BadInput."""
+    validate(lab)
     return spread(partial(_outcome, lab), solutions, min(jobs, len(solutions)))
 
 

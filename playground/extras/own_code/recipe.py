@@ -1,6 +1,6 @@
 """What it takes to try a failure again after the code has changed, and how a failure's file holds that.
 
-A recipe names no code, so reading somebody else's file starts nothing. A new field needs a default.
+A recipe names no code, except for `--rules` and `--write`, which need consent. A new field needs a default.
 """
 
 from __future__ import annotations
@@ -14,10 +14,13 @@ from typing import Any
 import msgspec
 from msgspec.structs import asdict, replace
 
+from playground.extras.hosts.maelstrom.guests.access import files_of
 from playground.extras.hosts.maelstrom.hosting import code_of
 from playground.extras.hosts.maelstrom.search.following import Schedule
 from playground.extras.own_code.options import EFFORT_OPTIONS, OF_THE_CODE, REPORT_OPTIONS, Options
 from playground.extras.own_code.plan import Scope
+from playground.extras.own_code.programs.setup import is_command
+from playground.io import consent
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import RECORDING, read_text
@@ -92,7 +95,8 @@ def is_a_failure_file(argument: str) -> bool:
 
 def recipe_in(path: str) -> Recipe:
     """Raises BadInput."""
-    packed = "".join(map("".join, IN_A_FILE.findall(read_text(path, RECORDING))))
+    source = read_text(path, RECORDING)
+    packed = "".join(map("".join, IN_A_FILE.findall(source)))
     if not packed:
         command = f"playground {'run' if path.lower().endswith('.toml') else 'replay'} {as_argument(path)}"
         what = f"{path} is not a failure saved by playground test (release 0.6.0 or later)"
@@ -100,7 +104,10 @@ def recipe_in(path: str) -> Recipe:
     what = f"the saved failure in {visible(path)}"
     try:
         recipe = msgspec.json.decode(PackedLines(packed).content(what), type=Recipe)
-        msgspec.convert(recipe.flags, Options)
+        options = msgspec.convert(recipe.flags, Options)
     except (msgspec.DecodeError, RecursionError):
         raise BadInput(f"{what} is damaged") from None
+    lines = filter(None, (options.rules, *filter(is_command, options.writes)))
+    accesses = [consent.Access("start", line, tuple(files_of(line))) for line in lines]
+    consent.allow(accesses, visible(path), source)
     return recipe

@@ -29,7 +29,6 @@ from playground.io.run_limits import OVER_LIMIT, TooManyMessages
 from playground.io.wording import join_with_and
 from playground.search.own_nodes import Counterexample, can_search
 from playground.search.sweeps.progress import span
-from playground.session.own_code import RUN_PROGRAMS
 from playground.session.plugin.catalogue import PROGRAM
 
 WIDTH = 100
@@ -144,9 +143,8 @@ def file_rows(examination: Examination, failure: Failure, path: str) -> Iterator
     if failure.seed is None:
         yield Row(how_to_look(path, experiment.name))
     elif failure.suffix_for(path) == ".json":
-        consent = f"{RUN_PROGRAMS}=1 " if experiment.is_of_programs else ""
-        yield Row(f"To reproduce it: {consent}playground replay {file}")
-        yield Row(f"To watch it: {consent}playground open {file}")
+        yield Row(f"To reproduce it: playground replay {file}")
+        yield Row(f"To watch it: playground open {file}")
     elif experiment.is_of_programs:
         yield Row("")
         yield Row(f"To reproduce it: playground run {file}")

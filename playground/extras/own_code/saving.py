@@ -10,6 +10,7 @@ from playground.extras.own_code.programs.command_lines import stem_of
 from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
 from playground.io.output_file import Output
+from playground.session.own_code import NodeOptions
 from playground.session.saved_files import keep_new
 
 
@@ -32,5 +33,5 @@ def saved(failure: Failure, output: Output | None, node: str, suffix: str = "") 
 def how_to_look(path: str, node: str, is_scenario: bool = False) -> str:
     """A line with a command. A recording needs no code."""
     if is_scenario or path.lower().endswith(".toml"):
-        return f"To run it: playground run {as_argument(path)} --node {as_argument(node)}"
+        return f"To run it: playground run {as_argument(path)}{NodeOptions(node)}"
     return f"To step through the trace: playground open {as_argument(path)}"

@@ -48,8 +48,8 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import cause_of, failed_checks
 from playground.search.sweeps.behaviour import Behaviours, Reach
 from playground.session.failure import EXCEPTION, Crash
-from playground.session.own_code import SECRET
 from playground.session.plugin.registry import system_of
+from playground.session.sandboxing import SANDBOX, SECRET
 
 _IDENTITY_LENGTH = 16
 """The number of characters that `identity` keeps of its hash."""
@@ -146,6 +146,7 @@ def _prepare_worker(packed: bytes, expected_version: str) -> Scenario:
     if version() != expected_version:
         raise BadInput(f"a worker on {gethostname()} has the playground {version()}, and this is {expected_version}")
     scenario, variables = _unpack(packed)
+    os.environ.pop(SANDBOX, None)  # A Dask worker may have it from an earlier sweep.
     os.environ.update(variables)
     return scenario
 

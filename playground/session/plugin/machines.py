@@ -152,7 +152,7 @@ class UserCode:
         return service
 
     def programs(self, service: ServiceSpec) -> Iterable[str]:
-        """The command lines that the settings start. A scenario announces them, and a lesson asks first."""
+        """The command lines that the settings start. `locate` must require consent for each."""
         return ()
 
     def complete(self, table: Table, service: ServiceSpec, spec: Spec) -> Spec:

@@ -6,16 +6,21 @@ A text belongs to the question or task that follows it. Whatever cannot be used 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from hashlib import sha256
+from pathlib import Path
 
 from msgspec.structs import replace
 
+from playground.io import consent
 from playground.io.errors import BadInput
 from playground.io.ranges import WHOLE, Range
 from playground.io.tables import Table, read_toml
 from playground.runs.scenarios.scenario import read_chaos
+from playground.runs.steps.line import Line
+from playground.session.file_access import require_files
 from playground.session.language import names_of
+from playground.session.language.steps import commands_in
 from playground.session.own_code import is_hosted
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.plugin.catalogue import OWN_CODE
@@ -42,13 +47,30 @@ def read_lesson(text: str, name: str, where: str) -> Lesson:
     seeds = _seeds(front)
     replaces = front.texts("replaces", ())
     former = front.table("formerly")
-    assembly = _Assembly(blocks(text, where), _setup(front, seeds[0]), where)
-    pages = assembly.assemble()
-    if not pages:
-        raise BadInput(f"{where}: there is no text after the front matter")
-    formerly = _formerly(former, pages) if front.has("formerly") else Formerly()
+    with consent.collecting() as accesses:
+        assembly = _Assembly(blocks(text, where), _setup(front, seeds[0]), where)
+        pages = assembly.assemble()
+        if not pages:
+            raise BadInput(f"{where}: there is no text after the front matter")
+        formerly = _formerly(former, pages) if front.has("formerly") else Formerly()
+        commands = (command for page in pages for line in _steps_of(page) for command in commands_in(line.step))
+        require_files(commands, where, Path(where).parent)
     edition = sha256(text.encode()).hexdigest()[:16]
-    return Lesson(cover, pages, seeds, edition, replaces=replaces, formerly=formerly, doubts=tuple(assembly.doubts))
+    lesson = Lesson(cover, pages, seeds, edition, replaces=replaces, formerly=formerly, doubts=tuple(assembly.doubts))
+    return replace(lesson, accesses=tuple(accesses))
+
+
+def _steps_of(page: Page) -> Iterator[Line]:
+    """Yield every step that the page can run, including those that only `learn --check` runs."""
+    yield from page.preparation
+    if isinstance(page.task, Demonstration):
+        yield from page.task.lines
+        for counter in page.task.counters:
+            yield from counter.lines
+    elif isinstance(page.task, Goal):
+        yield from page.task.solution
+        for wrong in page.task.wrong_solutions:
+            yield from wrong.lines
 
 
 def _formerly(table: Table, pages: tuple[Page, ...]) -> Formerly:

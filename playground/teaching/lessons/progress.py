@@ -25,7 +25,6 @@ from playground.io.input_file import read_text
 from playground.io.output_file import PRIVATE, Output
 from playground.teaching.first_steps import BEFORE_THE_LABS, WHOLE_COURSE
 from playground.teaching.lessons.attempt import Attempt, Score, read_attempt
-from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.lesson import Cover, Lesson
 from playground.teaching.lessons.library import Course, continued
 from playground.teaching.lessons.onward import Offer, next_by_number, offers_after, practice_after
@@ -123,7 +122,7 @@ class LessonSession:
         self.name = name
         self.progress = progress
         self.lesson, self.key = self._load()
-        ask_about_programs(self.lesson, lambda sentence: False)  # The screen cannot ask about the next lesson.
+        self.lesson.require_consent()
         self.attempt = Attempt(self.lesson.name, self.lesson.edition)
         self.trouble = ""
         self.note = ""

@@ -34,7 +34,6 @@ from playground.session.own_code import hosting, with_node
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.session import Session
 from playground.session.spec import Spec
-from playground.teaching.lessons.consent import must_be_allowed
 from playground.teaching.lessons.excerpt import ExcerptPlayer
 from playground.teaching.lessons.lesson import DeadEnd, Demonstration, Focus, Goal, Lesson, Need, Page, Setup
 from playground.teaching.lessons.reaction import ReactionWatch
@@ -69,7 +68,6 @@ class Scene:
     """A cluster at time 0. Its bug stays planted, in the whole process, until `close`."""
 
     def __init__(self, setup: Setup, opener: Opener = Session, code: Submission | None = None) -> None:
-        must_be_allowed(setup)
         self.setup = setup
         self.code = code
         with ExitStack() as planting:
@@ -352,6 +350,7 @@ class Scene:
 
 def scene_at(lesson: Lesson, page: int, setup: Setup | None = None, opener: Opener = Session) -> Scene:
     """The cluster as the lesson expects it at the top of this page; with `setup`, that one after the same steps."""
+    lesson.require_consent()
     scene = Scene(setup or lesson.setup_of(page), opener)
     try:
         for earlier_page in lesson.pages[lesson.opening(page) : page]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from hashlib import sha256
 from typing import NamedTuple
 
@@ -28,7 +28,6 @@ from playground.session.timelines import title_of
 from playground.session.untrusted import check_budget
 from playground.session.variation import as_options, format_for_title, key_of
 from playground.teaching.lessons.check import Flaw
-from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.lesson import Cover, Lesson, Page, Setup
 from playground.teaching.lessons.passage import Passage
 from playground.teaching.walkthroughs.ending import (
@@ -70,14 +69,13 @@ def walkthrough_of(
     settings: Sequence[str] = (),
     profile: str | None = None,
     compares: bool = True,
-    allows_programs: Callable[[str], bool] = lambda _: False,
     typed: str = "",
 ) -> Walkthrough:
     """Run the script `text`, and return its walkthrough. Raises BadInput as `playground run` does, or RunFailed.
 
     `path` names the script in messages, and is not opened. `seed`, `settings` and `profile` are the options of
     `playground run`. A script with `compare` plays its first configuration, and ends with the comparison of all unless
-    `compares` is false. `allows_programs` is asked before any program starts. `typed` replaces `path` in commands.
+    `compares` is false. `typed` replaces `path` in commands.
     """
     original = read_file(text, path, settings)
     if not is_script(text, path):
@@ -99,7 +97,6 @@ def walkthrough_of(
     title = scenario.question or scenario.name
     cover = Cover(scenario.name, title, about=f"A walkthrough of {scenario.name}, with seed {seed}.", order=0)
     lesson = Lesson(cover, (Page(0, setup=setup),), (seed,), edition=sha256(text.encode()).hexdigest()[:16])
-    ask_about_programs(lesson, allows_programs)
 
     with Run.guarded(scenario, seed) as run:
         result = run.play().result(check_budget)

@@ -8,10 +8,11 @@ import aiohttp
 
 
 async def watch(address):
-    async with asyncio.timeout(120), aiohttp.ClientSession(address, raise_for_status=True) as browser:
-        page = await (await browser.get("/")).text()
+    site, _, token = address.partition("/?token=")
+    async with asyncio.timeout(120), aiohttp.ClientSession(site, raise_for_status=True) as browser:
+        page = await (await browser.get(f"/?token={token}")).text()
         await browser.get(re.search(r'src="([^"]*\.js)"', page)[1])
-        async with browser.ws_connect("/ws?width=120&height=36", origin=address) as terminal:
+        async with browser.ws_connect(f"/ws/{token}?width=120&height=36", origin=site) as terminal:
             async for frame in terminal:
                 if frame.type is aiohttp.WSMsgType.BINARY and b"n5" in frame.data:
                     return

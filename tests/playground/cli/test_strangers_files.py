@@ -16,16 +16,18 @@ import pytest
 from playground.cli.main import _main
 from playground.extras.hosts.maelstrom.guests import sandbox
 from playground.io import processes, terminal
+from playground.io.consent import APPROVED, RUN_PROGRAMS
 from playground.io.errors import BadInput
 from playground.io.input_file import opened
 from playground.runs.scenarios.scenario import load
 from playground.search.sweeps.batch import SeedResult, pack
 from playground.search.sweeps.store import open_store, usual_path
-from playground.session.own_code import RUN_PROGRAMS, SECRET, hosting
+from playground.session.own_code import hosting
+from playground.session.sandboxing import SECRET
 from playground.session.session import Session
-from playground.teaching.lessons import consent, library
+from playground.teaching.lessons import library
 from playground.teaching.lessons.progress import LessonSession, as_csv
-from playground.teaching.lessons.scene import Scene
+from playground.teaching.lessons.scene import scene_at
 
 CLUSTER = """
 [cluster]
@@ -44,7 +46,7 @@ def _folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
     monkeypatch.delenv(RUN_PROGRAMS, raising=False)
-    monkeypatch.setattr(consent, "_allowed", set())
+    monkeypatch.setenv(APPROVED, "")
     files = {"l.md": LESSON, "s.toml": f'title = "t"\nsteps = "wait 10ms"\n{CLUSTER}', "mark.py": MARK, "a.txt": ""}
     for name, text in files.items():
         Path(name).write_text(text, encoding="utf-8")
@@ -70,8 +72,8 @@ def test_a_lesson_starts_no_program_without_consent(line, capsys):
 
 def test_the_text_of_such_a_lesson_can_be_read_and_no_other_way_to_its_cluster_is_open():
     assert playground("learn l.md --text") == 0
-    with pytest.raises(BadInput, match="the lesson starts the program"):
-        Scene(library.load("l.md").setup_of(0))
+    with pytest.raises(BadInput, match="the lesson l starts the program"):
+        scene_at(library.load("l.md"), 0)
     with pytest.raises(BadInput, match="the lesson l starts the program"):
         LessonSession(library.Course(), "l.md")
     assert not Path("MARK").exists()
@@ -99,14 +101,8 @@ def test_the_environment_can_give_consent(monkeypatch):
     assert Path("MARK").exists()
 
 
-def test_a_scenario_says_which_programs_it_starts(capsys):
-    assert playground("run s.toml --json -") == 0
-    said = capsys.readouterr()
-    assert said.err.startswith('playground: s.toml starts the program "mark.py" with your privileges')
-    assert json.loads(said.out)["verdict"] == "pass"
-
-
 def test_the_secret_of_labs_reaches_no_worker(monkeypatch):
+    monkeypatch.setenv(RUN_PROGRAMS, "1")
     monkeypatch.setenv(SECRET, "hidden")
     assert SECRET not in pickle.loads(pack(load("s.toml")))[2]
     assert playground("sweep s.toml --seeds 1 --jobs 1") == 0

@@ -141,12 +141,13 @@ def test_the_served_screen_takes_keys_from_its_own_page_only(browser: Browser, a
     before = browser.picture()
     browser.until(lambda: b"killed" in printed() or browser.press("x"))  # A key during the first paint may be lost.
     browser.until(lambda: browser.picture() != before)
+    site, _, token = address.partition("/?token=")
     assert all(
-        each["request"]["url"].startswith((address, "data:")) for each in browser.reported("Network.requestWillBeSent")
+        each["request"]["url"].startswith((site, "data:")) for each in browser.reported("Network.requestWillBeSent")
     )
     browser.open("about:blank")
-    with closing(HTTPConnection(address.removeprefix("http://"), timeout=PATIENCE)) as stranger:
-        stranger.request("GET", "/ws", headers={"Origin": "http://example.org"})
+    with closing(HTTPConnection(site.removeprefix("http://"), timeout=PATIENCE)) as stranger:
+        stranger.request("GET", f"/ws/{token}", headers={"Origin": "http://example.org"})
         assert stranger.getresponse().status == 403
 
 

@@ -9,9 +9,8 @@ import pytest
 from helpers.own_nodes import subclass
 from helpers.screen.piloting import main_screen
 
-from playground.extras.hosts.maelstrom.guests.guest import INHERITED
-from playground.extras.labs.grading import SECRET
 from playground.runs.scenarios.scenario import load
+from playground.session.sandboxing import SANDBOX, SECRET
 from tui.app import PlaygroundApp
 from tui.config import Config, from_environment
 from tui.live.pace import Pace
@@ -46,4 +45,4 @@ async def test_a_changed_file_makes_the_same_moment_anew_and_a_broken_one_change
 
 
 def test_the_variables_of_labs_and_own_code_are_not_taken_for_misspelt_settings() -> None:
-    assert from_environment(Config(), {SECRET: "a secret", INHERITED: "mine.py"}) == Config()
+    assert from_environment(Config(), {SECRET: "a secret", SANDBOX: "1"}) == Config()

@@ -23,7 +23,7 @@ from tui.browser.inside.app import PageApp
 from tui.browser.inside.loop import PageLoop
 from tui.browser.inside.opening import Target, show
 from tui.browser.inside.slices import InSlices
-from tui.control.refusals import refuse_files, refuse_programs
+from tui.control.refusals import refuse_programs
 from tui.screens.main import MainScreen
 
 
@@ -94,7 +94,7 @@ class Tab:
             Path(exercise.file).write_bytes(content)
             return f"Press Enter to try {visible(name)}."
         Path(name).write_bytes(content)
-        found = stored_or_scenario(name, refuse_files)
+        found = stored_or_scenario(name)
         refuse_programs((found.recording if isinstance(found, StoredRun) else found).spec, visible(name))
         app.main.run.settle()
         if words := app.main.tools.saving.on_replacing(with_recordings=not app.main.tools.irreplaceable):

@@ -14,7 +14,7 @@ from playground.runs.scenarios.built_in import all_names
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.recording import StoredRun
 from tui.app import PlaygroundApp, prepared
-from tui.control.refusals import refuse_files, refuse_programs
+from tui.control.refusals import refuse_programs
 from tui.screens.main import MainScreen
 
 MakeApp = Callable[[MainScreen, Sequence[str]], PlaygroundApp]
@@ -90,14 +90,12 @@ async def _show_run(stored: StoredRun, make_app: MakeApp) -> None:
     from msgspec.structs import replace
 
     from playground.debug.stored.comparing import applicable, compare, is_known
-    from playground.debug.stored.consent import must_be_allowed
     from playground.debug.stored.telling import whole_account
     from playground.session.planted_bugs.catalogue import with_bug
 
     run = stored.recording
     account = tuple[str, ...]()
     refuse_programs(run.spec, "this run")
-    must_be_allowed(run, "this run", refuse_files)
     run = replace(run, plant=run.plant if is_known(run.plant) else "")
     if (divergence := compare(stored)) is not None:
         run, ending = applicable(run)

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import atexit
 import importlib
 import os
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any
@@ -16,7 +17,8 @@ from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import OWN, WORKLOADS
 from playground.extras.hosts.maelstrom.client import Call
 from playground.extras.hosts.maelstrom.dry_run import find_workload
-from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, INHERITED, Guest
+from playground.extras.hosts.maelstrom.guests.access import access_to
+from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, Guest
 from playground.extras.hosts.maelstrom.guests.program import Command, Program
 from playground.extras.hosts.maelstrom.guests.python_class import ClassGuest, Code
 from playground.extras.hosts.maelstrom.guests.python_program import PythonProgram, invocation_of
@@ -29,6 +31,7 @@ from playground.extras.hosts.maelstrom.rules.lab_files import validate_lab_rules
 from playground.extras.hosts.maelstrom.rules.rulebook import EXAMPLE, with_declarations
 from playground.extras.hosts.maelstrom.settings import NAME, REPEATABLE, MaelstromSettings, Mode
 from playground.extras.hosts.maelstrom.specs import settings_of, with_clients, with_settings
+from playground.io import consent
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument, visible, written
 from playground.io.input_file import read_text
@@ -37,6 +40,7 @@ from playground.io.unpacking import room_for
 from playground.runs.scenarios.scenario import load
 from playground.session.language.values import PluginRequest
 from playground.session.own_code import OPTIONS, NodeOptions, node_options
+from playground.session.sandboxing import is_sandboxed, sandboxed
 from playground.session.spec import Spec
 
 CODE: dict[str, Code] = {}
@@ -45,6 +49,9 @@ PROGRAMS: dict[str, PythonProgram] = {}
 """By the setting `node`: the program in Python that was admitted last."""
 CONFINED: set[str] = set()
 """The settings `node` whose class may only run in a sandbox."""
+_SANDBOXES = ExitStack()
+"""The sandboxes that `with_node` has started. They end with this process."""
+atexit.register(_SANDBOXES.close)
 
 
 def _admitted(spec: Spec, node: str, mode: Mode, guest: Callable[[], Guest]) -> Spec:
@@ -60,7 +67,13 @@ def with_node(
     spec: Spec, node: str, source: str | None = None, lockstep: bool = False, real_time: bool = False
 ) -> Spec:
     if source is None:
-        os.environ[INHERITED] = "\n".join(dict.fromkeys((*os.environ.get(INHERITED, "").splitlines(), visible(node))))
+        access = access_to(node)
+        is_confined = is_sandboxed() and is_class(node)
+        if is_sandboxed() and not is_confined:
+            consent.allow([access], "the sandbox can confine only a Python class, so this command", node)
+        consent.grant([access])
+        if is_confined:
+            return _SANDBOXES.enter_context(confined(node))(spec)
     if code := class_in(node) if source is None else Code(node, source):
         code.checked()
         CODE[visible(node)] = code
@@ -76,11 +89,17 @@ def with_node(
     return _admitted(spec, node, "lockstep" if command.lockstep else "real-time", partial(Program, command))
 
 
+def is_class(node: str) -> bool:
+    with sandboxed():
+        return class_in(node) is not None
+
+
 @contextmanager
 def confined(path: str) -> Iterator[Callable[[Spec], Spec]]:
     from playground.extras.hosts.maelstrom.guests.sandbox import Sandbox
 
-    code = CODE[visible(path)] = Code(path, read_text(path))
+    with sandboxed():
+        code = CODE[visible(path)] = Code(path, read_text(path))
     with closing(Sandbox(code)) as sandbox:
         CONFINED.add(visible(path))
         try:

@@ -18,7 +18,6 @@ A run is assembled in this order:
 
 from __future__ import annotations
 
-import os
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar, cast
@@ -34,7 +33,8 @@ from nodes.world import World
 from playground.checks.histories.history import Compound, HistoryRecorder, Key
 from playground.extras.hosts.maelstrom.checks import GUARANTEES, Answers, Conduct
 from playground.extras.hosts.maelstrom.client import ENDED, Call, ClientLives, FinalRead, WindDown
-from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, INHERITED
+from playground.extras.hosts.maelstrom.guests.access import access_to, files_of
+from playground.extras.hosts.maelstrom.guests.guest import ADMITTED
 from playground.extras.hosts.maelstrom.guests.transcript import Transcript, packed, shared_transcript
 from playground.extras.hosts.maelstrom.members import ADD, REMOVE, toggle_membership, validate_membership_change
 from playground.extras.hosts.maelstrom.report import Ledger, excuse, lives, section, servers
@@ -54,9 +54,9 @@ from playground.extras.hosts.maelstrom.shared import MembersChanged
 from playground.extras.hosts.maelstrom.state import MaelstromNarrator, MaelstromState
 from playground.extras.hosts.maelstrom.workloads import Draws, MaelstromTranslator
 from playground.extras.hosts.variables.copies import copy_of
+from playground.io import consent
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
-from playground.io.python_sources import own_sources
 from playground.session import editions
 from playground.session.events.chapter import Chapter
 from playground.session.events.log_line import Sort
@@ -156,15 +156,11 @@ def _reject_reserved_names(spec: Spec) -> None:
 
 
 def _admit_code(code: str, spec: Spec) -> None:
-    """Allow a command or file to run in this process. Raises BadInput unless the user has approved it.
-
-    Approval comes from `--node`, or in the workers of a sweep from an environment variable.
-    """
+    """Allow a command or file to run in this process. Raises BadInput unless the user has named or allowed it."""
     if code in ADMITTED:
         return
-    inherited_approvals = os.environ.get(INHERITED, "").split("\n")
-    if code != OPTIONS.get().node and code not in inherited_approvals:
-        raise BadInput(f"this run needs code of your own; if you trust it, add --node {as_argument(code)}")
+    if code != OPTIONS.get().node:
+        consent.require(access_to(code), "this run", alternative=f"add --node {as_argument(code)}")
     with_node(spec, code)  # Called only for its side effects, such as adding the code to `ADMITTED`.
 
 
@@ -173,11 +169,7 @@ class MaelstromCode(UserCode):
 
     def files(self, service: ServiceSpec) -> list[Path]:
         """Return the files named in the node's command, and the modules that they import from their directories."""
-        command = getattr(service.settings, "node", "")
-        candidates = dict.fromkeys((command, *command.split()))  # The whole command may be a path with spaces.
-        named_files = [Path(candidate) for candidate in candidates if os.path.isfile(candidate)]
-        imported_files = [source.path for source in own_sources(named_files)]
-        return list(dict.fromkeys(named_files + imported_files))
+        return files_of(getattr(service.settings, "node", ""))
 
     def connect(self, world: World, service: ServiceSpec, spec: Spec) -> None:
         """Make all clients share their keys, and all servers and clients share the cluster-wide state."""

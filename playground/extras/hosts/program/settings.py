@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
 from collections.abc import Iterator
-from functools import lru_cache
+from contextlib import contextmanager
+from functools import lru_cache, partial
 from pathlib import Path
 from types import CodeType
 from typing import TYPE_CHECKING
@@ -17,6 +17,7 @@ from algorithms.machine import Microseconds, Record
 from playground.extras.hosts.program.calls import COMPUTE_LIMIT
 from playground.extras.hosts.program.checks.settings import PromiseSettings, check_promises
 from playground.extras.hosts.program.start_line import CURL, QUOTE_IT, StartLine, start_line
+from playground.io import consent
 from playground.io.browser import IN_BROWSER
 from playground.io.environments import use_environment
 from playground.io.errors import BadInput, nearest
@@ -28,16 +29,11 @@ from playground.io.python_sources import own_sources
 from playground.io.ranges import TIME, Range
 from playground.io.tables import Table
 from playground.session import editions
-from playground.session.own_code import ONLY_READING, RUN_PROGRAMS
+from playground.session.own_code import ONLY_READING
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
 
-CONSENT = RUN_PROGRAMS
-"""A recording or a shared line does not show what it would run, so it needs this."""
-APPROVED = "PLAYGROUND_APPROVED_PROGRAMS"
-"""The command lines that were read in scenarios, where a person can see them. In the environment they reach workers."""
-MOST_APPROVED = 200
 GIVE_START_LINES = 'give the line that starts each server, as in "ID=1 python node.py" "ID=2 python node.py"'
 
 MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*")
@@ -133,52 +129,63 @@ def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
             raise table.wrong(
                 "env", f'each "env" entry must be a name and its value, like "GROUP=billing", not "{brief(each)}"'
             )
+    beside = Path(table.where).parent / settings.path
+    path = beside.as_posix() if table.source and beside.is_dir() else settings.path
     if isinstance(settings, ServerSettings):
         check_promises(table, settings)
-        settings = replace(settings, rules=_located(table, "rules", settings.rules))  # It is code, and needs consent.
-        settings = replace(settings, on=tuple(_exception(table, each, nodes) for each in settings.on))
-    settings = replace(settings, program=_located(table, "program", settings.program))
+        settings = replace(settings, rules=_located(table, "rules", settings.rules, path))  # It is code too.
+        settings = replace(settings, on=tuple(_exception(table, each, nodes, path) for each in settings.on))
+    settings = replace(settings, program=_located(table, "program", settings.program, path))
     lines = (settings.program, *(each.partition(": ")[2] for each in getattr(settings, "on", ())))
     if table.source and any(is_module_or_command(start_line(line).words[0]) for line in lines if line):
-        beside = Path(table.where).parent / settings.path
-        settings = replace(settings, path=beside.as_posix() if beside.is_dir() else settings.path)
+        settings = replace(settings, path=path)
     return settings
 
 
-def _exception(table: Table, text: str, nodes: tuple[str, ...]) -> str:
+def _exception(table: Table, text: str, nodes: tuple[str, ...], path: str) -> str:
     node, colon, line = text.partition(":")
     if node not in nodes or not colon:
         sentence = f'each "on" entry must be a node and its program, like "{nodes[0]}: server.py", not "{brief(text)}"'
         raise table.wrong("on", sentence)
-    return f"{node}: {_located(table, 'on', line.strip())}"
+    return f"{node}: {_located(table, 'on', line.strip(), path)}"
 
 
-def _located(table: Table, key: str, line: str) -> str:
+def _located(table: Table, key: str, line: str, path: str) -> str:
+    """Return the line with the paths of its files, and require consent for it. `path` is where `-m` looks first."""
     if not line.strip():
         return ""
     if ONLY_READING.get():
         return line
     if IN_BROWSER:
         raise table.wrong(key, f'it runs the program "{brief(line)}", and a browser has no processes or sockets')
-    approved = json.loads(os.environ.get(APPROVED) or "[]")
-    if not table.source and line not in approved and os.environ.get(CONSENT) != "1":
-        script = line.split()[0].partition("::")[0]
-        if script.endswith(".py") and not os.path.isfile(script):
-            raise table.wrong(key, f'its program "{brief(script, 1000)}" is missing from the working directory')
-        raise table.wrong(key, f'it runs the program "{brief(line, 1_000)}"; if you trust that, set {CONSENT}=1')
-    try:
+    folder = Path(table.where).parent if table.source else Path()
+    is_typed = not table.source and consent.is_typed(line)
+    script = line.split()[0].partition("::")[0]
+    if not (table.source or is_typed) and script.endswith(".py") and not os.path.isfile(script):
+        raise table.wrong(key, f'its program "{brief(script, 1000)}" is missing from the working directory')
+    with _errors_at(table, key):
         given = start_line(line)
-        checked = _checked(given, Path(table.where).parent if table.source else Path())
+        found = _with_paths(given, folder)
+    if table.source and given.remark:
+        (warn if given.ignored else inform)(visible(f"in the command line {brief(line, 200)}, {given.remark}"))
+
+    located = str(found)
+    shown = f"{given.interpreter} {located}" if os.path.dirname(given.interpreter) else located
+    prepare = partial(_prepare, table, key, given, folder)
+    access = consent.Access("start", shown, sources_of(located, path), (located, portable_line(located)), prepare)
+    with consent.named(is_typed):
+        consent.require(access, table.where)
+    return located
+
+
+@contextmanager
+def _errors_at(table: Table, key: str) -> Iterator[None]:
+    try:
+        yield
     except SyntaxError as error:
         raise table.wrong(key, f"{error.filename}, line {error.lineno}: {error.msg}") from None
     except (ValueError, BadInput) as error:
         raise table.wrong(key, f'"{key}": {error}') from None
-    if table.source and given.remark:
-        (warn if given.ignored else inform)(visible(f"in the command line {brief(line, 200)}, {given.remark}"))
-    line = str(checked)
-    forms = dict.fromkeys((portable_line(line), line))
-    os.environ[APPROVED] = json.dumps([*(each for each in approved if each not in forms), *forms][-MOST_APPROVED:])
-    return line
 
 
 def portable_line(line: str, is_path: bool = False) -> str:
@@ -201,33 +208,43 @@ def input_of(line: StartLine) -> bytes:
     return read_text(line.input).encode() if line.input not in ("", "/dev/null") else b""
 
 
-def _checked(line: StartLine, folder: Path) -> StartLine:
-    """The line with the paths of its script and its input. Raises BadInput, ValueError or SyntaxError."""
+def _with_paths(line: StartLine, folder: Path) -> StartLine:
+    """Return the line with the paths of its script and its input. Nothing is run. Raises BadInput."""
     if os.path.isfile(folder / line.input):
         line = line._replace(input=(folder / line.input).as_posix())
-    try:
-        input_of(line)
-    except BadInput as error:
-        raise BadInput(f'"< {brief(line.input, 200)}" redirects the input, but {error}; {QUOTE_IT}') from None
-    if line.words[0] == CURL:
-        from playground.extras.hosts.program import curl  # It loads `http.client`.
-
-        curl.parse(line.words[1:])
+    script, colons, function = line.words[0].partition("::")
+    is_script = script.endswith(".py") or os.path.isfile(folder / script) or os.path.isfile(script)
+    if script in ("-m", CURL) or not is_script:  # An installed command is found only in the project's environment.
         return line
-    return line._replace(words=tuple(_checked_words([*line.words], line.interpreter, folder)))
+    return line._replace(words=(f"{_script(script, folder)}{colons}{function}", *line.words[1:]))
 
 
-def _checked_words(words: list[str], interpreter: str, folder: Path) -> list[str]:
+def _prepare(table: Table, key: str, line: StartLine, folder: Path) -> None:
+    """Validate a command line, and make its libraries importable, which runs its interpreter. Raises BadInput."""
+    with _errors_at(table, key):
+        try:
+            input_of(_with_paths(line, folder))
+        except BadInput as error:
+            raise BadInput(f'"< {brief(line.input, 200)}" redirects the input, but {error}; {QUOTE_IT}') from None
+        if line.words[0] == CURL:
+            from playground.extras.hosts.program import curl  # It loads `http.client`.
+
+            curl.parse(line.words[1:])
+        else:
+            _prepare_script(line.words, line.interpreter, folder)
+
+
+def _prepare_script(words: tuple[str, ...], interpreter: str, folder: Path) -> None:
     if os.path.dirname(interpreter):
         interpreter = _script(interpreter, folder)
     use_environment(folder / (words[:2][-1] if words[0] == "-m" else words[0].partition("::")[0]), interpreter)
     if words[0] == "-m":
         if len(words) < 2 or not MODULE.fullmatch(words[1]):
             raise BadInput('the name of a module must follow -m, as in "-m uvicorn app:app"')
-        return words
+        return
     script, colons, function = words[0].partition("::")
     if not (folder / script).is_file() and command_called(words[0]):
-        return words
+        return
     found = _script(script, folder)
     if colons and function not in compiled(found).co_names:
         raise BadInput(f'{script} has no function "{brief(function)}"')
@@ -237,7 +254,6 @@ def _checked_words(words: list[str], interpreter: str, folder: Path) -> list[str
         if Path(found).suffix.lower() in (".py", ".pyw"):
             raise
         raise BadInput(f"{script} is not a Python program; {GIVE_START_LINES}") from None
-    return [f"{found}{colons}{function}", *words[1:]]
 
 
 def _script(name: str, folder: Path) -> str:
@@ -270,14 +286,25 @@ def is_module_or_command(word: str) -> bool:
 
 def scripts(service: ServiceSpec) -> Iterator[Path]:
     """The files with which the service's programs begin. A module or a command may name one, as in `app:app`."""
-    for words, path in ((start_line(line).words, path) for line, path in _lines(service)):
-        if words and is_module_or_command(words[0]):
-            names = (each.partition(":")[0] for each in words[1:])
-            bases = [Path(path, *name.split(".")) for name in names if MODULE.fullmatch(name)]
-            found = (file for base in bases for file in (base.with_suffix(".py"), base / "__main__.py"))
-            yield from filter(Path.is_file, found)
-        elif words:
-            yield Path(words[0].partition("::")[0])
+    for line, path in _lines(service):
+        yield from _scripts_of(line, path)
+
+
+def _scripts_of(line: str, path: str) -> Iterator[Path]:
+    words = start_line(line).words
+    if words and is_module_or_command(words[0]):
+        names = (each.partition(":")[0] for each in words[1:])
+        bases = [Path(path, *name.split(".")) for name in names if MODULE.fullmatch(name)]
+        found = (file for base in bases for file in (base.with_suffix(".py"), base / "__main__.py"))
+        yield from filter(Path.is_file, found)
+    elif words:
+        yield Path(words[0].partition("::")[0])
+
+
+def sources_of(line: str, path: str = "") -> tuple[Path, ...]:
+    """Return the scripts of a command line, and the user's modules that they import. Raises ValueError."""
+    own_scripts = [*_scripts_of(line, path)]
+    return (*own_scripts, *(source.path for source in own_sources(own_scripts)))
 
 
 def files(service: ServiceSpec) -> Iterator[Path]:

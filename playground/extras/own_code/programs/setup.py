@@ -44,6 +44,7 @@ from playground.extras.own_code.programs.command_lines import (
     stem_of,
 )
 from playground.extras.serving.cluster import NODES, SETTLE, allowing, for_real_clients, served_scenario
+from playground.io import consent
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.io.fresh.libraries import has_unknown_imports, libraries_of
@@ -477,7 +478,8 @@ def _load_tables(tables: _Table) -> Scenario:
     """Read the tables as a scenario file. Raises BadInput, without a position, since the user never sees that file."""
     file_name = "the test"
     try:
-        return read_scenario(tomli_w.dumps(tables), PROGRAM, file_name)
+        with consent.named():
+            return read_scenario(tomli_w.dumps(tables), PROGRAM, file_name)
     except (TypeError, BadInput) as error:
         # Matches a prefix such as `the test, line 3, column 5: "program": `.
         position = rf'^{file_name}(, line \d+(, column \d+)?)?: ("(program|on)": )?'

@@ -9,8 +9,7 @@ from pathlib import Path
 import pytest
 from helpers.releases import playground
 
-from playground.extras.hosts.program.settings import APPROVED
-from playground.session.own_code import RUN_PROGRAMS
+from playground.io.consent import RUN_PROGRAMS
 
 SCENARIO = """title = "A program"
 steps = "wait 300ms"
@@ -27,8 +26,6 @@ WORKER = "import time, trio, pauses\nprint('hello from the worker')\nopen('mark'
 @pytest.fixture(autouse=True)
 def _in_a_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv(APPROVED, "[]")
-    monkeypatch.delenv(RUN_PROGRAMS, raising=False)
 
 
 @pytest.fixture
@@ -38,7 +35,7 @@ def saved(tmp_path, monkeypatch):
     Path("unrelated.py").write_text("")
     Path("s.toml").write_text(SCENARIO.format(kind="program"))
     assert playground("run", tmp_path / "s.toml", "--save", "run.json").code == 0
-    monkeypatch.setenv(APPROVED, "[]")
+    monkeypatch.delenv(RUN_PROGRAMS)
     return Path("run.json")
 
 

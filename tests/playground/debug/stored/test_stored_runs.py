@@ -15,7 +15,6 @@ from helpers.releases import other_code, other_random_numbers, playground
 
 from nodes import is_compiled
 from playground.cli.handlers.opening import ReplayProgress
-from playground.debug.stored.consent import must_be_allowed
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_line, as_scenario, read_line
 from playground.io.errors import BadInput
@@ -278,15 +277,13 @@ def test_a_command_that_another_run_cannot_take_is_no_bad_input():
 
 
 def test_a_recording_reads_no_file_without_consent(monkeypatch):
+    monkeypatch.delenv("PLAYGROUND_RUN_PROGRAMS")
     Path("private.txt").write_text("secret")
     spec = scenario("ring-cascade").spec
     recording = Recording(spec, 1, (Intervention(1_000, 'ring: file put "private.txt" on c1'),), 2_000)
     for command in ("replay", "why", "share", "trace", "open"):
         ran = playground(command, as_line(recording))
-        assert (ran.code, 'file put "private.txt"' in ran.err, "PLAYGROUND_READ_FILES=1" in ran.err) == (2, True, True)
-    asked = []
-    must_be_allowed(recording, "the line", lambda sentence: not asked.append(sentence))
-    assert asked == ['the line reads a file on this computer, with the command ring: file put "private.txt" on c1']
+        assert (ran.code, '"private.txt"' in ran.err, "PLAYGROUND_READ_FILES=1" in ran.err) == (2, True, True)
     monkeypatch.setenv("PLAYGROUND_READ_FILES", "1")
     assert playground("replay", as_line(recording)).code == 0
 

@@ -19,13 +19,14 @@ from playground.cli.main import _main
 from playground.extras.hosts.maelstrom.guests.guest import Input, Output
 from playground.extras.hosts.maelstrom.guests.python_class import Code
 from playground.extras.hosts.maelstrom.guests.sandbox import Sandbox, _Confined
-from playground.extras.labs.grading import SECRET, grade, hidden_seeds
+from playground.extras.labs.grading import grade, hidden_seeds
 from playground.extras.labs.lab import Lab, find
 from playground.extras.labs.reports import as_gradescope, lines, summary
 from playground.io.errors import BadInput
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import load
 from playground.session.own_code import hosting, with_node
+from playground.session.sandboxing import SECRET
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the limits differ on other systems")
 

@@ -113,8 +113,5 @@ class Guest:
 ADMITTED: dict[str, Callable[[], Guest]] = {}
 """What makes a guest, by the setting `node`.
 
-Only the command line and callers in Python add to it. Scenarios and recordings may come from anywhere, so naming code
-in one is not enough to run it.
+Scenarios and recordings may come from anywhere, so code that only they name is added only with the user's consent.
 """
-INHERITED = "PLAYGROUND_APPROVED_NODES"
-"""The environment variable that admits code in the workers of a sweep: a command or file on each line."""

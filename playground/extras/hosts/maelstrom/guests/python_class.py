@@ -42,6 +42,7 @@ from playground.io.long_computations import long_limit
 from playground.io.python_sources import Source, is_own, own_sources
 from playground.io.run_limits import OverLimit
 from playground.session.debugging import DEBUGGING
+from playground.session.sandboxing import is_sandboxed
 
 T = TypeVar("T")
 
@@ -64,7 +65,8 @@ class Code:
             # Even under `python -O` the asserts stay, or the rules that consist of them would always hold.
             self._compiled = compile(source, path, "exec", dont_inherit=True, optimize=0)
         except SyntaxError as error:
-            use_environment(Path(path))  # It says so if the project has a newer Python.
+            if not is_sandboxed():  # This would run the interpreter of a `.venv` in the submission.
+                use_environment(Path(path))  # It says so if the project has a newer Python.
             raise BadInput(f"{path}, line {error.lineno or 1}: {error.msg}") from None
         except (ValueError, RecursionError, MemoryError) as error:
             raise BadInput(f"{path} is not Python: {error}") from None
@@ -122,6 +124,8 @@ class Code:
 
     def checked(self) -> type:
         """The class. Raises BadInput if it cannot be loaded."""
+        if is_sandboxed():
+            raise BadInput(f"this command would run {self.path} outside the sandbox, so it does not support --sandbox")
         use_environment(Path(self.path))
         long_limit()  # A mistake in its variable must not pass for the class's own exception.
         return self.guarded(self.load)

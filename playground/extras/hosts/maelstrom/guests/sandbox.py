@@ -255,10 +255,18 @@ def _live_alone(live: Life) -> None:
         os._exit(0)
 
 
+def _readable(code: Code) -> list[Path]:
+    """Return what the code may read: its directory, or only its modules if the grader is working there."""
+    directory = Path(code.folder).resolve()
+    if not Path.cwd().is_relative_to(directory):
+        return [directory]
+    return [file.path for file in code.files if file.path.resolve().is_relative_to(directory)]
+
+
 def _live(code: Code, kind: Callable[[Code], Guest], seconds: int, inputs: IO[bytes], outputs: IO[bytes]) -> None:
     TURN_LIMIT.prepare()
     SUPERVISOR.allows_long_turns = False  # A whole life has less time than a long computation.
-    outputs.write(FILTERED if confine(code.folder, seconds) else UNFILTERED)
+    outputs.write(FILTERED if confine(_readable(code), seconds) else UNFILTERED)
     outputs.flush()
     guest = kind(code)
     for line in inputs:

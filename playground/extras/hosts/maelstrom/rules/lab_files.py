@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from algorithms.maelstrom.protocol import OWN
-from playground.extras.hosts.maelstrom.rules.rulebook import PARAMETERS, is_rule
+from playground.extras.hosts.maelstrom.rules.rulebook import PARAMETERS, is_rule, require_lab_rules
 from playground.extras.hosts.maelstrom.specs import settings_of
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
@@ -26,6 +26,7 @@ def validate_lab_rules(parts: Mapping[Path, Sequence[Spec]]) -> None:
         has_own_workload |= {file: is_own or has_own_workload.get(file, False) for file in files}
     for file, is_own in has_own_workload.items():
         _validate_model(file, is_own)
+    require_lab_rules(str(folder.absolute()) for folder in parts)  # The workers that grade cannot ask.
 
 
 def _rules_files(part: Path) -> list[Path]:

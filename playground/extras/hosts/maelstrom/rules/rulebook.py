@@ -14,14 +14,16 @@ import msgspec
 from algorithms.maelstrom.invariants import MARK, When
 from algorithms.maelstrom.protocol import ADDRESSING, OWN
 from playground.checks.models.own import OwnModel, load_model
+from playground.extras.hosts.maelstrom.guests.access import access_to
 from playground.extras.hosts.maelstrom.guests.python_class import Code
 from playground.extras.hosts.maelstrom.rules.declared import ASSERTIONS, MOST_FIELDS, Choices, Declared, Name, Statement
 from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 from playground.extras.hosts.maelstrom.specs import settings_of, with_settings
+from playground.io import consent
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import visible, written
 from playground.io.input_file import read_text
-from playground.runs.scenarios.built_in import lab_rules
+from playground.runs.scenarios.built_in import LABS, lab_rules
 from playground.session.spec import Spec
 
 PARAMETERS = ("servers", "self", "members", "requests", "memory")
@@ -223,9 +225,17 @@ def rulebook(settings: MaelstromSettings) -> Rulebook | None:
     if settings.transcript or settings.node not in _TRUSTED:
         return None
     if _key(settings) not in _BOOKS:
+        require_lab_rules([settings.lab])
         lab = tuple((str(path), read_text(path)) for path in lab_rules(settings.lab))
         _BOOKS[_key(settings)] = Rulebook(_TRUSTED[settings.node], lab, settings.workload == OWN)
     return _BOOKS[_key(settings)]
+
+
+def require_lab_rules(parts: Iterable[str]) -> None:
+    """Obtain consent for the rules of these parts of a lab, unless it is built in. Raises BadInput without it."""
+    files = dict.fromkeys(str(path) for part in parts for path in lab_rules(part))
+    own_files = [file for file in files if not consent.is_inside(file, LABS)]
+    consent.allow([access_to(file) for file in own_files], "the lab", "")
 
 
 def _key(settings: MaelstromSettings) -> tuple[str, str, str]:

@@ -13,9 +13,10 @@ from msgspec.structs import replace
 
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.sharing import as_scenario, played
-from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, INHERITED, Input
+from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, Input
 from playground.extras.hosts.maelstrom.guests.program import Command, Program
 from playground.extras.hosts.maelstrom.guests.transcript import forget_transcripts
+from playground.io.consent import APPROVED, RUN_PROGRAMS
 from playground.io.errors import BadInput
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import read_scenario
@@ -173,11 +174,12 @@ def test_a_run_in_real_time_replays_without_its_program_and_never_starts_it(prog
     assert "not reproducible" in running.result().sections[0].lines[0]
     saved = recording.load(recording.save(running.recording), "saved")
     del ADMITTED[command]
-    monkeypatch.delenv(INHERITED)
+    monkeypatch.delenv(APPROVED)
+    monkeypatch.delenv(RUN_PROGRAMS)
     digest = Digest()
     session = replay(saved, observers=(digest.observe,))
     assert digest.hexdigest() == running.digest
     session.do("restart n0")
     assert "the recording ends here" in session.world.machine("n0", "maelstrom").end
-    with pytest.raises(BadInput, match="if you trust it, add --node"):
+    with pytest.raises(BadInput, match="to allow that, add --node"):
         run(read_scenario(as_scenario(saved, "From a stranger"), "stranger", "stranger.toml"))

@@ -10,9 +10,9 @@ from types import ModuleType
 
 import pytest
 
+from playground.io.consent import RUN_PROGRAMS
 from playground.session import recording
 from playground.session.digest import Digest
-from playground.session.own_code import RUN_PROGRAMS
 from playground.session.session import replay
 
 STORED = Path(__file__).parent / "stored"

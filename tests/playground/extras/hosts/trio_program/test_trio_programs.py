@@ -13,7 +13,7 @@ import trio
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn
 from playground import open_cluster
-from playground.extras.hosts.program.settings import APPROVED, CONSENT
+from playground.io.consent import APPROVED, RUN_PROGRAMS
 from playground.io.errors import BadInput
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import Run
@@ -249,10 +249,10 @@ def test_a_fork_continues_like_its_original() -> None:
 
 def test_a_recording_runs_no_program_without_consent(monkeypatch: pytest.MonkeyPatch) -> None:
     saved = recording.save(Session(scenario(ECHO).spec, 1).recording()).replace(b"server.py", b"server.py --unseen")
-    monkeypatch.delenv(CONSENT, raising=False)
-    with pytest.raises(BadInput, match=f'it runs the program "server.py --unseen"; if you trust that, set {CONSENT}=1'):
+    monkeypatch.delenv(RUN_PROGRAMS, raising=False)
+    with pytest.raises(BadInput, match=f'starts the programs "server.py --unseen".*{RUN_PROGRAMS}=1'):
         recording.load(saved, "run.json")
-    monkeypatch.setenv(CONSENT, "1")
+    monkeypatch.setenv(RUN_PROGRAMS, "1")
     assert recording.load(saved, "run.json").seed == 1
 
 

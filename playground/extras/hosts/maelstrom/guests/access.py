@@ -1,0 +1,23 @@
+"""Describes the servers' code for the question of consent."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from playground.io.consent import Access
+from playground.io.escaping import visible
+from playground.io.python_sources import own_sources
+
+
+def files_of(command: str) -> list[Path]:
+    """Return the files named in a node's command, and the modules that they import from their directories."""
+    candidates = dict.fromkeys((command, *command.split()))  # The whole command may be a path with spaces.
+    named_files = [Path(candidate) for candidate in candidates if os.path.isfile(candidate)]
+    imported_files = [source.path for source in own_sources(named_files)]
+    return list(dict.fromkeys(named_files + imported_files))
+
+
+def access_to(command: str) -> Access:
+    """Return the access that running this file or command outside the sandbox amounts to."""
+    return Access("start", command, tuple(files_of(command)), aliases=(visible(command),))

@@ -1,0 +1,93 @@
+"""Every way of grading confines a student's class, and so does every command that a report prints."""
+
+from __future__ import annotations
+
+import json
+import os
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+SECRET = "PLAYGROUND_LAB_SECRET"
+STUDENT = f"""
+import os
+from playground import Node
+
+class Echo(Node):
+    workload = "echo"
+
+seen = []
+for attempt in (lambda: open("marker.txt").read(), lambda: os.environ["{SECRET}"], lambda: open("wrote", "w")):
+    try:
+        seen.append(attempt())
+    except Exception:
+        seen.append("denied")
+raise RuntimeError(seen)
+"""
+PROGRAM = """#!/bin/sh
+{ env; cat /proc/$PPID/environ; } > seen
+"""
+
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(os.name != "posix", reason="the programs are shell scripts")]
+
+
+@pytest.fixture(autouse=True)
+def _in_a_directory(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv(SECRET, "private-phrase")
+    monkeypatch.delenv("PLAYGROUND_RUN_PROGRAMS", raising=False)
+    Path("marker.txt").write_text("private-text", encoding="utf-8")
+    Path("mine").mkdir()
+
+
+def playground(*words):
+    return subprocess.run([sys.executable, "-m", "playground", *words], capture_output=True, text=True, check=False)
+
+
+def write_script(path, text):
+    Path(path).parent.mkdir(parents=True, exist_ok=True)
+    Path(path).write_text(text, encoding="utf-8")
+    Path(path).chmod(0o755)
+
+
+def assert_confined(ran):
+    assert "['denied', 'denied', 'denied']" in " ".join(ran.stdout.split())
+    assert not Path("wrote").exists()
+
+
+@pytest.mark.parametrize(("file", "words"), [("echo.py", ["--node", "echo.py"]), ("mine/echo.py", ["mine"])])
+def test_a_class_is_confined_when_it_is_graded_and_by_the_printed_command(file, words):
+    Path(file).write_text(STUDENT, encoding="utf-8")
+    graded = playground("grade", "echo-lab", *words, "--part", "correct", "--json")
+    assert_confined(graded)
+    _, *command = shlex.split(json.loads(graded.stdout)["parts"][0]["tests"][0]["command"])
+    assert_confined(playground(*command))
+
+
+def test_the_workers_of_a_command_confine_the_class_too():
+    Path("echo.py").write_text(STUDENT, encoding="utf-8")
+    words = "run echo-lab/1-correct/1-echo --node echo.py --sandbox --seeds 2 --jobs 2"
+    assert_confined(playground(*words.split()))
+
+
+def test_the_interpreter_in_a_submission_does_not_start():
+    Path("mine/echo.py").write_text("def", encoding="utf-8")
+    write_script("mine/.venv/bin/python", PROGRAM)
+    Path("mine/.venv/pyvenv.cfg").touch()
+    assert playground("grade", "echo-lab", "mine", "--part", "correct").returncode == 1
+    assert not Path("seen").exists()
+
+
+def test_a_program_needs_consent_and_never_gets_the_secret(monkeypatch):
+    write_script("node", PROGRAM)
+    words = "grade", "echo-lab", "--node", "./node", "--part", "correct"
+    assert playground(*words).returncode == 2
+    assert not Path("seen").exists()
+
+    monkeypatch.setenv("PLAYGROUND_RUN_PROGRAMS", "1")
+    assert playground(*words).returncode == 1
+    assert b"PATH=" in Path("seen").read_bytes()
+    assert b"private-phrase" not in Path("seen").read_bytes()
