@@ -9,7 +9,7 @@ from functools import partial
 import msgspec
 
 from algorithms.machine import counted
-from playground.debug.causes.blame import Case, FailureRate, causes, fails, jump, odds
+from playground.debug.causes.blame import Case, FailureRate, fails, jump, odds, still_fails, without_each_command
 from playground.debug.causes.diagram import Diagram, as_perfetto, as_shiviz, as_svg
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.harm import Group, Trial, ended, groups_of, tried
@@ -176,12 +176,25 @@ def blamed(
             yield f"{row}  {'#' * estimate.failed}".rstrip()
         yield from _conclusion(found, points)
     yield f"\nRerunning without one command at a time ({counted(len(recording.interventions), 'command')} in total):"
-    needed = causes(case, play)
-    yield from (f"{intervention.at / 1e6:13.6f}  {intervention.text}" for intervention in needed)
+    yield from _needed_commands(case, jobs)
+
+
+def _needed_commands(case: Case, jobs: int) -> Iterator[str]:
+    """List the commands without which the check passes, and those for which a rerun cannot tell."""
+    outcomes = spread(still_fails, without_each_command(case), jobs)
+    lines: dict[bool | None, list[str]] = {True: [], False: [], None: []}
+    for command, outcome in zip(case.run.interventions, outcomes, strict=True):
+        lines[outcome].append(f"{command.at / 1e6:13.6f}  {command.text}")
+    needed = lines[False]
+    inconclusive = lines[None]
     if needed:
+        yield from needed
         yield "Removing any one of these commands makes the check pass."
-    else:
+    elif not inconclusive:
         yield "Removing a single command never makes the check pass."
+    if inconclusive:
+        yield "No conclusion for these commands, because a later command could not be executed without them:"
+        yield from inconclusive
 
 
 def _blamed_for_harm(run: Run, jobs: int) -> Iterator[str]:

@@ -20,14 +20,16 @@ from msgspec.structs import replace
 from algorithms.machine import Record
 from nodes.random_streams import RandomStream
 from nodes.world import World
+from playground.io.errors import BadInput
 from playground.runs.chaos.schedule import Chaos, kinds_for, uniform_faults
+from playground.runs.playing.leaving_out import repeat_on_existing_nodes
 from playground.runs.playing.run import Run
 from playground.runs.steps.line import Line
 from playground.session.failure import Crash
 from playground.session.language import Ask, parse
 from playground.session.language.steps import At, StepAction, Wait
 from playground.session.planted_bugs.catalogue import with_bug
-from playground.session.recording import Intervention, Recording
+from playground.session.recording import Recording
 
 FEW_TURNS = 20
 """An interval of this many turns is not divided further."""
@@ -94,7 +96,13 @@ def fails(future: Future) -> bool:
         except Crash:  # A planted bug may crash a machine; the checks still say what it broke before.
             if plant is None:
                 raise
-        return any(result.name == check and result.verdict == "fail" for result in running.result().checks)
+        return _has_failed(running, check)
+
+
+def _has_failed(running: Run, check: str) -> bool:
+    """Return whether the check has failed, even if the cluster's settings allow that."""
+    result = running.result()
+    return check in result.excused or any(own.name == check and own.verdict == "fail" for own in result.checks)
 
 
 def _commands(future: Future) -> Iterator[Line]:
@@ -163,9 +171,32 @@ def jump(found: Sequence[FailureRate]) -> tuple[FailureRate, FailureRate] | None
     return min(pairs, key=lambda pair: pair[1].turns - pair[0].turns, default=None)
 
 
-def causes(case: Case, play: Player) -> list[Intervention]:
-    """The commands without each of which, by itself and with the same seed, the check holds."""
+def without_each_command(case: Case) -> list[Case]:
+    """Return a case for each command of the run, in which that command is omitted."""
     given = case.run.interventions
     others = (replace(case.run, interventions=given[:place] + given[place + 1 :]) for place in range(len(given)))
-    stays = play([Future(case._replace(run=recording), -1) for recording in others])
-    return [intervention for intervention, still_fails in zip(given, stays, strict=True) if not still_fails]
+    return [case._replace(run=recording) for recording in others]
+
+
+def still_fails(case: Case) -> bool | None:
+    """Return whether the check fails with the same seed; None if a command could not be executed and it passes.
+
+    A pass may then be due to that command as well as to the omitted one.
+    """
+    is_complete = True
+    with with_bug(case.plant), Run.guarded(case.run.first(0), settle=case.settle) as running:
+        try:
+            with running.guard():
+                for command in case.run.interventions:
+                    running.play_to(command.at)
+                    try:
+                        repeat_on_existing_nodes(running.session, command)
+                    except BadInput:
+                        is_complete = False
+                running.play()
+        except Crash:  # As in `fails`.
+            if case.plant is None:
+                raise
+        if _has_failed(running, case.check):
+            return True
+    return False if is_complete else None

@@ -60,7 +60,7 @@ class Trial(NamedTuple):
     services: dict[str, Measured]
     failed_checks: tuple[str, ...]
     impossible: tuple[Intervention, ...]
-    """The commands that could not be carried out."""
+    """The commands that could not be executed. A rerun that has any supports no conclusion."""
 
     @classmethod
     def of(cls, run: Run, impossible: Sequence[Intervention] = ()) -> Trial:
@@ -148,14 +148,23 @@ def tried(variant: Variant) -> Trial:
 
 
 def harms(actual: Trial, others: Sequence[Trial]) -> list[Harm]:
-    """All harm in the `actual` run, service by service. Outages that only the `others` have are included."""
+    """All harm in the `actual` run, service by service. Outages that only the `others` have are included.
+
+    A rerun that could not execute all of its commands counts as not measured.
+    """
+    valid = [trial for trial in others if not trial.impossible]
     found: list[Harm] = []
     for service in actual.services:
-        runs = [trial.services[service] for trial in (actual, *others)]
+        runs = [trial.services[service] for trial in (actual, *valid)]
         found += _outages(service, runs)
         found += _client_outages(service, runs)
         found += _figures(service, runs)
-    return found
+    return [_with_unmeasured(harm, others) for harm in found]
+
+
+def _with_unmeasured(harm: Harm, trials: Sequence[Trial]) -> Harm:
+    measured = iter(harm.others)
+    return harm._replace(others=[Amount(None) if trial.impossible else next(measured) for trial in trials])
 
 
 def _outages(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:

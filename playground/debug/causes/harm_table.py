@@ -31,6 +31,7 @@ LABELS = {UNSERVED: "failed or pending", SLOW: "slow requests", "unread_for": "c
 SHARED = "shared"
 NO_FAULT = "no fault"
 UNCLEAR = "unclear"
+UNKNOWN = "unknown"
 PARTLY = "partly"
 
 
@@ -79,7 +80,7 @@ class HarmTable:
     @property
     def has_unexplained_harm(self) -> bool:
         """Whether some harm stays without each fault. Only a run without any can tell if it is due to faults."""
-        return any(map(self._needs_no_single_fault, self._harms))
+        return any(self._needs_no_single_fault(harm) or self._is_unknown(harm) for harm in self._harms)
 
     def lines(self, width: int) -> Iterator[str]:
         if self._harms:
@@ -108,10 +109,18 @@ class HarmTable:
 
     def _needs_no_fault(self, harm: Harm) -> bool:
         has_run_without_any = len(self._groups) == 1 or len(self._others) > len(self._groups)
-        return has_run_without_any and not harm.halved_in()
+        return has_run_without_any and not self._others[-1].impossible and not harm.halved_in()
+
+    def _is_unexplained(self, harm: Harm) -> bool:
+        return not self._of_single(harm.halved_in()) and not self._needs_no_fault(harm)
+
+    def _is_unknown(self, harm: Harm) -> bool:
+        """Whether its cause may be a fault whose rerun supports no conclusion."""
+        has_invalid_rerun = any(trial.impossible for trial in self._others[: len(self._groups)])
+        return bool(harm.actual.value) and has_invalid_rerun and self._is_unexplained(harm)
 
     def _needs_no_single_fault(self, harm: Harm) -> bool:
-        return harm.is_comparable and not self._of_single(harm.halved_in()) and not self._needs_no_fault(harm)
+        return harm.is_comparable and self._is_unexplained(harm) and not self._is_unknown(harm)
 
     def _needed(self, harm: Harm) -> tuple[list[int], list[int]]:
         """The faults without which it is gone, and the others without which most of it is."""
@@ -122,6 +131,8 @@ class HarmTable:
         return harm.is_few_requests and len(self._of_single(harm.halved_in())) > 1
 
     def _needs(self, harm: Harm) -> str:
+        if self._is_unknown(harm):
+            return UNKNOWN
         if not harm.is_comparable:
             return ""
         if self._needs_no_fault(harm):
@@ -154,7 +165,8 @@ class HarmTable:
                 first, *later = trial.impossible
                 more = f" and {counted(len(later), 'later command')}" if later else ""
                 yield f'Without {name}, "{shorten(first.text, 60)}"{more} could not be executed.'
-            if failed := [check for check in trial.failed_checks if check not in self._actual.failed_checks]:
+                yield f"The rerun without {name} therefore supports no conclusion."
+            elif failed := [check for check in trial.failed_checks if check not in self._actual.failed_checks]:
                 noun = "checks" if failed[1:] else "check"
                 yield f"Without {name}, the {noun} {join_with_and([f'`{check}`' for check in failed])} failed."
 
@@ -164,7 +176,9 @@ class HarmTable:
             yield f'"caused by": removing this {self._noun} reduces the impact by at least {1 - NEARLY_NONE:.0%}.'
         if any(halved and not gone for gone, halved in needs):
             yield f'"{PARTLY}": removing this {self._noun} reduces the impact by more than half.'
-        if self.has_unexplained_harm:
+        if any(map(self._is_unknown, self._harms)):
+            yield f'"{UNKNOWN}": the cause may be a {self._noun} that could not be removed by itself.'
+        if any(map(self._needs_no_single_fault, self._harms)):
             yield f'"{SHARED}": at least half of the impact remains after removing any one {self._noun}.'
         if any(map(self._is_unclear, self._harms)):
             yield f'"{UNCLEAR}": too few requests were affected to rule out chance.'

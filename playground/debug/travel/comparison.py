@@ -17,6 +17,7 @@ from algorithms.machine import Answer, Asked, Invoke, Note, Received, Record, Se
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
 from playground.debug.causes.sentences import completion_words, request_words
 from playground.debug.travel.keyframes import Keyframe
+from playground.debug.travel.same_faults import with_further_servers
 from playground.io.amounts import duration
 from playground.io.escaping import brief
 from playground.io.wording import difference, field_words, spaced
@@ -187,4 +188,8 @@ def with_settings(run: Recording | Scenario, settings: Sequence[str]) -> Recordi
     """The run in a cluster that is `varied` by these settings. Raises BadInput."""
     if isinstance(run, Scenario) and run.spec.script_rules:
         return edited(run, settings)
-    return msgspec.structs.replace(run, spec=varied(run.spec, settings))
+    spec = varied(run.spec, settings)
+    if isinstance(run, Scenario):
+        return msgspec.structs.replace(run, spec=spec)
+    commands = tuple(with_further_servers(command, run.spec.nodes, spec.nodes) for command in run.interventions)
+    return msgspec.structs.replace(run, spec=spec, interventions=commands)

@@ -46,6 +46,8 @@ class SameFaults:
         """The latest command that has added a node to all services."""
         self.remarks: list[str] = []
         """What has not been done to the letter."""
+        self.omitted: list[str] = []
+        """The commands that were impossible in the new cluster."""
 
     def awaits_leader(self, given: Intervention) -> bool:
         """Whether the command is aimed at a leader that the new cluster has yet to elect."""
@@ -74,6 +76,7 @@ class SameFaults:
                     self.remarks.append(f'"{typed}" is "{write(command)}"')
         except BadInput as error:
             self.remarks.append(f'"{typed}" is left out: {error}')
+            self.omitted.append(typed)
             return False
         return True
 
@@ -96,13 +99,7 @@ class SameFaults:
         servers = [name for name in _named(command) if name in self._old.spec.nodes]
         self._choose_counterparts(servers, at)
         again = bind(command, self._names() | {name: () for name in servers if name not in self._counterparts})
-        if isinstance(again, Partition) and set(servers) == set(self._old.spec.nodes):
-            # A node on no side would bridge the partition.
-            largest = max(again.groups, key=self._count_servers)
-            named = _named(again)
-            further = tuple(Named(name) for name in self._new.spec.nodes if name not in named)
-            return Partition(tuple((*group, *further) if group is largest else group for group in again.groups))
-        return again
+        return _covering(again, self._new.spec.nodes) if set(servers) == set(self._old.spec.nodes) else again
 
     def _choose_counterparts(self, servers: Sequence[str], at: int) -> None:
         """The leader's is the leader. Any other server keeps its name if it can, and gets none if no node is left."""
@@ -122,8 +119,37 @@ class SameFaults:
     def _names(self) -> dict[str, Group]:
         return {old: (Named(new),) for old, new in self._counterparts.items()}
 
-    def _count_servers(self, group: Group) -> int:
-        return sum(name not in self._new.spec.clients for name in names_in(group))
+
+def with_further_servers(recorded: Intervention, old: Collection[str], new: Sequence[str]) -> Intervention:
+    """Extend a recorded command that divides all `old` servers into sides, so that it divides the `new` ones."""
+    if recorded.is_request or set(new) <= set(old):
+        return recorded
+    command = parse(recorded.text)
+    if not set(old) <= set(_named(command)):
+        return recorded
+    return replace(recorded, text=write(_covering(command, new)))
+
+
+def _covering(command: Command, servers: Sequence[str]) -> Command:
+    """Add the servers that a partition or a fault on links omits to its largest side, or they would bridge it."""
+    named = _named(command)
+    further = tuple(Named(name) for name in servers if name not in named)
+
+    def size(group: Group) -> int:
+        return sum(name in servers for name in names_in(group))
+
+    match command:
+        case Partition(groups):
+            largest = max(groups, key=size)
+            return Partition(tuple((*group, *further) if group is largest else group for group in groups))
+        case OnLinks(_, sources, targets):
+            most = max(size(sources), size(targets))
+            is_symmetric = sources == targets
+            if size(targets) == most:
+                command = replace(command, targets=(*targets, *further))
+            if size(targets) < most or is_symmetric:
+                command = replace(command, sources=(*sources, *further))
+    return command
 
 
 def acks_set_by(settings: Sequence[str], spec: Spec) -> set[tuple[str, str]]:

@@ -1,18 +1,23 @@
-"""Plays a run again without some of its faults. The others keep their targets and times, and the run its length."""
+"""Plays a run again without some of its faults. The others keep their targets and times, and the run its length.
+
+Without an `add node`, the other faults apply to those of their targets that exist.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import behind_the_wall
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.commands.given_commands import GivenCommand, added_node
-from playground.runs.commands.standing_faults import StandingFault, StandingFaults
+from playground.runs.commands.standing_faults import StandingFault, StandingFaults, is_repair
 from playground.runs.playing.run import Run
-from playground.session.language import parse
-from playground.session.language.values import OnNodes, name_of
+from playground.session.language import Command, faults_of, parse, write
+from playground.session.language.values import Group, OnLinks, OnNodes, OnPoint, Partition, name_of
 from playground.session.recording import Intervention, Recording
 from playground.session.session import Session
 
@@ -35,7 +40,10 @@ class Variant(NamedTuple):
         return cls(recording.first(0), tuple(kept), run.scenario.expect.settle)
 
     def play(self) -> tuple[Run, list[Intervention]]:
-        """The run after its settle phase, and the commands that were impossible, as is a wipe without its kill."""
+        """The run after its settle phase, and the commands that were impossible, as is a wipe without its kill.
+
+        If there are any, the run is missing more than the omitted faults, and says nothing about those.
+        """
         impossible = []
         with Run.guarded(self.recording, settle=self.settle) as run:
             player = _Player(run.session)
@@ -67,6 +75,45 @@ def played_without(run: Run, spans: Collection[FaultSpan]) -> Run:
     return Variant.of(run, spans).play()[0]
 
 
+def repeat_on_existing_nodes(session: Session, recorded: Intervention) -> Command | None:
+    """Execute a recorded command without the nodes that this run has not added, and return it as it was executed.
+
+    Returns None for a repair that has nothing left to repair. Raises BadInput for any other impossible command.
+    """
+    if recorded.is_request:
+        return parse(session.repeat(recorded, WHERE).text)
+    original = parse(recorded.text)
+    command = _narrowed(original, session.world.names)
+    if command is None and all(map(is_repair, faults_of(original))):
+        return None
+    if command is None:
+        raise BadInput(f'"{recorded.text}" applies only to nodes that do not exist')
+    session.repeat(recorded if command == original else replace(recorded, text=write(command)), WHERE)
+    return command
+
+
+def _narrowed(command: Command, nodes: Collection[str]) -> Command | None:
+    """Restrict a resolved fault to these nodes; None if no node or link is left for it."""
+
+    def existing(group: Group) -> Group:
+        return tuple(who for who in group if name_of(who) in nodes)
+
+    match command:
+        case OnNodes():
+            return replace(command, nodes=existing(command.nodes)) if existing(command.nodes) else None
+        case OnLinks():
+            links = replace(command, sources=existing(command.sources), targets=existing(command.targets))
+            return links if links.sources and links.targets else None
+        case Partition(groups):
+            sides = tuple(filter(None, map(existing, groups)))
+            return Partition(sides) if len(sides) > 1 or sides == groups else None
+        case OnPoint():
+            fault = _narrowed(command.fault, nodes)
+            return replace(command, fault=fault) if fault and existing((command.who,)) else None
+        case _:
+            return command
+
+
 class _Player:
     """Gives commands, and works out anew what they imply, since that depends on the other faults in force."""
 
@@ -81,7 +128,7 @@ class _Player:
             self._ask(given)
             return
         world = self._session.world
-        command = parse(recorded.text)
+        command: Command | None = parse(recorded.text)
         if isinstance(command, OnNodes) and command.fault == "restart" and not given.is_fault:
             # It was a repair, and must not kill a node that has now stayed up.
             nodes = ((who, world.nodes.get(name_of(who))) for who in command.nodes)
@@ -91,7 +138,9 @@ class _Player:
             command = OnNodes("restart", down)
             self._session.do(command, WHERE)
         else:
-            self._session.repeat(recorded, WHERE)
+            command = repeat_on_existing_nodes(self._session, recorded)
+        if command is None:
+            return
         self._standing[given] = self._in_force.add(command, world.names, world.now, is_timed=bool(recorded.lasts))
 
     def take_back(self, given: GivenCommand) -> None:

@@ -4,12 +4,16 @@ import re
 
 import pytest
 from helpers.measured import scenario_of
+from helpers.tiers import cases
 
 from playground.cli.handlers.causes import blamed
+from playground.debug.causes.blame import Case, still_fails, without_each_command
 from playground.debug.causes.harm import MOST_GROUPS, groups_of
+from playground.debug.travel.comparison import with_settings
 from playground.io.errors import NothingFails
 from playground.runs.playing.run import played
 from playground.session.recording import load, save
+from playground.session.session import replay
 
 MAJORITY = "at 500ms kill follower; at 600ms skew n1 +1s; at 1s pause follower; wait 1s"
 
@@ -61,6 +65,47 @@ def test_an_outage_that_a_fault_prevents_is_shown():
 def test_a_command_that_has_become_impossible_is_named():
     lines = blame(scenario("at 500ms kill n2; disk n2 wipe; wait 500ms"))
     assert '  Without A, "disk n2 wipe" could not be executed.' in lines
+
+
+def test_a_rerun_that_could_not_execute_a_fault_is_neither_blamed_nor_cleared():
+    # Without the kill, the wipe is impossible. The outage needs the kill, so only the pause is a proven cause.
+    lines = blame(scenario("at 500ms kill n2; disk n2 wipe; pause n1; wait 1s"))
+    assert row(lines, "  outage at")[0] == "C"
+    lines = blame(scenario("at 500ms kill n1 n2; disk n2 wipe; wait 1s"))
+    assert row(lines, "  outage at")[0] == "unknown"
+    assert not any("No single fault" in line for line in lines)
+
+
+@pytest.mark.parametrize(
+    "fault",
+    cases(
+        quick=["isolate leader"],
+        slow=["partition n1 | n2 | rest", "pause all", "lose * -- * 100%"],
+    ),
+)
+def test_the_other_faults_apply_to_the_nodes_that_exist_without_an_added_one(fault):
+    text = f'set services=["raft","ring"]\nset nodes=3\nat 600ms ring: add node\nat 1s {fault} for 700ms\nwait 500ms'
+    lines = blame(scenario_of(text))
+    assert row(lines, "raft  outage at")[0] == "B"
+    assert not any("could not be executed" in line for line in lines)
+
+
+@pytest.mark.slow
+def test_an_added_node_is_no_cause_of_a_violation_just_because_a_later_fault_names_it():
+    steps = "at 600ms ring: add node; at 1s partition leader(raft) app1 | *; wait 1500ms"
+    text = f'set services=["raft","ring"]; set nodes=3; set raft.reads=local; set raft.check_quorum=false; {steps}'
+    run = played(scenario_of(text.replace("; ", "\n")))
+    case = Case(run.recording_before_settling, run.scenario.expect.settle, "linearizable")
+    without_node, without_partition = map(still_fails, without_each_command(case))
+    assert (without_node, without_partition) == (True, False)
+
+
+def test_a_recorded_isolation_also_covers_the_servers_that_a_setting_adds():
+    recording = played(scenario("at 500ms isolate n1 for 300ms; wait 100ms")).recording_before_settling
+    larger = with_settings(recording, ["nodes=5"])
+    during = replay(larger, until=600_000).world.network.links_from["n1"]
+    assert all(during[name].cut for name in ("n2", "n3", "n4", "n5"))
+    assert not any(link.cut for link in replay(larger).world.network.links())
 
 
 @pytest.mark.slow

@@ -196,7 +196,8 @@ def test_bisection_finds_a_step_among_many_turns() -> None:
 def test_only_commands_that_the_violation_needs_are_causes() -> None:
     running = checked(load("raft-deposed-leader-read"))
     case = blame.Case(running.story, SECOND, violation(running).name)
-    found = [each.text for each in blame.causes(case, partial(map, blame.fails))]
+    outcomes = zip(case.run.interventions, map(blame.still_fails, blame.without_each_command(case)), strict=True)
+    found = [command.text for command, still_fails in outcomes if still_fails is False]
     assert found == ["partition n3 c2 | n1 n2 n4 n5", "raft: put x 2 on c1", "raft: get x on c2"]
 
 
