@@ -43,6 +43,8 @@ class Past(Protocol):
     """Which of the service's nodes really run and reach each other."""
     spec: Any
     """The service's `ServiceSpec`, with the settings of its servers and clients."""
+    workload: Any
+    """The service's `WorkloadSpec`; None if it has none."""
     slow_threshold: int
     """The time after which a request counts as slow (us)."""
     seat: Seat

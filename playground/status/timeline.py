@@ -53,6 +53,8 @@ class Timeline:
         self.kind = kind
         self.servers = servers
         self.spec = spec
+        self.workload: Any = None
+        """The service's `WorkloadSpec`; None if it has none."""
         self.slow_threshold = slow_threshold
         self.leaderships: deque[Leadership] = deque(maxlen=MAX_LEADERSHIPS)
         """A leadership lasts until its server steps down, goes down or is replaced, even while it cannot commit."""

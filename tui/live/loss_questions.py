@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.units import SECOND
 from playground.session.plugin.client_panel import KEY
+from playground.session.plugin.cures import for_all_clients
 from tui.live.last_fault import last_fault
 from tui.live.live import LiveRun
 from tui.live.responses import Responses, Verdict
@@ -24,7 +25,9 @@ def loss_questions(run: LiveRun, services: Sequence[str]) -> Iterator[Question]:
         if not (responses.columns[service].has_acks and watched.harm.lost and watched.losses.found_at):
             continue
         settings = _settings_of_lost_writes(run, service)
-        settings.append(f"acks={getattr(run.session.timelines[service].spec.client, 'acks', 'all')}")
+        spec = run.session.timelines[service].spec
+        clients = (spec.client_settings(client) for client in run.session.spec.clients)
+        settings += [f"acks={getattr(client, 'acks', 'all')}" for client in clients]
         weaker = next((setting for setting in settings if setting != SAFEST), None)
         if weaker is None:
             continue
@@ -35,7 +38,7 @@ def loss_questions(run: LiveRun, services: Sequence[str]) -> Iterator[Question]:
         )
         yield Question(
             words=f"writes to {run.monitor.title(service)} waited for all in-sync replicas ({SAFEST})",
-            settings=(f"{service}.client.{SAFEST}",),
+            settings=for_all_clients(spec, "acks", "all"),
             values=(weaker, SAFEST),
             service=service,
             watch_for=lost_at - fault.at + AFTER_LOSS,

@@ -53,6 +53,8 @@ class ProductionRun:
         return ServiceFacts(
             settings=service.settings,
             client=service.client,
+            service=service,
+            clients=self.spec.clients,
             rules=self.spec.rules,
             workload=self.spec.work(service.name),
             servers=self.spec.members(service.name),

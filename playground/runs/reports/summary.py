@@ -434,6 +434,8 @@ def _one_group(group: GroupRecord, figures: ServiceFigures) -> SummaryValue:
     details = (f"max lag {lag} and {counted(own.peak_lag, 'record')}",)
 
     remarks = list(_unread_phrase(group))
+    if own.held_back:
+        remarks.append(f"records invisible for {written('held_back_for', own.held_back.length, own.held_back.is_open)}")
     for kind, noun in ((READ_TWICE, "consumed twice"), (NEVER_READ, "skipped")):
         misread = [records for records in figures.misread if (records.group, records.kind) == (group.name, kind)]
         if count := sum(records.count for records in misread):

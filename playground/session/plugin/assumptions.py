@@ -64,6 +64,10 @@ class ServiceFacts(NamedTuple):
     """Whether requests have ended with an error or an unknown outcome."""
     downtimes: Sequence[range] = ()
     """The times in which it could not do some of its work (us)."""
+    service: Any = None
+    """Its `ServiceSpec`, which has the settings of the clients that override `client`."""
+    clients: tuple[str, ...] = ()
+    """The cluster's client nodes."""
 
     def of_kind(self, *kinds: str) -> list[Hit]:
         return [hit for hit in self.hits if hit.kind in kinds]

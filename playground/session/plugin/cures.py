@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import Record
+
+if TYPE_CHECKING:
+    from playground.session.spec import ServiceSpec
 
 
 class Exposure(NamedTuple):
@@ -37,3 +40,11 @@ class Cure(NamedTuple):
     """Requests of the scenario, each with what replaces it."""
     remark: str = ""
     """Sentences on what else a cluster that is already running needs."""
+
+
+def for_all_clients(service: ServiceSpec, setting: str, value: str) -> tuple[str, ...]:
+    """Return the settings that give every client this value, including the clients that override the default."""
+    usual = getattr(service.client, setting, None)
+    own = [special.client for special in service.special if getattr(special.settings, setting, usual) != usual]
+    tables = ("client", *(f"client.{client}" for client in own))
+    return tuple(f"{service.name}.{table}.{setting}={value}" for table in tables)

@@ -5,40 +5,39 @@ Kafka's defaults are from `ReplicationConfigs`, `ServerLogConfigs` and `GroupCoo
 
 from __future__ import annotations
 
+from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import AlterTopic, CreateTopic, DeleteTopic
-from algorithms.broker.declared_topics import DeclaredTopic, read_topics
+from algorithms.broker.declared_topics import DeclaredTopic
 from playground.figures.words.moves import REASSIGNMENT
 from playground.session.language.faults import LOSSY
 from playground.session.plugin.assumptions import CUTS, NO_BATCHING, STARTS, STOPS, Assumption, ServiceFacts, data_size
 from playground.session.plugin.faults import write_list
 from playground.status.unavailability import MissingResource
 from playground.status.words import lasting
+from playground.systems.broker.topic_settings import TopicSettings
 
 
-def _topic_commands(run: ServiceFacts) -> list[CreateTopic | AlterTopic]:
-    """The commands for the topic under load, whose own settings overrule the brokers'."""
-    commands = (request for request in run.requests if isinstance(request, CreateTopic | AlterTopic))
-    return [command for command in commands if run.workload is None or command.topic == run.workload.topic]
+def _topics(run: ServiceFacts) -> TopicSettings:
+    return TopicSettings(run.service, run.workload, run.clients, run.requests)
 
 
-def _declared(run: ServiceFacts) -> DeclaredTopic:
-    """Return what the script declares about the workload's main topic."""
-    name = run.workload.topic if run.workload else ""
-    return read_topics(run.settings.topic_settings).get(name, DeclaredTopic(name))
+def _topics_in_use(run: ServiceFacts) -> list[str]:
+    """List the topics under load, or without a workload, those of the script. "" stands for any other topic."""
+    changed = [request.topic for request in run.requests if isinstance(request, CreateTopic | AlterTopic)]
+    return _topics(run).with_traffic or changed or [*run.settings.initial_topics] or [""]
 
 
-def _own_replicas(run: ServiceFacts) -> int:
-    created = (command.replicas for command in _topic_commands(run) if isinstance(command, CreateTopic))
-    return _declared(run).replicas or max(created, default=0)
+def _replicas(run: ServiceFacts, topic: str) -> int:
+    return _topics(run).replicas(topic, len(run.settings.brokers(run.servers)))
 
 
-def _has_own_minimum(run: ServiceFacts) -> bool:
-    return bool(_declared(run).min_isr) or any(command.config.min_insync_replicas for command in _topic_commands(run))
+def _with_default_replicas(run: ServiceFacts) -> list[DeclaredTopic]:
+    """List the topics in use that have no replication factor of their own."""
+    return [topic for topic in map(_topics(run).own, _topics_in_use(run)) if not topic.replicas]
 
 
 def _counts(run: ServiceFacts) -> dict[str, int]:
-    brokers = len(run.settings.brokers(run.servers))
-    return {"brokers": brokers, "replicas": _own_replicas(run) or min(run.settings.default_replication_factor, brokers)}
+    return {"brokers": len(run.settings.brokers(run.servers)), "replicas": _replicas(run, "")}
 
 
 def _hits_broker(run: ServiceFacts) -> bool:
@@ -53,23 +52,24 @@ def _loses_broker(run: ServiceFacts) -> bool:
 
 
 def _rests_on_replicas(run: ServiceFacts) -> bool:
-    return _hits_broker(run) and not _own_replicas(run) and _counts(run)["replicas"] > 1
+    return _hits_broker(run) and bool(_with_default_replicas(run)) and _counts(run)["replicas"] > 1
 
 
 def _falls_below_minimum(run: ServiceFacts) -> bool:
     """A minimum of 2 and one of 1 differ only while a single replica of several is in sync."""
-    if _has_own_minimum(run):
+    replicas = [_replicas(run, topic) for topic in _topics_in_use(run) if not _topics(run).own(topic).min_isr]
+    if not replicas:
         return False
-    return MissingResource.REPLICAS in run.lacks or (
-        _hits_broker(run) and 1 < _counts(run)["replicas"] <= run.most_hit + 1
-    )
+    can_leave_one = any(1 < count <= run.most_hit + 1 for count in replicas)
+    return MissingResource.REPLICAS in run.lacks or (_hits_broker(run) and can_leave_one)
 
 
 def _ignores_slow_disk(run: ServiceFacts) -> bool:
-    """Return whether a broker had a slow disk, and neither the brokers nor the topic are set to sync their logs."""
+    """Return whether a broker had a slow disk, and some topic is not set to sync its log."""
     has_slow_disk = not run.hit_by("disk slow").isdisjoint(run.settings.brokers(run.servers))
-    topic_flushes = any(command.config.flush_messages for command in _topic_commands(run))
-    return has_slow_disk and not run.settings.flush_messages and not topic_flushes
+    changes_by_topic = map(_topics(run).changes, _topics_in_use(run))
+    all_topics_flush = all(any(change.config.flush_messages for change in own) for own in changes_by_topic)
+    return has_slow_disk and not run.settings.flush_messages and not all_topics_flush
 
 
 def _with_separate_controllers(run: ServiceFacts) -> dict[str, str]:
@@ -90,32 +90,59 @@ def _has_capacity_and_slow_links(run: ServiceFacts) -> bool:
 def _risks_unreplicated_records(run: ServiceFacts) -> bool:
     """Return whether a broker failed while producers did not wait for replication, and the run lost nothing."""
     has_failure = not run.hit_by("kill", "power-loss").isdisjoint(run.settings.brokers(run.servers))
-    return has_failure and run.client.acks != "all" and _counts(run)["replicas"] > 1 and not run.has_lost_writes
+    early = filter(_topics(run).acknowledges_early, _topics_in_use(run))
+    return has_failure and any(_replicas(run, topic) > 1 for topic in early) and not run.has_lost_writes
 
 
 def _risks_duplicates(run: ServiceFacts) -> bool:
     """Return whether producers without idempotence could lose a response and retry, and the run has no duplicates."""
-    can_retry = run.client.retries != 0 and run.client.acks != "0"
+    producers = (producer for topic in _topics_in_use(run) for producer in _topics(run).producers(topic))
+    retrying = (producer for producer in producers if producer.retries != 0 and producer.acks != "0")
+    can_duplicate = any(not producer.enable_idempotence for producer in retrying)
     loses_responses = _loses_broker(run) or bool(run.of_kind(*CUTS, *LOSSY))
-    return not run.client.enable_idempotence and can_retry and loses_responses and not run.has_duplicates
+    return can_duplicate and loses_responses and not run.has_duplicates
 
 
 def _adds_partitions(run: ServiceFacts) -> bool:
     return any(isinstance(request, AlterTopic) and request.partitions for request in run.requests)
 
 
+def _skipping_consumers(run: ServiceFacts) -> list[BrokerClientSettings]:
+    """List the consumers that start at the end of the partitions that the script adds."""
+    grown = (request.topic for request in run.requests if isinstance(request, AlterTopic) and request.partitions)
+    consumers = (consumer for topic in grown for consumer in _topics(run).consumers(topic))
+    return [consumer for consumer in consumers if consumer.auto_offset_reset == "latest"]
+
+
+def _consumers(run: ServiceFacts) -> list[BrokerClientSettings]:
+    return [consumer for topic in _topics_in_use(run) for consumer in _topics(run).consumers(topic)]
+
+
+def _commits_manually(run: ServiceFacts) -> bool:
+    is_manual = any(not consumer.enable_auto_commit for consumer in _consumers(run))
+    return is_manual and not (run.workload and run.workload.poll)
+
+
+def _needs_process_time(run: ServiceFacts) -> bool:
+    """Return whether the speed of consumers matters to the script, and some of them take no time."""
+    limits_polls = not run.stated.keys().isdisjoint(("client.max_poll_interval", "client.max_poll_records"))
+    is_instant = any(not consumer.process_time for consumer in _consumers(run))
+    return is_instant and (limits_polls or bool(run.of_kind("load")))
+
+
 def _discovery(run: ServiceFacts) -> dict[str, str]:
     """Describe when clients learn of new partitions. Under KIP-848, consumers get them from their coordinator."""
-    refresh = f"at their next metadata refresh (metadata.max.age.ms: {lasting(run.client.metadata_max_age)})"
-    if run.client.group_protocol == "consumer":
+    consumer = next(iter(_skipping_consumers(run)), run.client)
+    refresh = f"at their next metadata refresh (metadata.max.age.ms: {lasting(consumer.metadata_max_age)})"
+    if consumer.group_protocol == "consumer":
         return {"others": f"Other producers discover them {refresh}, and consumers at their next heartbeat"}
     return {"others": f"Other clients discover them {refresh}"}
 
 
 def _recreates_topic(run: ServiceFacts) -> bool:
-    """Return whether the script deletes the topic under load, and its producers are allowed to create it again."""
+    """Return whether the script deletes a topic under load, and its producers are allowed to create it again."""
     deleted = {request.topic for request in run.requests if isinstance(request, DeleteTopic)}
-    return run.settings.auto_create_topics_enable and run.workload is not None and run.workload.topic in deleted
+    return run.settings.auto_create_topics_enable and not deleted.isdisjoint(_topics(run).with_traffic)
 
 
 def _limits_retention(run: ServiceFacts) -> bool:
@@ -147,7 +174,7 @@ ASSUMPTIONS = (
     Assumption(
         "topic-defaults",
         "Assumes {replicas} replicas and min.insync.replicas=2 (Kafka defaults to 1 for both)",
-        lambda run: _rests_on_replicas(run) and not _has_own_minimum(run),
+        lambda run: _rests_on_replicas(run) and any(not topic.min_isr for topic in _with_default_replicas(run)),
         unless_stated=("default_replication_factor", "min_insync_replicas"),
         purpose="compare",
         settings=("default.replication.factor=1", "min.insync.replicas=1"),
@@ -231,7 +258,7 @@ ASSUMPTIONS = (
         "Assumes that the client that adds the partitions uses them immediately. {others}. With "
         "auto.offset.reset=latest, the number of skipped records depends on how much earlier a producer discovers "
         "them than the consumers do",
-        lambda run: _adds_partitions(run) and run.client.auto_offset_reset == "latest",
+        _skipping_consumers,
         purpose="skip none",
         settings=("auto.offset.reset=earliest",),
         values=_discovery,
@@ -273,7 +300,7 @@ ASSUMPTIONS = (
         "manual-commits",
         "With enable.auto.commit=false, simulated consumers commit offsets only on a command. A real "
         "application usually commits after each batch",
-        lambda run: not run.client.enable_auto_commit and not (run.workload and run.workload.poll),
+        _commits_manually,
         purpose="commit",
         command="group billing commit on c1",
     ),
@@ -282,7 +309,7 @@ ASSUMPTIONS = (
     Assumption(
         "process-time",
         "Assumes that consumers process records instantly, so they are never the bottleneck",
-        lambda run: run.of_kind("load") or {"client.max_poll_interval", "client.max_poll_records"} & run.stated.keys(),
+        _needs_process_time,
         unless_stated=("client.process_time",),
         purpose="add processing time",
         settings=("broker.client.process_time=20ms",),

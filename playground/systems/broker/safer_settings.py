@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from msgspec.structs import replace
 
 from algorithms.broker.commands import AlterTopic, CreateTopic
-from algorithms.broker.declared_topics import read_topics
+from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Record
-from playground.session.plugin.cures import Cure, Exposure
+from playground.session.plugin.cures import Cure, Exposure, for_all_clients
 from playground.session.spec import ServiceSpec
 from playground.status.unavailability import Work
+from playground.systems.broker.language.consumers import client_settings
 from playground.systems.broker.settings import FACTORS
+from playground.systems.broker.topic_settings import TopicSettings
 
 USUAL_FACTOR = 3
 USUAL_MINIMUM = 2
@@ -66,7 +68,6 @@ def cure(service: ServiceSpec, exposure: Exposure) -> Cure | None:
 def caveats(service: ServiceSpec, members: tuple[str, ...], stopped: Collection[Work]) -> Iterator[str]:
     """The weaknesses that need no cure to pass, or that are wider in a real cluster."""
     settings: Any = service.settings
-    client: Any = service.client
     if settings.separate_controllers and settings.controllers < 3:
         yield (
             "While a controller is unavailable, leaders cannot fail over and brokers cannot restart. "
@@ -78,12 +79,16 @@ def caveats(service: ServiceSpec, members: tuple[str, ...], stopped: Collection[
             "The results cover one consumer group. Other groups store their offsets on other brokers, "
             "so different faults can block them."
         )
-    if client.acks != "all":
+    if any(client.acks != "all" for client in client_settings(service)):
         yield "A leader does not wait for its followers, so a crash or a shutdown can lose its last records too."
-    declared = read_topics(settings.topic_settings).values()
-    has_risky_topic = any(topic.unclean or topic.min_isr == 1 for topic in declared)
-    if has_risky_topic or settings.min_insync_replicas < USUAL_MINIMUM or settings.unclean_leader_election_enable:
+    topics = map(TopicSettings(service).own, settings.initial_topics or [""])
+    if any(_risks_second_fault(topic, settings) for topic in topics):
         yield "A second fault can lose writes, unless min.insync.replicas is 2 and unclean elections are off."
+
+
+def _risks_second_fault(topic: DeclaredTopic, defaults: BrokerSettings) -> bool:
+    is_unclean = defaults.unclean_leader_election_enable if topic.unclean is None else topic.unclean
+    return bool(is_unclean) or (topic.min_isr or defaults.min_insync_replicas) < USUAL_MINIMUM
 
 
 def _can_fail_over(settings: BrokerSettings, exposure: Exposure) -> bool:
@@ -98,32 +103,33 @@ def _with_enough_replicas(service: ServiceSpec, settings: BrokerSettings, exposu
     minimum = replication.minimum(settings.default_replication_factor, settings.min_insync_replicas)
     factors = {name: replication.factor(getattr(settings, name), minimum) for name in FACTORS}
     proposed = replace(settings, min_insync_replicas=minimum, **factors)
-    topics = dict(_own_topics(proposed, replication, exposure))
     # With fewer acks, an isolated leader goes on acknowledging records that its successor never gets.
-    acks = dict.fromkeys(("client.acks", *(f"client.{client.client}.acks" for client in service.special)), "all")
-    values = {"controllers": settings.controllers, **factors, "min_insync_replicas": minimum, **acks}
+    acks = for_all_clients(service, "acks", "all")
+    cured: dict[str, DeclaredTopic] = {}
+    values = {"controllers": settings.controllers, **factors, "min_insync_replicas": minimum}
     has_more_replicas = any(factor > getattr(settings, name) for name, factor in factors.items())
     for topic in read_topics(settings.topic_settings).values():
         factor = topic.replicas or proposed.default_replication_factor
         own_minimum = replication.minimum(factor, topic.min_isr or minimum)
         needed = replication.factor(factor, min(own_minimum, factor))
+        cured[topic.name] = topic._replace(replicas=needed, min_isr=own_minimum)
         if topic.min_isr:
             values[f"topic.{topic.name}.min_isr"] = own_minimum
         if needed > factor:
             values[f"topic.{topic.name}.replicas"] = needed
             has_more_replicas = True
     return Cure(
-        settings=tuple(f"{service.name}.{name}={value}" for name, value in values.items()),
-        requests=topics,
+        settings=(*(f"{service.name}.{name}={value}" for name, value in values.items()), *acks),
+        requests=dict(_own_topics(proposed, cured, replication, exposure)),
         remark="Existing topics need a reassignment." if has_more_replicas else "",
     )
 
 
 def _own_topics(
-    settings: BrokerSettings, replication: Replication, exposure: Exposure
+    settings: BrokerSettings, declared: Mapping[str, DeclaredTopic], replication: Replication, exposure: Exposure
 ) -> Iterator[tuple[Record, Record]]:
     """The requests that can give a topic numbers of its own, each with numbers that survive."""
-    factors: dict[str, int] = {}
+    factors = {name: topic.replicas for name, topic in declared.items() if topic.replicas}
     for request in exposure.requests:
         if not isinstance(request, CreateTopic | AlterTopic):
             continue
@@ -133,7 +139,8 @@ def _own_topics(
         config = request.config
         if config.min_insync_replicas:
             config = replace(config, min_insync_replicas=replication.minimum(factor, config.min_insync_replicas))
-        needed = replication.factor(factor, config.min_insync_replicas or settings.min_insync_replicas)
+        own_minimum = config.min_insync_replicas or declared.get(request.topic, DeclaredTopic("")).min_isr
+        needed = replication.factor(factor, own_minimum or settings.min_insync_replicas)
         if isinstance(request, CreateTopic) and needed > factor:
             yield request, replace(request, replicas=needed, config=config)
         else:

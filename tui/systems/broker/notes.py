@@ -136,7 +136,9 @@ def _draw_record_counts(flow: Flow, scene: Scene, state: BrokerState, partitions
     stored = sum(state.records_of(record.partition, record.leader) for record in state.partitions)
     appended = sum(state.end_of(record.partition, record.leader) for record in state.partitions)
     removed = appended - stored
-    verb = "sent" if state.timeline.spec.client.acks == "0" else "acknowledged"
+    topics = {record.partition.topic for record in state.partitions}
+    has_unconfirmed = any(client.acks == "0" for topic in topics for client in state.topic_settings.producers(topic))
+    verb = "sent" if has_unconfirmed else "acknowledged"
     text = f"{produced:,} {verb}, {stored:,} in the log"
     if removed:
         text += f", {removed:,} removed"

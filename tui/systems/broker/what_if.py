@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from algorithms.broker.client_settings import BrokerClientSettings
+from algorithms.broker.declared_topics import read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.units import SECOND
 from playground.session.language import write_duration
+from playground.session.plugin.cures import for_all_clients
 from playground.status.words import lasting
+from playground.systems.broker.language.consumers import client_settings
 from playground.systems.broker.rebalance_protocol import COOPERATIVE, EAGER, KEY, KIP_848, PROTOCOLS, protocol_of
+from playground.systems.broker.topic_settings import TopicSettings
 from tui.systems.what_if import STOPPED_PARTITIONS, FaultKind, Question, Situation
 
 LONG_SESSION = 2 * SECOND
@@ -46,30 +50,51 @@ def _one_replica(situation: Situation) -> Question:
     name = situation.service.name
     return Question(
         words=f"{situation.title} kept only one replica of each partition",
-        settings=(f"{name}.default_replication_factor=1", f"{name}.min_insync_replicas=1"),
-        values=(f"{_settings(situation).default_replication_factor} replicas", "1 replica"),
+        settings=(
+            f"{name}.default_replication_factor=1",
+            f"{name}.min_insync_replicas=1",
+            *_own_set_to_one(situation, "min_isr"),
+            *_own_set_to_one(situation, "replicas"),
+        ),
+        values=(f"{_of_topics(situation, TopicSettings.replicas)} replicas", "1 replica"),
     )
 
 
 def _one_in_sync(situation: Situation) -> Question:
     return Question(
         words=f"{situation.title} accepted writes with only one replica left",
-        settings=(f"{situation.service.name}.min_insync_replicas=1",),
-        values=(f"{_settings(situation).min_insync_replicas} in sync", "1 in sync"),
+        settings=(f"{situation.service.name}.min_insync_replicas=1", *_own_set_to_one(situation, "min_isr")),
+        values=(f"{_of_topics(situation, TopicSettings.min_isr)} in sync", "1 in sync"),
     )
 
 
+def _own_set_to_one(situation: Situation, field: str) -> list[str]:
+    """List a setting for each topic that has its own `replicas` or `min_isr`, since the default does not apply."""
+    declared = read_topics(_settings(situation).topic_settings).values()
+    return [f"{situation.service.name}.topic.{topic.name}.{field}=1" for topic in declared if getattr(topic, field)]
+
+
+def _of_topics(situation: Situation, lookup: Callable[[TopicSettings, str, int], int]) -> str:
+    """Format the values that the topics have for one setting, as in `3` or `2 or 3`."""
+    settings = _settings(situation)
+    brokers = len(settings.brokers(situation.servers))
+    topics = TopicSettings(situation.service)
+    values = {lookup(topics, topic, brokers) for topic in settings.initial_topics or [""]}
+    return " or ".join(map(str, sorted(values)))
+
+
 def _leader_alone(situation: Situation) -> Question:
+    present = sorted({client.acks for client in client_settings(situation.service)})
     return Question(
         words=f"a write to {situation.title} waited only for the leader",
-        settings=(f"{situation.service.name}.client.acks=1",),
-        values=(f"acks={_client(situation).acks}", "acks=1"),
+        settings=for_all_clients(situation.service, "acks", "1"),
+        values=(f"acks={' or '.join(present)}", "acks=1"),
     )
 
 
 def _other_rebalances(situation: Situation) -> Iterator[Question]:
     """Yield a question for each of the other two rebalance protocols, and one for a slower consumer."""
-    client = _client(situation)
+    client = _consumer(situation)
     name = situation.service.name
     present = protocol_of(client)
     words = {
@@ -100,7 +125,7 @@ def _settings(situation: Situation) -> BrokerSettings:
     return settings
 
 
-def _client(situation: Situation) -> BrokerClientSettings:
-    client = situation.service.client
-    assert isinstance(client, BrokerClientSettings), "A system is asked only about its own services."
-    return client
+def _consumer(situation: Situation) -> BrokerClientSettings:
+    """Return the settings of the first consumer, or else those of a default client."""
+    clients = client_settings(situation.service)
+    return next((client for client in clients if client.subscribe), clients[0])

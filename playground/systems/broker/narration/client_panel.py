@@ -10,7 +10,6 @@ from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Polled, ProduceRecord, ReadPartition
 from algorithms.broker.errors import Error
-from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
 from algorithms.machine import Failed, Record
 from nodes.world import World
@@ -19,6 +18,7 @@ from playground.session.language.values import Ask
 from playground.session.plugin.client_panel import Acks, Operation, PanelColumn, Placement, Replica
 from playground.session.spec import ServiceSpec
 from playground.systems.broker import lookup
+from playground.systems.broker.topic_settings import TopicSettings
 
 _GUARANTEES = {
     "acks=0": "the producer did not wait for any broker",
@@ -154,9 +154,7 @@ class BrokerColumn(PanelColumn):
 
         They differ after partitions were added: records never move, and a producer may still use the old count.
         """
-        settings = self.spec.settings
-        assert isinstance(settings, BrokerSettings), "A broker is set by BrokerSettings."
-        counts = range(count, min(count, settings.num_partitions) - 1, -1)
+        counts = range(count, min(count, TopicSettings(self.spec).partitions(topic)) - 1, -1)
         numbers = dict.fromkeys(partition_of_key(self.key, size) for size in counts)
         candidates = [TopicPartition(topic, number) for number in numbers]
         if len(candidates) == 1:

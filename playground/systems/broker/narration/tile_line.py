@@ -57,8 +57,7 @@ def _share(state: BrokerState, count: int, one: str, several: str) -> tuple[str,
 def _writes_stopped(state: BrokerState, status: Status) -> Response:
     """A cause is given only if it holds of every partition that is counted."""
     leaderless = state.leaderless()
-    needs_all = state.timeline.spec.client.acks == "all"
-    stopped = [record for record in state.partitions if record.partition in state.stuck] if needs_all else leaderless
+    stopped = state.unwritable
     count = len(stopped)
     are_stuck = _share(state, count, "is stuck", "are stuck")
     if not state.can_fail_over:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from math import inf
 
-from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import counted
 from playground.session.load import senders, usual_rate
 from playground.session.spec import ServiceSpec, Spec
 from playground.status.words import listed
 from playground.systems.broker.language.consumers import client_settings
+from playground.systems.broker.topic_settings import TopicSettings
 from playground.systems.broker.workload import BrokerWorkload, read_producers
 
 
@@ -19,10 +19,10 @@ def describe_topics(service: ServiceSpec, spec: Spec) -> Iterator[str]:
     """Yield a description of each initial topic, as in "clicks (6 partitions, 2 replicas, min. ISR 2)"."""
     settings = service.settings
     assert isinstance(settings, BrokerSettings), f"Brokers have BrokerSettings, not {settings}."
-    declared = read_topics(settings.topic_settings)
-    if not declared:
+    if not settings.topic_settings:
         return
     work = spec.work(service.name)
+    topics = TopicSettings(service, work, spec.clients)
     producers = {}
     shared_topics: tuple[str, ...] = ()
     if isinstance(work, BrokerWorkload):
@@ -33,13 +33,13 @@ def describe_topics(service: ServiceSpec, spec: Spec) -> Iterator[str]:
     brokers = len(settings.brokers(spec.members(service.name)))
 
     for name in settings.initial_topics:
-        topic = declared.get(name, DeclaredTopic(name))
-        replicas = topic.replicas or min(settings.default_replication_factor, brokers)
         facts = [
-            counted(topic.partitions or settings.num_partitions, "partition"),
-            counted(replicas, "replica"),
-            f"min. ISR {min(topic.min_isr or settings.min_insync_replicas, replicas)}",
+            counted(topics.partitions(name), "partition"),
+            counted(topics.replicas(name, brokers), "replica"),
+            f"min. ISR {topics.min_isr(name, brokers)}",
         ]
+        if topics.acknowledges_early(name):
+            facts.append(f"acks={' and '.join(sorted({producer.acks for producer in topics.producers(name)}))}")
         own = {client: producer.rate for client, producer in producers.items() if producer.topic == name}
         rate = sum(own.values())
         if name in shared_topics:

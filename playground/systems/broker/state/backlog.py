@@ -238,6 +238,8 @@ class GroupBacklog:
         """
         now = turn.at
         self._active.add(turn.node)
+        if type(turn.event) is Asked:
+            self._held_back.note_command(turn.node, turn.event)
         if now < self._next_sample and Answer not in map(type, turn.effects):
             return
         self._next_sample = now + SAMPLE
@@ -253,7 +255,7 @@ class GroupBacklog:
         needs_all_positions = self._follow_logs(now)
         if needs_all_positions:
             consumers = self._consumers(self._servers.clients)
-        self._held_back.observe(turn.node, now)
+        self._held_back.observe(turn)
 
         # Rereads are found by comparing with the old positions, so this comes before those advance.
         if self._batches:

@@ -18,8 +18,7 @@ def down_partitions(state: PartitionState, is_read: bool) -> dict[str, Cause]:
     """The partitions that serve no reads, or no writes, each with its own cause."""
     if cause := why_no_broker(state):
         return {WHOLE: cause}
-    needs_all = not is_read and state.timeline.spec.client.acks == "all"
-    stuck = state.stuck if needs_all else {record.partition for record in state.leaderless()}
+    stuck = [record.partition for record in (state.leaderless() if is_read else state.unwritable)]
     return {write_partition(key): why_down(state, state.image.partitions[key]) for key in sorted(stuck)}
 
 
@@ -42,7 +41,7 @@ def why_down(state: PartitionState, record: PartitionRecord) -> Cause:
     is_led = servers.runs(record.leader) and record.leader not in state.restarting
     if is_led and not state.awaited(record):
         return _too_few(state, record, _unusable(state, state.outside_isr([record]), record.leader, OUT_OF_SYNC))
-    if len(running) < state.needed(record) and state.timeline.spec.client.acks == "all":
+    if len(running) < state.needed(record) and state.waits_for_replicas(record):
         stopped = missing_among(servers, (name for name in record.replicas if name not in running))
         return replace(_too_few(state, record, stopped), lacks_controller=not state.can_fail_over)
     if not state.can_fail_over:
@@ -56,7 +55,7 @@ def why_down(state: PartitionState, record: PartitionRecord) -> Cause:
 
 def _too_few(state: PartitionState, record: PartitionRecord, missing: tuple[Missing, ...]) -> Cause:
     # Without a controller the in-sync replicas cannot shrink, so requests time out instead.
-    is_refused = state.timeline.spec.client.acks == "all" and state.can_fail_over
+    is_refused = state.waits_for_replicas(record) and state.can_fail_over
     error = Error.NOT_ENOUGH_REPLICAS.name if is_refused else ""
     return Cause(Reason.TOO_FEW_IN_SYNC, missing, needed=state.needed(record), subject=error)
 

@@ -13,14 +13,18 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from algorithms.broker.commands import Produced, ProduceRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition, write_partition
+from algorithms.machine import Answer, Asked
+from nodes.observation import Turn
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.phases import Phase
 from playground.status.state import Past
 from playground.status.unavailability import Unavailability
 from playground.systems.broker.lookup import client_of, leading_replica
 from playground.systems.broker.state.unavailability import AllPartitions
+from playground.systems.broker.topic_settings import TopicSettings
 
 if TYPE_CHECKING:
     from playground.systems.broker.state.lag_causes import LagCause
@@ -76,12 +80,16 @@ class _Held:
 
 
 class HeldBack:
-    """It reads no log while producers wait for all replicas and no consumer has `read_committed`."""
+    """It reads no log of a topic whose producers wait for all replicas, unless a consumer has `read_committed`."""
 
     def __init__(self, timeline: Past) -> None:
         self._timeline = timeline
         self._servers = timeline.servers
-        self._awaits_replicas = timeline.spec.client.acks == "all"
+        self._topics = TopicSettings(timeline.spec, timeline.workload, self._servers.clients)
+        self._early_requests: set[tuple[str, int]] = set()
+        """The pending commands that produce with acks=1, by client and id. They can differ from the workload."""
+        self._early_ends: dict[TopicPartition, int] = {}
+        """The offset after the latest record that such a command has had acknowledged."""
         self._held: dict[tuple[str, TopicPartition], _Held] = {}
         self._longest: dict[str, Unread] = {}
         self._producers: dict[int, str] = {}
@@ -93,14 +101,42 @@ class HeldBack:
         unfinished = (held.wait(now, is_open=True) for held in self._held.values() if held.marks)
         return [wait for wait in (*self._longest.values(), *unfinished) if wait.length >= LONG_UNREAD]
 
-    def observe(self, name: str, now: int) -> None:
-        """Call it after a turn of this client, at least whenever one has an answer."""
+    def note_command(self, name: str, asked: Asked) -> None:
+        """Record a command that this client has been given, if its record is acknowledged before it is replicated."""
+        if isinstance(asked.command, ProduceRecord):
+            acks = asked.command.acks or self._timeline.spec.client_settings(name).acks
+            if acks == "1":
+                self._early_requests.add((name, asked.request_id))
+
+    def observe(self, turn: Turn) -> None:
+        """Take a client's turn. Call it at least for each turn that has an answer."""
+        name = turn.node
+        now = turn.at
+        if self._early_requests:
+            self._note_early_answers(turn)
         client = client_of(self._servers.world, name, self._servers.service)
         if client and client.session.settings.transactional_id:
             self._producers[client.producer.identity.producer_id] = name
         if now >= self._next_sample and self._timeline.memory is not None:
             self._next_sample = now + SAMPLE
             self._sample(now)
+
+    def _note_early_answers(self, turn: Turn) -> None:
+        for effect in turn.effects:
+            if type(effect) is Answer and (turn.node, effect.request_id) in self._early_requests:
+                self._early_requests.remove((turn.node, effect.request_id))
+                if isinstance(effect.result, Produced):
+                    self._early_ends[effect.result.partition] = effect.result.offset + 1
+
+    def _acknowledged_end(self, partition: TopicPartition, replica: Replica) -> int:
+        """Return the offset after the last acknowledged record in the leader's log."""
+        if self._topics.acknowledges_early(partition.topic):
+            return replica.log.end_offset
+        early_end = self._early_ends.get(partition, 0)
+        if replica.high_watermark < early_end <= replica.log.end_offset:
+            return early_end
+        self._early_ends.pop(partition, None)  # The record is replicated, or lost.
+        return replica.high_watermark
 
     def _sample(self, now: int) -> None:
         image = self._timeline.memory
@@ -110,9 +146,10 @@ class HeldBack:
             if client is None or not client.consumer.group:
                 continue
             reads_committed = client.session.settings.isolation_level == "read_committed"
-            if reads_committed or not self._awaits_replicas:
-                records = (record for topic in client.consumer.topics for record in image.of_topic(topic))
-                wanted |= {(client.consumer.group, record.partition): reads_committed for record in records}
+            for topic in client.consumer.topics:
+                if reads_committed or self._can_acknowledge_early(topic):
+                    keys = ((client.consumer.group, record.partition) for record in image.of_topic(topic))
+                    wanted |= dict.fromkeys(keys, reads_committed)
         for key in [key for key in self._held if key not in wanted]:
             self._end_wait(self._held.pop(key), now)
         if not wanted:
@@ -122,12 +159,15 @@ class HeldBack:
             if replica := leading_replica(self._servers.world, self._servers.service, key[1], image):
                 self._follow(key, replica, reads_committed, state, now)
 
+    def _can_acknowledge_early(self, topic: str) -> bool:
+        return self._topics.acknowledges_early(topic) or any(key.topic == topic for key in self._early_ends)
+
     def _follow(
         self, key: tuple[str, TopicPartition], replica: Replica, reads_committed: bool, state: AllPartitions, now: int
     ) -> None:
         group, partition = key
         readable = replica.last_stable_offset if reads_committed else replica.high_watermark
-        acknowledged = replica.high_watermark if self._awaits_replicas else replica.log.end_offset
+        acknowledged = self._acknowledged_end(partition, replica)
         if key in self._held:
             self._release(self._held[key], readable, replica.log.end_offset, now)
         if readable >= acknowledged:

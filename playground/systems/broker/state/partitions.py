@@ -30,6 +30,7 @@ from playground.systems.broker.lookup import (
 from playground.systems.broker.state.brokers import Brokers
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.settling import unrest
+from playground.systems.broker.topic_settings import TopicSettings
 
 LONGEST_LIST = 25
 """Characters. A sentence has no room for more names of partitions."""
@@ -76,6 +77,14 @@ class PartitionState(ServiceState):
     def as_leader(self, name: str) -> Leader:
         epoch = self.states[name].active.epoch
         return Leader(name, epoch, f"epoch {epoch}", self.reaches_majority(name))
+
+    @cached_property
+    def topic_settings(self) -> TopicSettings:
+        return TopicSettings(self.timeline.spec, self.timeline.workload, self.servers.clients)
+
+    def waits_for_replicas(self, record: PartitionRecord) -> bool:
+        """Whether any producer of the partition's topic has acks=all."""
+        return self.topic_settings.waits_for_replicas(record.partition.topic)
 
     @cached_property
     def states(self) -> dict[str, State]:
@@ -371,6 +380,13 @@ class PartitionState(ServiceState):
         """The partitions in which no write with acks=all can commit."""
         return {record.partition for record in (*self.blocked(), *self.too_few())}
 
+    @cached_property
+    def unwritable(self) -> list[PartitionRecord]:
+        """The partitions that block their producers. Without acks=all, a write needs only a leader."""
+        leaderless = {record.partition for record in self.leaderless()}
+        stuck = (record for record in self.partitions if record.partition in self.stuck)
+        return [record for record in stuck if record.partition in leaderless or self.waits_for_replicas(record)]
+
     @property
     def has_stuck_shards(self) -> bool:
         return bool(self.stuck) or not self.partitions
@@ -378,7 +394,8 @@ class PartitionState(ServiceState):
     @property
     def is_starved(self) -> bool:
         """Whether no new record becomes readable. Too few in-sync replicas stop only writes with acks=all."""
-        return len(self.stuck if self.timeline.spec.client.acks == "all" else self.blocked()) == len(self.partitions)
+        stopped = {record.partition for record in (*self.blocked(), *self.unwritable)}
+        return len(stopped) == len(self.partitions)
 
     def moving(self) -> list[PartitionRecord]:
         """The partitions that are being reassigned."""

@@ -17,6 +17,7 @@ A `Status` has a health, a short headline and a sentence. Its `episode` names th
 - `blocked()`: the partitions that are `leaderless()`, or whose leader cannot reach an in-sync replica (`awaited()`).
 - `too_few()`: the partitions with fewer in-sync replicas than `min_insync_replicas`.
 - `stuck`: the partitions of both kinds, in which no write with acks=all can commit.
+- `unwritable`: the stuck partitions that block their producers, given the `acks` of each topic.
 - `zombies`: the partitions without a leader in the metadata, in which a fenced broker still commits.
 - `diverged`: the brokers that have committed metadata which the controller has lost.
 - `is_controller_unheard`: whether a separate controller has its quorum, but reaches no broker.
@@ -116,11 +117,10 @@ class BrokerState(PartitionState):
 
         The shard `WHOLE` stands for any partition. If no such broker is known, the result has all servers.
         """
-        waits_for_all = self.timeline.spec.client.acks == "all"
         needed: set[str] = set()
         for record in self.partitions:
             if shard in (WHOLE, write_partition(record.partition)):
-                needed.update(record.in_sync_replicas if waits_for_all else (record.leader,))
+                needed.update(record.in_sync_replicas if self.waits_for_replicas(record) else (record.leader,))
         return [name for name in self.servers.names if name in needed] or self.servers.names
 
     @classmethod
@@ -194,12 +194,8 @@ class BrokerState(PartitionState):
 
     @property
     def _incident_health(self) -> Health:
-        """The health during an incident: down if no partition takes writes, and otherwise degraded.
-
-        Unless producers use acks=all, a partition needs only a leader to take writes.
-        """
-        unwritable = self.stuck if self.timeline.spec.client.acks == "all" else self.leaderless()
-        if unwritable and len(unwritable) == len(self.partitions):
+        """The health during an incident: down if no partition takes writes, and otherwise degraded."""
+        if self.unwritable and len(self.unwritable) == len(self.partitions):
             return Health.DOWN
         return Health.DEGRADED
 

@@ -71,7 +71,7 @@ class AllPartitions(PartitionState):
         key = record.partition
         if key.topic in INTERNAL:
             return list(dict.fromkeys((work, group) for home, work, group in self._homes() if home == key))
-        if self.timeline.spec.client.acks == "all" or key in self._leaderless:
+        if self.waits_for_replicas(record) or key in self._leaderless:
             return [(Work.WRITES, "")]
         # The leader acknowledges by itself, but consumers get nothing beyond the high watermark.
         is_strict = self.settings.strict_min_isr or self.settings.eligible_leader_replicas_enable
