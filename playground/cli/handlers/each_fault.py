@@ -135,6 +135,16 @@ class EachFault(Comparison):
                 for effect in survey.harmful
                 if effect.unavailabilities
             ],
+            "kept_failing": [
+                {
+                    "fault": str(effect.fault),
+                    "seed": effect.run.seed,
+                    "service": effect.service,
+                    "percent": effect.failing_percent,
+                }
+                for effect in survey.harmful
+                if effect.keeps_failing
+            ],
             "cure": self._cure and self._cure.facts(),
             "watch": report.watch,
         }
@@ -159,7 +169,7 @@ class EachFault(Comparison):
         legend = [
             f"Each fault was injected in a separate run, for {lasting(fault_duration(self._spec))}.",
             "Faults with similar effects share a row. A range covers all faults in its row.",
-            '"Remain unavailable" means for as long as the fault lasts.',
+            '"Remain unavailable" and "keep failing" mean for as long as the fault lasts.',
             '"Lost writes" counts acknowledged writes that were lost; "-" means not measured.',
         ]
         assumptions = [f"{warning.text}." for warning in report.assumptions()]

@@ -20,6 +20,7 @@ from playground.debug.travel.common_window import RequestLog, common_windows
 from playground.debug.travel.comparison import median_interval
 from playground.debug.travel.fault_readings import CLIENT_IMPACT, differing_clients, value_in
 from playground.debug.travel.incident_readings import IncidentSummary, incident_summaries, longest_outage
+from playground.debug.travel.unserved_requests import UnservedRequests, unserved_requests
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, written
 from playground.figures.words.sentences import RecordedOutages
@@ -117,6 +118,8 @@ class RunFigures(NamedTuple):
     """What it takes to make the `fault_phase` for another window."""
     products: Mapping[str, str] = {}
     """The real system that each service imitates, which is its name in text for people."""
+    unserved: Mapping[str, Mapping[str, UnservedRequests]] = {}
+    """By service and topic; added by `with_incidents`. Empty if the run ended early because it was steady."""
 
     def with_incidents(self, run: Run, result: RunResult) -> RunFigures:
         """Return a copy with the record of the run's incidents. Random faults are too many to get a row each."""
@@ -125,7 +128,10 @@ class RunFigures(NamedTuple):
         if overview is None:
             return self._replace(products=products)
         commands = () if result.has_random_faults else run.session.interventions
-        return self._replace(incidents=incident_summaries(overview, commands), products=products)
+        since = min((fault.since for fault in overview.faults), default=0)
+        experiences = {} if run.has_ended_early else overview.experiences
+        unserved = {name: unserved_requests(own, since, overview.until) for name, own in experiences.items()}
+        return self._replace(incidents=incident_summaries(overview, commands), products=products, unserved=unserved)
 
     def outages_of(self, service: str) -> RecordedOutages:
         """Return the outages of a service as its report lists them, or without a record, those in its figures."""

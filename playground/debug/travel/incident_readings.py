@@ -16,6 +16,7 @@ from playground.runs.playing.overview import Overview
 from playground.runs.reports.impact import ServiceImpact
 from playground.session.language import write_duration
 from playground.session.recording import Intervention
+from playground.status.causes import Cause
 
 
 class FaultKey(NamedTuple):
@@ -46,6 +47,8 @@ class IncidentSummary(NamedTuple):
     """The outages of the service and of single clients, as the table of a report has them."""
     by_fault: dict[FaultKey, FaultImpact]
     groups: Sequence[GroupRecord] = ()
+    last_cause: Cause | None = None
+    """Why the latest requests failed or were left pending; None if there are none, or if the cause is unknown."""
 
 
 def incident_summaries(overview: Overview, commands: Sequence[Intervention] = ()) -> dict[str, IncidentSummary]:
@@ -60,8 +63,14 @@ def incident_summaries(overview: Overview, commands: Sequence[Intervention] = ()
                 by_fault[key] = _impact_of(fault, triggered)
         impact = ServiceImpact(overview, service, rises=()).impact
         outages = {outage.period: outage.by_cause for outage in record.outages}
-        summaries[service] = IncidentSummary(impact, outages, by_fault, record.groups)
+        summaries[service] = IncidentSummary(impact, outages, by_fault, record.groups, _last_cause(record.all))
     return summaries
+
+
+def _last_cause(incidents: Iterable[Incident]) -> Cause | None:
+    failing = (incident.period for incident in incidents if incident.failed or incident.pending)
+    latest = max(failing, key=lambda period: period.until, default=None)
+    return latest.phases[-1].cause if latest and latest.phases else None
 
 
 def longest_outage(outages: Iterable[Period]) -> Period | None:

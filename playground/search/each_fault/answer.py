@@ -71,7 +71,7 @@ class Survey:
         if self.failed:
             return f"nothing remains unavailable, but {self.failure()}"
         domain = "server or zone" if any(fault.is_zone for fault in self.tried) else "server"
-        longest = max((effect.outage for effect in self.effects if not effect.strands_clients), default=0)
+        longest = max((effect.outage for effect in self.effects), default=0)
         outage = f", with outages of up to {lasting(longest)}" if longest else ""
         but = f", but {reservations}" if (reservations := self.reservations()) else ""
         return f"survives the failure of any one {domain}{outage}{but}"
@@ -125,7 +125,9 @@ class Survey:
                         else "broker that hosts it"
                     )
                     yield f"a partition depends on any {holder}"
-                return
+                break
+        if failing := [effect for effect in self.harmful if effect.keeps_failing]:
+            yield from self._clauses("requests", "keep failing", failing)
 
     def _clauses(self, subject: str, verb: str, effects: Sequence[Effect]) -> Iterator[str]:
         """One for the services that suffer under the same faults."""

@@ -22,9 +22,12 @@ def _outcome(name: str, effects: Sequence[Effect]) -> str:
     tried = len({effect.fault for effect in effects if effect.fault.place})
     down = {effect.fault for effect in effects if _stays_down(effect.figures.topics[name], effect)}
     losing = {effect.fault for effect in effects if effect.figures.topics[name].lost_writes}
+    failing = {effect.fault for effect in effects if effect.keeps_failing_in(name)} - down
     clauses = []
     if down:
         clauses.append(f"remains unavailable under {len(down):,} of {tried:,} faults")
+    if failing:
+        clauses.append(f"has requests that keep failing under {len(failing):,} of {tried:,} faults")
     if losing:
         clauses.append(f"loses writes under {len(losing):,} of {tried:,} faults")
     if clauses:
@@ -32,7 +35,7 @@ def _outcome(name: str, effects: Sequence[Effect]) -> str:
 
     if any(effect.lost and effect.figures.topics[name].lost_writes is None for effect in effects):
         return "never remains unavailable, but some lost writes could not be traced to a topic"
-    if any(effect.is_undecided or effect.strands_clients for effect in effects):
+    if any(effect.is_undecided for effect in effects):
         return "always has the required servers, but some clients had not recovered when a run ended"
     longest = max(effect.figures.topics[name].longest_outage for effect in effects)
     return f"survives every fault, with {f'outages of up to {lasting(longest)}' if longest else 'no outages'}"

@@ -6,10 +6,12 @@ Nothing is measured here. It reads the figures and the record of incidents from 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from math import ceil
 from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.debug.travel.differences import RunFigures
+from playground.debug.travel.unserved_requests import WHOLE_SERVICE
 from playground.figures.record import ServiceFigures
 from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
@@ -24,6 +26,8 @@ from playground.status.unavailability import MissingResource, Unavailability, Wo
 
 Results = Mapping[SingleFault, Sequence[SeedResult]]
 """The runs of each fault, one for each seed."""
+FINAL_PART = 1 / 4
+"""A fault outlasts every failover, so requests that still fail in this last part of it would keep failing."""
 
 
 class Effect(NamedTuple):
@@ -65,18 +69,28 @@ class Effect(NamedTuple):
     def lost(self) -> int:
         return self.figures.lost_writes or 0
 
+    def keeps_failing_in(self, topic: str) -> bool:
+        """Return whether requests to a topic, or to the `WHOLE_SERVICE`, fail for as long as the fault lasts."""
+        unserved = self.run.unserved.get(self.service, {}).get(topic)
+        return unserved is not None and unserved.continue_in_last(int(self.duration * FINAL_PART))
+
+    @property
+    def keeps_failing(self) -> bool:
+        """Whether requests fail for as long as the fault lasts, although enough servers are available."""
+        return not self.unavailabilities and self.keeps_failing_in(WHOLE_SERVICE)
+
+    @property
+    def failing_percent(self) -> int:
+        """The share of the requests during the fault that were not served; 0 unless it `keeps_failing`."""
+        return max(1, ceil(self.run.unserved[self.service][WHOLE_SERVICE].percent)) if self.keeps_failing else 0
+
     @property
     def is_harmful(self) -> bool:
-        return bool(self.lost or self.unavailabilities)
+        return bool(self.lost or self.unavailabilities) or self.keeps_failing
 
     @property
     def outage(self) -> int:
         return self.figures.longest_outage or 0
-
-    @property
-    def strands_clients(self) -> bool:
-        """Whether some clients are still unserved, although the servers could serve them."""
-        return not self.unavailabilities and any(period.lasts and period.is_asked for period in self.figures.periods)
 
     @property
     def strands_consumers(self) -> bool:
@@ -103,9 +117,9 @@ class Effect(NamedTuple):
 
     @property
     def is_undecided(self) -> bool:
-        """Whether it has not recovered, although the servers lack nothing. Clients may stay with a silent server."""
-        is_waiting = bool(self.figures.stayed_down) or (self.strands_clients and not self.fault.is_silent)
-        return is_waiting and not self.is_harmful
+        """Whether it has not recovered, although the servers lack nothing and too few requests show any harm."""
+        has_open_outage = any(period.lasts and period.is_asked for period in self.figures.periods)
+        return (bool(self.figures.stayed_down) or has_open_outage) and not self.is_harmful
 
     @property
     def has_recovered(self) -> bool:
@@ -120,9 +134,9 @@ class Effect(NamedTuple):
         return summary.impact if summary else Impact(downtime=self.outage, errors=self.figures.failed)
 
     def _lasting_downtime(self) -> int:
-        """Weight the `duration` as the record of incidents does: by the shards that are down, and less for commits."""
+        """Weight the `duration` as the record of incidents does: by the share that is down, and less for commits."""
         shards: set[str] = set()
-        share = 0.0
+        share = self.failing_percent / 100
         other_work = 0
         for unavailability in self.unavailabilities:
             if unavailability.group:
@@ -146,6 +160,8 @@ class Effect(NamedTuple):
         for unavailability in self.unavailabilities:
             work = what_stopped(unavailability, self.figures.shard_noun)
             yield f"{self.service}: {work} remain unavailable: {visible(unavailability.cause)}"
+        if self.keeps_failing:
+            yield f"{self.service}: requests keep failing throughout the fault ({self.failing_percent}% not served)"
         if self.is_undecided:
             yield f"{self.service}: not recovered yet, although all required servers are available"
 

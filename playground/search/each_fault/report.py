@@ -23,6 +23,7 @@ from playground.runs.scenarios.single_fault import (
 from playground.runs.steps.line import Line
 from playground.search.each_fault.answer import NOUNS, Survey, what_fails, with_same_targets
 from playground.search.each_fault.by_topic import topic_sentences
+from playground.search.each_fault.effects import Effect
 from playground.search.each_fault.table import (
     Detail,
     FaultRow,
@@ -39,6 +40,7 @@ from playground.search.sweeps.batch import SeedResult
 from playground.session.language import write_step
 from playground.session.plugin.registry import system_of
 from playground.session.production import parts_of
+from playground.status.cause_words import in_words
 from playground.status.unavailability import MissingResource, Unavailability, Work
 from playground.status.words import lasting
 
@@ -70,7 +72,7 @@ class TriedCure(NamedTuple):
         return " ".join(filter(None, (survives, still, self.remark)))
 
     def _outages(self) -> Iterator[str]:
-        measured = (effect for effect in self.survey.effects if effect.figures.requests and not effect.strands_clients)
+        measured = (effect for effect in self.survey.effects if effect.figures.requests)
         kinds = grouped(grouped(measured, lambda effect: effect.fault.kind), outages_in_words)
         has_named_outage = False
         for alike in kinds:
@@ -236,6 +238,8 @@ class FaultReport:
             )
             for alike in grouped(unavailabilities, _root):
                 yield f"{_subject(alike)}{place} are unavailable: {alike[0].cause}."
+            if failing := [effect for effect in own if effect.keeps_failing]:
+                yield self._why_failing(worst_of(failing), place)
         if not harmful and not survey.failed:
             worst = survey.worst
             fault = faults_in_words([worst.fault], survey.tried)
@@ -244,6 +248,13 @@ class FaultReport:
             yield from islice(of_requests(subject, worst.figures, outages), 1)
             if worst.strands_consumers and (unread := worst.figures.unread):
                 yield of_unread(survey.name_of(worst.service), unread, worst.figures)
+
+    def _why_failing(self, effect: Effect, place: str) -> str:
+        """Describe one run in which requests keep failing, with the cause if it is known."""
+        fault = faults_in_words([effect.fault], self._survey.tried)
+        fact = f"Requests{place} keep failing although enough servers are available ({fault})"
+        cause = effect.run.incidents[effect.service].last_cause
+        return f"{fact}: {in_words(cause)}." if cause else f"{fact}."
 
     @property
     def watch(self) -> str:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from enum import Enum, auto
 from itertools import zip_longest
-from math import ceil
 from typing import NamedTuple, TypeVar
 
 from algorithms.machine import counted
@@ -84,11 +83,11 @@ def _merged(effects: Sequence[Effect], detail: Detail) -> list[list[Effect]]:
         stopped = effect.stopped[:1] if detail is Detail.BRIEF else effect.stopped
         # Without this, a zone's outage would be blamed on any server.
         sort = (effect.servers > 1, effect.contacts > 0) if effect.has_recovered else None
-        return effect.service, stopped, bool(effect.lost), effect.is_undecided, sort
+        return effect.service, stopped, bool(effect.lost), effect.keeps_failing, effect.is_undecided, sort
 
     def likeness(own: Sequence[Effect]) -> Hashable:
         # How long a recovery takes is what tells one harmless kind from another.
-        recovery = "" if own[0].stopped else _told(own)
+        recovery = "" if own[0].stopped or own[0].keeps_failing else _told(own)
         return tuple(effect.fault.place for effect in own), outline(own[0]), recovery
 
     of_one_kind = grouped(effects, lambda effect: (effect.fault.kind, outline(effect)))
@@ -126,6 +125,8 @@ def _told(effects: Sequence[Effect]) -> str:
         gravest, *others = (work for work in first.stopped if all(work in effect.stopped for effect in effects))
         text = f"{_stopped(gravest, effects)} remain unavailable"
         return f"{text}, as do {join_with_and(others)}" if others else text
+    if first.keeps_failing:
+        return f"{_range([effect.failing_percent for effect in effects])}% of requests keep failing or get no response"
     if first.is_undecided:
         return f"not recovered after {lasting(first.duration)}"
     return "; ".join(_passing_troubles(effects))
@@ -154,10 +155,9 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
     if not any(metrics.requests for metrics in figures):
         yield "nothing remains unavailable"
         return
-    if recovered := [effect for effect in effects if not effect.strands_clients]:
-        yield f"unavailable for {time}" if (time := outages_in_words(recovered)) else "no outage"
+    yield f"unavailable for {time}" if (time := outages_in_words(effects)) else "no outage"
     yield from lasting_troubles(effects)
-    if any(failed := [effect.figures.failed for effect in effects if not effect.fault.is_silent]):
+    if any(failed := [metrics.failed for metrics in figures]):
         yield f"{_range(failed)} {'request fails' if {*failed} == {1} else 'requests fail'}"
     if any(stale := [metrics.stale_reads or 0 for metrics in figures]):
         yield f"{_range(stale)} stale {'read' if max(stale) == 1 else 'reads'}"
@@ -180,15 +180,7 @@ def _consumer_troubles(effects: Sequence[Effect]) -> Iterator[str]:
 
 
 def lasting_troubles(effects: Sequence[Effect]) -> Iterator[str]:
-    """What no failover ends. Requests to a silent server can fail for as long as it is so, which makes a share."""
-    if any(effect.strands_clients for effect in effects):
-        yield "some clients cannot complete requests"
-    figures = [effect.figures for effect in effects if effect.fault.is_silent]
-    if any(shares := [ceil(100 - metrics.availability) for metrics in figures if metrics.availability is not None]):
-        outcomes = ["fail"] if any(metrics.failed for metrics in figures) else []
-        if any(metrics.waiting for metrics in figures):
-            outcomes.append("get no response")
-        yield f"{_range(shares)}% of requests {either(outcomes)}"
+    """Yield the problems of consumers that no failover ends."""
     if any(effect.strands_consumers for effect in effects):
         yield "a consumer group keeps lagging"
     if any(missed := [effect.figures.never_read or 0 for effect in effects]):

@@ -14,6 +14,8 @@ STREAM_TIMEOUT = 5 * SECOND
 
 def _outlasts_keep_alive(run: ServiceFacts) -> bool:
     """A member that is only cut off from its peers answers pings, and a killed one closes its connections."""
+    if not any(run.service.client_settings(client).round_robin for client in run.clients):
+        return False
     silences = [*run.of_kind("pause", "power-loss"), *(hit for hit in run.of_kind(*CUTS) if hit.clients)]
     long = [hit for hit in silences if hit.is_open or hit.length > KEEP_ALIVE]
     return run.is_harmed and not run.ends_down and any(0 < len(hit.servers) < len(run.servers) / 2 for hit in long)

@@ -50,7 +50,7 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.io.ranges import COUNT, SOME, Range
-from playground.session.plugin.cures import Cure, Exposure
+from playground.session.plugin.cures import Cure, Exposure, for_all_clients
 from playground.session.plugin.machines import VOTERS, Variable
 from playground.session.plugin.system import (
     Checker,
@@ -381,9 +381,15 @@ class RaftFaultModel(LogFaultModel):
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
         """Return the changes with which the service survives the loss of any one zone or server; None if none helps.
 
-        No change is needed if a majority survives each such loss. Otherwise no setting can replace that majority.
+        No setting can replace a majority. Beyond that, clients must stop sending requests to an unresponsive member.
         """
-        return Cure() if exposure.keeps_majority(exposure.members) else None
+        if not exposure.keeps_majority(exposure.members):
+            return None
+        clients = (service.client, *(special.settings for special in service.special))
+        if not any(getattr(client, "round_robin", False) for client in clients):
+            return Cure()
+        remark = "etcd's client has no such setting: the application must time out and retry on another member."
+        return Cure(for_all_clients(service, "round_robin", "false"), remark=remark)
 
 
 SYSTEM = store_on_a_log(

@@ -20,6 +20,7 @@ from playground.session.language import write_step
 
 ETCD = 'use production\nset services=["raft"]\nset workload.rate=1\n'
 KAFKA = 'set services=["broker"]\n'
+RETRYING = "raft.client.round_robin=false"
 CASSANDRA = 'use production\nset services=["ring"]\nset workload.rate=1\n'
 
 
@@ -41,9 +42,9 @@ def header(settings):
 @pytest.mark.parametrize(
     ("script", "cure"),
     cases(
-        slow=[(ETCD + header("nodes=1"), "nodes=3")],
+        slow=[(ETCD + header("nodes=1"), f"nodes=3 {RETRYING}")],
         long=[
-            (ETCD + header("nodes=4 zones=2"), "nodes=5 zones=3"),
+            (ETCD + header("nodes=4 zones=2"), f"nodes=5 zones=3 {RETRYING}"),
             (CASSANDRA + header("nodes=3 write_consistency=ALL"), "write_consistency=QUORUM"),
             (CASSANDRA + header("nodes=3 replication_factor=2"), "replication_factor=3"),
             (
@@ -82,12 +83,27 @@ def test_a_weak_design_fails_and_gets_the_textbook_cure_on_one_screen(run, scrip
     ("goal", "failing"), cases(slow=[("expect up(n2)", {"shut down n2", "kill n2"})], long=[("", set())])
 )
 def test_a_sound_design_fails_only_where_its_own_expectation_does(run, goal, failing):
-    ran = run(f"{ETCD}set nodes=3\n{goal}", "--json -")
+    ran = run(f"{ETCD}set nodes=3\nset {RETRYING}\n{goal}", "--json -")
     report = json.loads(ran.out)
     failed = [design["settings"][0] for design in report["designs"] if design["verdict"] != "pass"]
     assert {setting.removeprefix("fault=") for setting in failed} == failing
     assert (ran.code, report["cure"]) == (1 if failing else 0, None)
-    assert any("isolate" in row["faults"] and "requests fail" in row["effect"] for row in report["rows"])
+
+
+@pytest.mark.slow
+def test_requests_that_keep_failing_fail_in_every_format_and_a_failover_does_not(run):
+    """etcd's client drops a member that closes its connections, and keeps sending to a silent one."""
+    ran = run(f"{ETCD}set nodes=3", "--json t.json --junit t.xml --markdown t.md")
+    report = json.loads(Path("t.json").read_bytes())
+    silent = {f"{kind} {node}" for kind in ("pause", "isolate") for node in ("n1", "n2", "n3")}
+    failed = {design["settings"][0] for design in report["designs"] if design["verdict"] == "fail"}
+    assert (ran.code, report["verdict"]) == (1, "fail")
+    assert failed == {f"fault={fault}" for fault in silent}
+    assert {entry["fault"] for entry in report["kept_failing"]} == silent
+    assert int(ElementTree.parse("t.xml").getroot().get("failures")) == len(silent)
+    assert "survives" not in report["answer"]
+    assert report["answer"] in Path("t.md").read_text(encoding="utf-8")
+    assert (report["cure"]["settings"], report["cure"]["survives"]) == ([RETRYING], True)
 
 
 def test_the_fault_follows_the_preparation_and_precedes_every_expectation_of_figures():
@@ -133,7 +149,8 @@ def test_what_cannot_be_tried_is_refused_in_one_sentence(run, script, options, c
 @pytest.mark.parametrize(
     ("script", "code", "words"),
     cases(
-        slow=[(CASSANDRA + header("nodes=2 replication_factor=2 consistency=ONE"), 0, "A read can miss a write")],
+        # At this low rate, the driver uses a paused node for longer than the fault lasts.
+        slow=[(CASSANDRA + header("nodes=2 replication_factor=2 consistency=ONE"), 1, "A read can miss a write")],
         long=[
             (KAFKA + header("nodes=4 controllers=1 separate_controllers=true"), 0, "any fault on n1 no outage"),
             (KAFKA + header("nodes=5 controllers=2 separate_controllers=true"), 0, "leaders cannot fail over"),
