@@ -40,6 +40,10 @@ class _MemoryCounters(ctypes.Structure):
     _fields_ = (("size", DWORD), ("page_faults", DWORD), ("peak_working_set", c_size_t), ("others", c_size_t * 7))
 
 
+class _MemoryStatus(ctypes.Structure):
+    _fields_ = (("size", DWORD), ("load", DWORD), ("physical", c_uint64), ("others", c_uint64 * 6))
+
+
 class _BasicLimits(ctypes.Structure):
     _fields_ = (
         ("process_time", c_int64),
@@ -62,6 +66,13 @@ def peak_working_set() -> int:
     counters = _MemoryCounters()
     _kernel.K32GetProcessMemoryInfo(_THIS_PROCESS, byref(counters), sizeof(counters))
     return int(counters.peak_working_set)
+
+
+def installed_memory() -> int:
+    """Return the bytes of physical memory."""
+    status = _MemoryStatus(sizeof(_MemoryStatus))
+    _kernel.GlobalMemoryStatusEx(byref(status))
+    return int(status.physical)
 
 
 def is_console(descriptor: int) -> bool:

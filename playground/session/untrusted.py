@@ -24,6 +24,8 @@ LONGEST_RUN = 600 * SECOND
 MOST_SECONDS = 120
 MOST_MEMORY = 2**30
 """The limits on real time and on additional bytes catch the settings that make single events expensive."""
+_ESTIMATE_MARGIN = 2
+"""An estimate can be too high by this factor, so a script that it puts just above the limit still gets its chance."""
 _EVENTS_PER_SAMPLE = 16
 
 
@@ -57,6 +59,14 @@ class Budget:
             raise OverBudget(f"{MOST_EVENTS:,} simulated events")
         if self.events % _EVENTS_PER_SAMPLE == 0:
             self.check_resources()
+
+    def check_plan(self, length: int, seconds: float, memory: float) -> None:
+        """Check a run before it starts, by its least virtual time (us), and its estimated CPU time and bytes."""
+        self.check_time(length)
+        if seconds > _ESTIMATE_MARGIN * MOST_SECONDS:
+            raise OverBudget(f"{MOST_SECONDS} s of real time")
+        if memory > _ESTIMATE_MARGIN * MOST_MEMORY:
+            raise OverBudget(f"{size(MOST_MEMORY)} of memory")
 
     def check_time(self, now: int) -> None:
         """Check the virtual time that a run has reached, in microseconds."""

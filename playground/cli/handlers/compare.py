@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.checks.decision import EXIT_CODES, Outcome, decide
 from playground.checks.invariants import INVARIANTS
-from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, read_seeds
+from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, local_jobs, read_seeds
 from playground.cli.handlers.sweep_files import as_case
 from playground.debug.reports.cases import Suite, annotate, junit
 from playground.debug.reports.comparison_files import as_json, as_page
@@ -34,6 +34,7 @@ from playground.runs.playing.shortcuts import needs_invariants
 from playground.runs.reports.headline import lasting_harm_in
 from playground.runs.reports.terminal import MARKS, width_of_tables
 from playground.runs.scenarios.compared_designs import Design, heading_of
+from playground.runs.scenarios.estimate import announce_cost
 from playground.runs.scenarios.scenario import Scenario, name_for_ci, typed_with
 from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
 from playground.search.sweeps.batch import SeedResult, run_seed
@@ -101,6 +102,10 @@ class Comparison:
         """How many lines of the report were printed ahead of it."""
         self._left_out: list[str] = []
         """The services that are not simulated."""
+
+    def announce_cost(self) -> None:
+        """Tell the user if the runs will take long. Raises BadInput if they will not fit in memory."""
+        announce_cost(self.scenarios, len(self._seeds), local_jobs(self._request.jobs, self._request.dask))
 
     def run(self, prints_json: bool, verbose: bool, is_exact: bool) -> bool:
         """Returns False if Ctrl-C has stopped it. With `is_exact`, each run is whole and has every check."""

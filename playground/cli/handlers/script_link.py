@@ -12,6 +12,7 @@ from playground.io.escaping import as_argument, visible
 from playground.io.input_file import read_text
 from playground.io.terminal import say, tell
 from playground.runs.scenarios.chaos_script import SCRIPT_SUFFIX, is_script
+from playground.runs.scenarios.estimate import estimate_of
 from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
 from playground.teaching.walkthroughs.linked import linked_walkthrough
@@ -20,7 +21,7 @@ from playground.teaching.walkthroughs.linked import linked_walkthrough
 def print_link(argument: str, seed: int | None, settings: Sequence[str], site: str | None) -> bool:
     """Print the link if the argument is a script's file that a link can carry, and return whether it is.
 
-    Raises BadInput if the script or the site's address is invalid.
+    Raises BadInput if the script or the site's address is invalid, or if neither a link nor a quick run is possible.
     """
     path = argument
     with_seed = WITH_SEED.fullmatch(argument)
@@ -31,7 +32,7 @@ def print_link(argument: str, seed: int | None, settings: Sequence[str], site: s
         return False
 
     address = site_address(site)
-    edited(load(path, settings), settings)  # Raises the errors of `playground run`.
+    scenario = edited(load(path, settings), settings)  # Raises the errors of `playground run`.
     text = read_text(path)
     if not is_script(text, path):
         return False
@@ -39,6 +40,9 @@ def print_link(argument: str, seed: int | None, settings: Sequence[str], site: s
         packed = pack(text, path, seed, settings)
         walkthrough = linked_walkthrough(packed)  # The sender should learn of a rejection before the recipient does.
     except BadInput as reason:
+        if estimate_of(scenario).is_long:
+            alternative = "Shorten it, or add --line to run it and print a share line without captions."
+            raise BadInput(f"{visible(path)}: {reason}. {alternative}") from None
         tell(f"playground: printing a share line without captions instead of a link: {visible(str(reason))}")
         return False
 

@@ -27,6 +27,7 @@ from playground.io.signals import interrupts_noted
 from playground.io.terminal import tell
 from playground.runs.playing.run import refuse_unknown_checks
 from playground.runs.scenarios.compared_designs import first_design
+from playground.runs.scenarios.estimate import announce_cost
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.runs.scenarios.what_if import edited
 from playground.search.causes import refuse_empty
@@ -111,6 +112,8 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     limit = math.inf if options.time is None else read_seconds(options.time)
     refuse_empty(options.known)
     experiments, scenarios = _prepared(names, options, files.speak)
+    has_fixed_end = not options.is_endless and options.time is None
+    announce_cost(scenarios, seeds.stop - seeds.start if has_fixed_end else 1, local_jobs(options.jobs, options.dask))
     evidence = [experiment.plan.evidence for experiment in experiments]
     is_endless = options.is_endless
     failing = None
@@ -186,6 +189,11 @@ def _searched(experiment: Experiment, options: Options, limit: float, files: Fil
     files.speak(how_to_look(saved(failure, None, experiment.name), experiment.name))
     with node_options(NodeOptions(experiment.name)):
         return load(saved(failure, None, experiment.name, ".toml")), Evidence()
+
+
+def local_jobs(asked: int | None, dask: str | None) -> int:
+    """Return how many runs share one computer's memory. The workers of a remote Dask cluster count as separate ones."""
+    return (asked or cores()) if dask in (None, "local") else 1
 
 
 def hired(asked: int | None, dask: str | None, runs: float) -> Workers:

@@ -27,6 +27,7 @@ from playground.io.processes import spread
 from playground.io.terminal import say, say_json, tell
 from playground.runs.reports.terminal import width_of_tables
 from playground.runs.scenarios.compared_designs import heading_of
+from playground.runs.scenarios.estimate import announce_cost
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.planted_bugs.mutation import planted_now
 from playground.session.recording import Recording
@@ -100,6 +101,8 @@ def _compare(one: Recording | Scenario, other: Recording | Scenario, asked: _Ask
     if asked.seeds and has_recording:
         raise BadInput("--seeds applies only to scenarios, because a recording's commands depend on its seed")
     pairs = asked.seeds or (100 if asked.settings and not has_recording else 1)
+    if isinstance(one, Scenario) and isinstance(other, Scenario):
+        announce_cost([one, other], pairs, asked.jobs if pairs > 1 else 1)
     ours, a = recorded_and_measured(one)
     theirs, b = recorded_and_measured(other)
     found = divergence(ours, theirs)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec.structs import replace
 
@@ -96,6 +96,17 @@ class Requests:
         return str(outcome)
 
 
+class SimulationCost(NamedTuple):
+    """The resources that it takes to simulate and check a service, as measured on one core of a small cloud server."""
+
+    idle_seconds: float
+    """The CPU time of one simulated second without requests."""
+    request_seconds: float
+    """The CPU time of one operation of the workload."""
+    request_bytes: float
+    """The memory that one operation occupies until the run ends, in the history and on the servers' disks."""
+
+
 class Workloads:
     """What clients do by themselves. Without a subclass, they use a store of keys and values."""
 
@@ -116,6 +127,11 @@ class Workloads:
     def operations_for(self, workload: Any, settings: Any) -> Callable[[], Operations]:
         """Return a factory for the `operations`, for a system whose requests depend on its servers' `settings`."""
         return partial(self.operations, workload)
+
+    def cost(self, workload: Any, settings: Any, servers: int) -> SimulationCost:
+        """Estimate the service's cost; `workload` is None if it has none. By default, every server gets each write."""
+        value_size = workload.value_size if workload else 0
+        return SimulationCost(0.002 * servers, 0.000_25 + 0.000_07 * servers, 800 + 250 * servers + value_size)
 
     def why_ineffective(self, workload: Any, name: str) -> str:
         """Why the field of this name does less in the workload than a user would expect; usually empty."""

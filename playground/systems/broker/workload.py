@@ -22,10 +22,11 @@ from algorithms.broker.commands import (
     ProduceRecords,
     Transact,
 )
-from algorithms.broker.declared_topics import read_topics
+from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.machine import Ok, Record
 from playground.io.ranges import PERCENT, TRAFFIC, Range
 from playground.io.tables import Table
+from playground.session.plugin.requests import SimulationCost
 from playground.session.plugin.system import Workloads
 from playground.session.workload import Operations, WorkloadSpec
 
@@ -198,6 +199,19 @@ class BrokerWorkloads(Workloads):
         if not own_partitions:
             return super().operations_for(workload, settings)
         return partial(BrokerOperations, workload, own_partitions)
+
+    def cost(self, workload: BrokerWorkload | None, settings: Any, servers: int) -> SimulationCost:
+        """Charge for the partitions too, because each fetch names all those that it covers."""
+        declared = read_topics(settings.topic_settings)
+        topics = [declared.get(name, DeclaredTopic(name)) for name in settings.initial_topics]
+        partitions = sum(topic.partitions or settings.num_partitions for topic in topics)
+        records = workload.batch if workload else 1
+        value_size = workload.value_size if workload else 0
+        return SimulationCost(
+            idle_seconds=0.003 * servers + 0.000_8 * partitions,
+            request_seconds=0.001_2 + 0.000_005 * partitions + 0.000_2 * records,
+            request_bytes=1_500 + records * (1_500 + settings.default_replication_factor * value_size),
+        )
 
     def why_ineffective(self, workload: BrokerWorkload, name: str) -> str:
         if name in ("keys", "skew") and workload.round_robin:

@@ -11,6 +11,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import Value
 from playground.io.tables import Table
 from playground.session.language.values import Ask, Reach
+from playground.session.plugin.requests import SimulationCost
 from playground.session.plugin.system import Workloads
 from playground.session.workload import Operations, WorkloadSpec
 from playground.systems.ring.language import verbs
@@ -58,6 +59,11 @@ class RingOperations(Operations):
 class RingWorkloads(Workloads):
     default = RingWorkload()
     operations = staticmethod(RingOperations)
+
+    def cost(self, workload: RingWorkload | None, settings: RingSettings, servers: int) -> SimulationCost:
+        """Charge a request for its replicas and its coordinator, however large the ring is."""
+        idle_seconds = super().cost(workload, settings, servers).idle_seconds
+        return super().cost(workload, settings, servers=2 * settings.n)._replace(idle_seconds=idle_seconds)
 
     def validate(self, table: Table, workload: RingWorkload, settings: RingSettings, nodes: tuple[str, ...]) -> None:
         super().validate(table, workload, settings, nodes)

@@ -59,7 +59,10 @@ def _of_clusters() -> Iterator[Limit]:
     yield Limit("clients of a cluster", f"{ranges.CLIENTS.most}")
     yield Limit("services of a cluster", f"{ranges.SERVICES.most}")
     yield Limit("the capacity of a server", f"{ranges.CAPACITY.most:,} copies a second")
-    yield Limit("the traffic to a service, also under `load`", f"{ranges.TRAFFIC.most:,} requests a second")
+    yield Limit(
+        "the traffic to a service from all clients and topics together, also under `load`",
+        f"{ranges.TRAFFIC.most:,} requests a second",
+    )
     yield Limit("the name of a node or service", f"{LONGEST_NAME} characters")
     yield Limit("entries of a preset log", f"{ranges.PRESET_ENTRIES.most:,}")
     yield Limit("a comparison", f"{ranges.DESIGNS.most} designs and {ranges.COMPARED_SEEDS.most:,} seeds")
