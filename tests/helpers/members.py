@@ -1,12 +1,10 @@
 """Lists the names and members that the API reference and the guides show, and checks that such a list still holds.
 
-At a release, save them: `python -P tests/helpers/members.py > tests/surface/COMMIT.members`. Each line is one of:
+`python -P tests/helpers/members.py` prints them. Each line is one of:
 
     module:Class.name                  a constant, field, property or attribute
     module:Class.name(self, a, b=...)  a function, method or constructor
     async module:Class.name(self)      a coroutine function
-
-The releases 1.2.0 and 1.3.0 also listed every internal name in this format, in `COMMIT.all-members.gz`.
 """
 
 from __future__ import annotations

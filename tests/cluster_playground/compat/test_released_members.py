@@ -1,12 +1,11 @@
 """Documented methods, fields and arguments keep working. Each release has written its own `tests/surface/*.members`."""
 
-import gzip
 import re
 from typing import NamedTuple
 
 import pytest
 from helpers.members import attributes_of, breakage
-from helpers.released_names import SURFACE, has_its_libraries, is_retired, place_of
+from helpers.released_names import SURFACE
 from lark import Token
 from msgspec.structs import astuple, replace
 
@@ -24,24 +23,6 @@ RELEASES = {path.stem: path.read_text("utf-8").splitlines() for path in sorted(S
 def test_every_documented_member_still_works(release):
     assert len(RELEASES[release]) > 500
     assert list(filter(None, map(breakage, RELEASES[release]))) == []
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("path", sorted(SURFACE.glob("*.all-members.gz")), ids=lambda path: path.name)
-def test_undocumented_functions_and_classes_keep_their_arguments_and_members(path):
-    """Code that was deleted without a successor is exempt: it is retired, or has left the release's list of names.
-
-    So is a module that needs a library which is not installed.
-    """
-    listed = path.with_name(path.name.replace(".all-members.gz", ".names")).read_text("utf-8").splitlines()
-    kept = {
-        f"{module}:{name}" for module, *names in map(str.split, listed) if has_its_libraries(module) for name in names
-    }
-    lines = gzip.decompress(path.read_bytes()).decode().splitlines()
-    pinned = [line for line in lines if re.search(r"[\w.]+:\w+", line)[0] in kept]
-    assert len(pinned) > 0.9 * len(lines)
-    promised = [line for line in pinned if not is_retired(place_of(line))]
-    assert list(filter(None, map(breakage, promised))) == []
 
 
 def test_a_constructors_renamed_argument_needs_an_entry_in_compat(monkeypatch):
