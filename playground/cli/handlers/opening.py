@@ -18,6 +18,7 @@ from playground.io.errors import ANOTHER_RUN, BadInput, NothingFails
 from playground.io.escaping import brief
 from playground.io.terminal import tell
 from playground.runs.playing.run import Run
+from playground.runs.scenarios.estimate import announce_cost
 from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.runs.scenarios.what_if import edited
 from playground.session.language import read_duration
@@ -55,6 +56,8 @@ class OpenRun(NamedTuple):
                 raise BadInput('--set applies only to scenarios; for a recording, use "playground diff FILE --set"')
             return self
         scenario = edited(self.run.with_profile(profile), settings)
+        if profile or settings:  # Otherwise `opened` has done so.
+            announce_cost([scenario])
         if given is None:
             return self._replace(run=scenario)
         with Run.guarded(scenario, given=given) as running:
@@ -118,6 +121,8 @@ def opened(
         tell("\n".join(without_programs(error)))
         raise click.exceptions.Exit(ANOTHER_RUN) from None
     if isinstance(found, Scenario):
+        if not settings:  # They may make the run smaller.
+            announce_cost([found])
         return OpenRun(found if seed is None else replace(found, seed=seed))
     run = to_play(found)
     if seed not in (None, run.seed):

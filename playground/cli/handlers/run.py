@@ -64,7 +64,7 @@ from playground.runs.scenarios.compared_designs import (
     read_alternatives,
     unfixed_alternatives,
 )
-from playground.runs.scenarios.planned_load import long_run_notice, planned_requests
+from playground.runs.scenarios.estimate import announce_cost
 from playground.runs.scenarios.scenario import Scenario, load, name_for_ci
 from playground.runs.scenarios.single_fault import FAULT, KILL, NO_FAULT, SingleFault
 from playground.runs.scenarios.what_if import edited
@@ -305,16 +305,12 @@ def _plan_comparison(
 
 
 def _announce_long_runs(plans: Sequence[Scenario | Comparison]) -> None:
-    """Warn the user if the planned requests will take long to simulate. A comparison counts with one seed only."""
-    request_count = 0.0
+    """Tell the user what long runs will cost. Raises BadInput for one that will not fit in memory."""
+    if scenarios := [plan for plan in plans if isinstance(plan, Scenario)]:
+        announce_cost(scenarios)
     for plan in plans:
-        scenarios = [plan] if isinstance(plan, Scenario) else plan.scenarios
-        for scenario in scenarios:
-            request_count += planned_requests(scenario.spec, scenario.lines)
-
-    notice = long_run_notice(request_count)
-    if notice:
-        tell(notice)
+        if not isinstance(plan, Scenario):
+            plan.announce_cost()
 
 
 # ---------------------------------------------------------------- running

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 from algorithms.units import SECOND
 from playground.runs.steps.line import Line
-from playground.session.language.steps import After, At, Every, ExpectFor, Now, Step, Wait, commands_in
+from playground.session.language.steps import Step, commands_in
 from playground.session.language.values import OnLinks, OnNodes, SetLoad
 from playground.session.load import NO_CAPACITY, usual_rate, why_too_heavy
 from playground.session.plugin.registry import system_of
@@ -14,8 +14,6 @@ from playground.session.spec import SERVICE_TIME, ServiceSpec, Spec
 
 HEAVY_RATE = 100
 """Whoever sets a workload to more requests a second probably asks about load."""
-MANY_REQUESTS = 40_000
-"""A request takes one or two milliseconds to simulate and check, so these take about a minute."""
 BOTTLENECKS = ("slow-node", "disk slow", "limit")
 """The faults that make requests queue even if the servers have no capacity limit."""
 
@@ -56,47 +54,3 @@ def why_impossible(step: Step, spec: Spec) -> str:
         if isinstance(command, OnNodes) and command.fault == "capacity" and not spec.load.capacity:
             return NO_CAPACITY
     return ""
-
-
-def planned_requests(spec: Spec, lines: Sequence[Line]) -> float:
-    """Estimate the requests of a run with a traffic or a capacity. A wait for a condition counts as none."""
-    if not spec.load.traffic and not spec.load.capacity:
-        return 0
-    # A closed loop is never much faster than its servers.
-    workloads = {service.name: spec.work(service.name) for service in spec.services}
-    rate = sum(usual_rate(spec, name) for name, work in workloads.items() if work and work.kind == "open")
-    return rate * sum(duration * factor for duration, factor in _stretches(lines)) / SECOND
-
-
-def _stretches(lines: Iterable[Line]) -> Iterator[tuple[int, float]]:
-    """Yield the times that the steps take (us), each with the factor on the load."""
-    now = 0
-    factor = 1.0
-    for line in lines:
-        delay = _delay(line.step, now)
-        yield delay, factor
-        now += delay
-        for action in line.step.actions if isinstance(line.step, Now | At | After) else ():
-            own_factor = action.command.factor if isinstance(action.command, SetLoad) else factor
-            yield action.delay, factor
-            yield action.lasts, own_factor
-            now += action.delay + action.lasts
-            if not action.lasts:
-                factor = own_factor
-
-
-def _delay(step: Step, now: int) -> int:
-    match step:
-        case Wait(duration) | After(duration) | Every(_, duration) | ExpectFor(_, duration):
-            return duration
-        case At(at):
-            return max(0, at - now)
-    return 0
-
-
-def long_run_notice(requests: float) -> str:
-    """Return what to say before so many requests are simulated; empty if that is quick."""
-    if requests < MANY_REQUESTS:
-        return ""
-    advice = "For a faster run with similar results, shorten the wait or scale down both capacity and traffic."
-    return f"This simulates about {round(requests, -3):,.0f} requests, which can take minutes. {advice}"

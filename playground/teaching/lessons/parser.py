@@ -21,6 +21,7 @@ from playground.runs.steps.line import Line
 from playground.session.file_access import require_files
 from playground.session.language import names_of
 from playground.session.language.steps import commands_in
+from playground.session.load import reject_excess_traffic
 from playground.session.own_code import is_hosted
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.plugin.catalogue import OWN_CODE
@@ -117,6 +118,7 @@ def _setup(table: Table, seed: int) -> Setup:
     spec = read_spec(table.table("cluster"))
     if table.has("workload"):
         spec = with_workloads(spec, table.table("workload"))
+        reject_excess_traffic(spec, table.where)
     faults = table.table("chaos")
     chaos = read_chaos(faults, spec) if table.has("chaos") else None
     faults.finish()

@@ -19,6 +19,7 @@ from playground.runs.playing.suspects import with_suspects_tested
 from playground.runs.reports.report import report_of
 from playground.runs.scenarios.chaos_script import WARM_UP, is_script
 from playground.runs.scenarios.compared_designs import Design, designs_of, first_design, unfixed_alternatives
+from playground.runs.scenarios.estimate import announce_cost
 from playground.runs.scenarios.scenario import Scenario, read_file
 from playground.runs.scenarios.script_comments import MOST_CAPTIONS, Commentary, commentary_of, tiles_in
 from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
@@ -98,6 +99,7 @@ def walkthrough_of(
     cover = Cover(scenario.name, title, about=f"A walkthrough of {scenario.name}, with seed {seed}.", order=0)
     lesson = Lesson(cover, (Page(0, setup=setup),), (seed,), edition=sha256(text.encode()).hexdigest()[:16])
 
+    announce_cost([scenario, *variants.values()])
     with Run.guarded(scenario, seed) as run:
         result = run.play().result(check_budget)
     result = with_suspects_tested(run.with_overview(earned(run, result)), scenario)

@@ -7,7 +7,6 @@ import trio
 from helpers.measured import SECOND, scenario_of
 
 from playground import BadInput, open_cluster, run_simulated
-from playground.runs.scenarios.planned_load import long_run_notice, planned_requests
 from playground.session.capacity import under_load
 from playground.session.load_omissions import load_omissions
 from playground.session.recording import Recording, load, save
@@ -111,14 +110,6 @@ def test_only_a_run_with_load_needs_the_newer_format():
     earlier = read('set services=["raft"] / set capacity=80 / set load_edition=1').spec
     assert json.loads(save(Recording(earlier, 1, (), SECOND)))["version"] == 11
     assert json.loads(save(Recording(read("seed 1").spec, 1, (), SECOND)))["version"] == 1
-
-
-def test_a_long_run_is_known_from_its_steps():
-    scenario = read("set traffic=1000 / wait 2s / load 3 for 4s / load 2")
-    requests = planned_requests(scenario.spec, scenario.lines)
-    assert requests == 3 * 1_000 * (2 + 3 * 4 + 2 * 1)
-    assert "48,000 requests" in long_run_notice(requests)
-    assert not long_run_notice(requests / 10)
 
 
 @pytest.mark.parametrize("name", [None, "side-by-side"])
