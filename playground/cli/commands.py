@@ -11,7 +11,6 @@ import click
 
 from playground.cli.sections import Rows, Sectioned
 from playground.io.errors import BadInput, nearest
-from playground.io.notices import warn
 from playground.io.ranges import MOST_JOBS, NODES, WHOLE
 
 
@@ -108,14 +107,14 @@ class Commands(Sectioned, click.Group):
         return super().resolve_command(context, arguments)
 
 
-class WarnsOfRepeats(Sectioned):
-    """Of an option that is given twice, the last counts. For a pattern, that drops a check, which deserves a word."""
+class RejectsRepeatedPatterns(Sectioned):
+    """A command that rejects a repeated pattern option. Click would keep only the last one, and so drop a check."""
 
     def parse_args(self, context: click.Context, arguments: list[str]) -> list[str]:
         given = [] if context.resilient_parsing else self.make_parser(context).parse_args(list(arguments))[2]
         for option in dict.fromkeys(given):
             if option.metavar == "PATTERN" and not option.multiple and given.count(option) > 1:
-                warn(f"{option.opts[0]} is repeated, so only the last pattern is used; combine them as 'one|other'")
+                raise BadInput(f"{option.opts[0]} can be given only once; combine the patterns as 'one|other'")
         return super().parse_args(context, arguments)
 
 

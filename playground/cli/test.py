@@ -8,7 +8,7 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from playground.cli.commands import KNOWN, WarnsOfRepeats, a_seed
+from playground.cli.commands import KNOWN, RejectsRepeatedPatterns, a_seed
 from playground.cli.habits import json_option, read_seconds
 from playground.cli.node_options import real_time_option, with_option
 from playground.io.ranges import MOST_JOBS, NODES
@@ -39,7 +39,7 @@ SECTIONS = {
 }
 
 
-@click.command("test", cls=WarnsOfRepeats, sections=SECTIONS, epilog=EPILOG)
+@click.command("test", cls=RejectsRepeatedPatterns, sections=SECTIONS, epilog=EPILOG)
 @click.argument("programs", nargs=-1, metavar="PROGRAM...")
 @click.option(
     "--as",

@@ -1,4 +1,4 @@
-"""Warns of code that passes here, where final reads are repeated until they are right, and would fail in Maelstrom."""
+"""Withholds a pass from code that Maelstrom would fail. Other runs repeat their final reads until they are right."""
 
 from __future__ import annotations
 

@@ -439,12 +439,12 @@ class Examination:
         return self._progress.elapsed + run_seconds < self.limits.total_time
 
     def _gather_remarks(self) -> None:
-        """Perform the extra runs that add remarks about stale final reads and about slow runs."""
+        """Perform the extra runs that add a doubt about stale final reads, and remarks about slow runs."""
         scenario = self.experiment.scenario
         limits = self.limits
         if limits.seeds:
             with suppress(TimeIsUp):
-                self._remarks = stale_final_reads(scenario)
+                self._doubts += stale_final_reads(scenario)
         if self.sweep.tried < limits.least_seeds and not self.experiment.plan.is_futile:
             self._status = "Profiling a slow run"
             first_unfinished_seed = limits.seeds[self.sweep.tried]

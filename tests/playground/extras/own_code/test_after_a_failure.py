@@ -176,13 +176,13 @@ def test_a_crash_is_reported_if_nothing_is_worse_and_is_the_same_on_another_line
 
 
 @pytest.mark.parametrize("is_fresh", cases(slow=[False], long=[True]))
-def test_a_pass_says_if_maelstrom_would_fail_a_stale_final_read(command, is_fresh):
+def test_code_does_not_pass_if_maelstrom_would_fail_its_stale_final_read(command, is_fresh):
     edit(COUNTER, *LOCKING)
     edit(COUNTER, "lin-kv", "seq-kv")
     if is_fresh:
         edit(COUNTER, 'reply["value"]', 'await store(type="write", key="sync", value=next(numbers)); reply["value"]')
     code, said = command(*COUNTER, "--steps", "100")
-    assert code == 0
+    assert code == (0 if is_fresh else 3), said
     assert ("Maelstrom would fail this code" in said) != is_fresh
 
 

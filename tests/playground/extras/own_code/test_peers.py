@@ -206,7 +206,12 @@ def test_several_servers_each_run_their_own_program(command):
     Path("fails.py").write_text("raise SystemExit(3)")
     code, report = command("--server", "fails.py", "--server", "ticks.py", seeds=1)
     assert (code, "crashed with SystemExit: 3 (fails.py" in report, "n2  tick" in report) == (1, True, True), report
-    assert command("ticks.py", "--processed", "a", "--processed", "b")[1].count("only the last pattern") == 1
+
+
+def test_a_repeated_pattern_is_rejected_because_one_would_go_unchecked(command):
+    Path("ticks.py").write_text(TICKS)
+    code, report = command("ticks.py", "--processed", "a", "--processed", "b")
+    assert (code, "--processed can be given only once" in report) == (2, True), report
 
 
 @pytest.mark.slow
