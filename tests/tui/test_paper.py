@@ -16,7 +16,7 @@ from tui.widgets.strips import strip_of
 
 PLAIN, BOLD = ink("#ffffff", "#000000"), ink("#ffffff", "#000000", True)
 
-texts = st.text(alphabet=st.sampled_from("ab ●═│あ漢\u0301\x07"), max_size=12)
+texts = st.text(alphabet=st.sampled_from("ab ●═│あ漢\u0301\u200c\u200d\ufe0f\x07"), max_size=12)
 
 
 def page_with(*writes: tuple[int, int, str]) -> Paper:
@@ -43,6 +43,11 @@ def test_a_text_ends_at_its_limit() -> None:
 
 def test_a_wide_character_takes_two_cells_and_is_never_cut_in_two() -> None:
     assert page_with((0, 0, "漢a"), (9, 1, "漢")).chars[:2] == [["漢", "", "a", *" " * 7], [" "] * 10]
+
+
+@pytest.mark.parametrize("text", ["می\u200cخواهم", "ที่นั่ง", "cafe\u0301"])
+def test_marks_without_width_stay_with_their_letter(text: str) -> None:
+    assert page_with((0, 0, text)).plain() == f"{text}\n\n"
 
 
 def test_a_control_character_does_not_reach_the_terminal() -> None:

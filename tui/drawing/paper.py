@@ -16,7 +16,13 @@ from playground.io.escaping import visible
 from tui.drawing.glyphs import Border
 
 Row = tuple[list[str], list[Style]]
-"""The characters and styles of one row. The second cell of a wide character holds an empty string."""
+"""The characters and styles of one row. The second cell of a wide character holds an empty string.
+
+A cell also holds the marks that combine with its character, such as the vowels of Thai.
+"""
+
+_CHANGE_WIDTH = "\N{ZERO WIDTH JOINER}\N{VARIATION SELECTOR-16}"
+"""These are omitted, because terminals disagree on the width of the emoji that they form."""
 
 
 class Paper:
@@ -51,16 +57,12 @@ class Paper:
             self.chars[y][cells] = text
             self.styles[y][cells] = [style] * len(text)
             return behind
-        for char in text:
+        for char in _with_marks(text):
             x = self._char(x, y, char, style, end)
         return x
 
     def _char(self, x: int, y: int, char: str, style: Style, end: int) -> int:
-        if visible(char) != char:
-            char = "·"
-        width = get_character_cell_size(char)
-        if width == 0:
-            return x
+        width = get_character_cell_size(char[0])
         if x < 0 or x + width > end:
             return x + width
         self.chars[y][x] = char
@@ -100,6 +102,19 @@ class Paper:
 def _is_narrow(text: str) -> bool:
     """Whether each of its characters takes one cell."""
     return text.isprintable() and (text.isascii() or all(get_character_cell_size(char) == 1 for char in set(text)))
+
+
+def _with_marks(text: str) -> list[str]:
+    """Split a text into the characters that take cells, each with the combining marks that follow it."""
+    chars: list[str] = []
+    for char in text:
+        if visible(char) != char:
+            chars.append("·")
+        elif get_character_cell_size(char):
+            chars.append(char)
+        elif chars and char not in _CHANGE_WIDTH:
+            chars[-1] += char
+    return chars
 
 
 def clip(text: str, width: int, ellipsis: str = "…") -> str:

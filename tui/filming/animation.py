@@ -182,8 +182,9 @@ def row_as_svg(row: Row) -> tuple[Svg, ...]:
         x += count
     shapes: dict[str, str] = {}
     x = 0
+    chars = [char[:1] for char in row[0]]  # Without combining marks, so that lengths are columns.
     for (style, shape), run in groupby(
-        zip(*row, strict=True), lambda cell: (cell[1], cell[0] if outline(cell[0]) else "")
+        zip(chars, row[1], strict=True), lambda cell: (cell[1], cell[0] if outline(cell[0]) else "")
     ):
         text = "".join(char for char, _ in run)
         color = _name(style.color)

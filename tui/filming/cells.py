@@ -44,7 +44,7 @@ class CellTable:
             runs += [self._ink_number(styles[x], is_text), count]
             x += count
 
-        text = "".join(char or "\0" for char in chars)  # A NUL is the right half of a wide character.
+        text = "".join(char[:1] or "\0" for char in chars)  # A NUL is the right half of a wide character.
         row: tuple[str | int, ...] = (text.rstrip(" "), *runs)
         if row not in self._rows:
             self._rows[row] = len(self._rows)

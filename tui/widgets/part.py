@@ -127,7 +127,7 @@ class Part(Widget):
         self.marks = canvas.marks
         page = canvas.page
         if self.glyphs is not UNICODE:
-            page.chars = [row if "".join(row).isascii() else list(map(in_ascii, row)) for row in page.chars]
+            page.chars = [row if "".join(row).isascii() else [in_ascii(char[:1]) for char in row] for row in page.chars]
         self._put(page)
 
     @property
