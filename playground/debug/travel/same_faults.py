@@ -47,7 +47,7 @@ class SameFaults:
         self.remarks: list[str] = []
         """What has not been done to the letter."""
         self.omitted: list[str] = []
-        """The commands that were impossible in the new cluster."""
+        """The faults that were impossible in the new cluster."""
 
     def awaits_leader(self, given: Intervention) -> bool:
         """Whether the command is aimed at a leader that the new cluster has yet to elect."""
@@ -76,7 +76,8 @@ class SameFaults:
                     self.remarks.append(f'"{typed}" is "{write(command)}"')
         except BadInput as error:
             self.remarks.append(f'"{typed}" is left out: {error}')
-            self.omitted.append(typed)
+            if not given.is_request:
+                self.omitted.append(typed)
             return False
         return True
 
