@@ -131,6 +131,9 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
         effects = _watch(runs, longest, question.count)
     found = {name: differences(*pair, question.count) for name, pair in effects.items()}
     service = max(services, key=lambda name: found[name][0].weight if found[name] else Weight.NOTHING)
+    conclusion = sentence(*effects[service], found[service])
+    if omitted := repetition.omitted_faults:
+        conclusion = f'No conclusion is possible, because "{omitted[0]}" could not be executed in the new run.'
     return Answer(
         question=question,
         fault=fault,
@@ -138,8 +141,8 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
         repetition=repetition,
         service=service,
         effects=effects[service],
-        differences=found[service],
-        sentence=sentence(*effects[service], found[service]),
+        differences=[] if omitted else found[service],
+        sentence=conclusion,
         is_same_fault=repeated.kind in (fault.kind, last_fault(old.interventions, old.spec).kind),
     )
 

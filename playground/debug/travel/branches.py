@@ -5,7 +5,6 @@ from __future__ import annotations
 from bisect import insort
 from collections import deque
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import count
@@ -235,6 +234,7 @@ class Repetition:
         self._old = old
         self._new = new
         self._faults = faults
+        self._remarks: list[str] = []
         self._old_end = old.end
         # A script gives its own commands again, so only those of a person are left.
         self._left = deque(place for place in range(len(old.interventions)) if new.script is None or place in old.typed)
@@ -247,7 +247,12 @@ class Repetition:
     @property
     def remarks(self) -> tuple[str, ...]:
         """The commands so far that were not given to the letter."""
-        return tuple(self._faults.remarks) if self._faults else ()
+        return tuple(self._faults.remarks if self._faults else self._remarks)
+
+    @property
+    def omitted_faults(self) -> tuple[str, ...]:
+        """The faults so far that could not be carried over. With any, the branches differ in more than settings."""
+        return tuple(self._faults.omitted) if self._faults else ()
 
     def play_to(self, until: int) -> None:
         """Play up to and including this instant. After the `end`, time passes without any command."""
@@ -280,8 +285,11 @@ class Repetition:
         given = old.interventions[place]
         first = len(self.session.interventions)
         if self._faults is None:
-            with suppress(BadInput):
+            try:
                 self.session.do(given.text)
+            except BadInput as error:
+                self._remarks.append(f'"{given.text}" is left out: {error}')
+            else:
                 self._new.typed[first] = given.text
         elif self._faults.do(given, old.typed.get(place, given.text), old.interventions[place + 1 : place + 2]):
             for number, done in enumerate(self.session.interventions[first:], first):

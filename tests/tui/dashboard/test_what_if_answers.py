@@ -316,3 +316,10 @@ def test_the_other_values_that_a_script_compares_are_offered_first(chosen, other
     with closing(scenario_run(present.applied(), 1, AUTOMATIC)) as run:
         offered = suggestions(run, present, last_fault([], run.session.spec), ["raft"])
     assert [each.settings for each in offered[:2]] == [(setting,) for setting in others]
+
+
+def test_a_question_gets_no_answer_if_a_fault_is_impossible_under_its_settings():
+    run = after("raft", "skew n1 +1ms", "skew n2 +1ms", "skew n3 +1ms", "kill n4")
+    result = asked(run, Question("there were three nodes", ("nodes=3",)))
+    assert not result.differences
+    assert '"kill n4"' in result.sentence
