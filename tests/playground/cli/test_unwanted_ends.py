@@ -105,7 +105,8 @@ def test_ctrl_c_ends_a_run_with_the_partial_report(tmp_path: Path) -> None:
     )
     interrupt_when_busy(running)
     out, error = running.communicate(timeout=60)
-    assert (running.returncode, error) == (STOPPED, "")
+    (notice,) = error.splitlines()  # An hour is announced, and Ctrl-C adds nothing.
+    assert (running.returncode, "of CPU time" in notice) == (STOPPED, True)
     report = json.loads(out)
     assert report["verdict"] == "undecided"
     assert {check["verdict"] for check in report["checks"]} == {"pass", "unknown"}
