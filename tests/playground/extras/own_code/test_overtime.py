@@ -86,7 +86,7 @@ def test_the_verdict_depends_on_the_backlog_at_the_deadline(
             run.session.world.add_observer(let_time_expire)
 
     monkeypatch.setattr(BacklogFile, "attach", attach_with_clock)
-    experiment = Experiment("app.py", Plan(), read_scenario(SCENARIO, "s", "s.toml"))
+    experiment = Experiment("app.py", Plan(checks=("at-least-once",)), read_scenario(SCENARIO, "s", "s.toml"))
     examination = Examination(experiment, limits_of(Options(time=LIMIT, jobs=1, seeds=3), True, "")).run()
     assert examination.exit_code == exit_code
     assert examination.sweep.tried == (2 if exit_code == 1 else 1)

@@ -114,7 +114,7 @@ def test_a_failing_seed_is_told_however_far_it_got(tested, clock, step, words):
 @pytest.mark.slow
 def test_a_pass_names_the_seed_that_was_given_up(tested, clock):
     clock.jumps_in(seed_sweep.SeedSweep, "_examine", 200)
-    code, report, facts = tested("redis_worker.py")
+    code, report, facts = tested("redis_worker.py", "none", "--crashes-only")
     assert (code, facts["seeds"] > 0) == (0, True)
     assert f"Seed {facts['seeds'] + 1} was aborted" in report
     assert "given-up" in [remark["kind"] for remark in facts["tried"]["remarks"]]
