@@ -11,8 +11,10 @@ from random import Random
 import pytest
 from helpers.screen.piloting import answer, opened, press
 from helpers.tiers import cases
+from msgspec.structs import replace
 
 from playground.cli.handlers.screen import open_recording, show_cluster
+from playground.debug.stored.saving import origin_of
 from playground.debug.travel.script_links import pack
 from playground.io.folders import state_folder
 from playground.runs.playing.run import played
@@ -21,6 +23,7 @@ from playground.runs.scenarios.script_comments import commentary_of, tiles_in
 from playground.session.default_cluster import named_cluster
 from playground.session.failure import Crash
 from playground.session.recording import read
+from playground.session.saved_files import keep_recording
 from playground.session.session import Session
 from playground.session.variation import varied
 from playground.teaching.walkthroughs.stops import stops_at
@@ -209,6 +212,16 @@ async def test_a_full_disk_leaves_no_truncated_file():
         resource.setrlimit(resource.RLIMIT_FSIZE, limits)
     assert "Not saved" in notice
     assert os.listdir(state_folder() / "saved") == []
+
+
+async def test_saving_a_run_again_keeps_the_results_in_its_file():
+    async with opened(spec=small_cluster()) as (app, _):
+        answer(app, "kill n1")
+        recording = app.main.run.session.recording()
+    file = keep_recording(recording, replace(origin_of(recording), verdict="fail"))
+    content = file.read_bytes()
+    assert file.name in app.main.tools.saving.on_quitting()
+    assert file.read_bytes() == content
 
 
 async def test_a_save_in_the_past_keeps_the_later_notes():

@@ -9,6 +9,7 @@ which runs in a job so that no key is lost. The program finishes all these write
 
 from __future__ import annotations
 
+import json
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -23,6 +24,7 @@ from playground.io.browser import IN_BROWSER, download, hint
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
+from playground.io.input_file import RECORDING, read_bytes
 from playground.io.job import Cancelled, Job
 from playground.io.output_file import Output
 from playground.runs.scenarios.chaos_script import SCRIPT_SUFFIX, is_script
@@ -186,7 +188,8 @@ class Saving:
     def on_replacing(self, with_recordings: bool) -> str:
         """Start saving a run that another one replaces, and return where it is; "" if there is nothing to save."""
         self._update_branch()
-        note_writes = self._register_notes("an earlier run")
+        heading = self._controls.heading
+        note_writes = self._register_notes(f'the earlier run "{heading}"' if heading else "an earlier run")
         for write in note_writes:
             write.start()
 
@@ -232,7 +235,9 @@ class Saving:
         """Record every branch if the user has given a command. The current branch's path is first. Raises BadInput."""
         run = self._controls.run
         branches = run.branches
-        if not any(branch.typed for branch in branches.all):
+        # A page drops the address of the recording that it replaces, whereas a terminal's user still has the file.
+        is_from_link = IN_BROWSER and branches.scenario is None and bool(branches.current.interventions)
+        if not is_from_link and not any(branch.typed for branch in branches.all):
             return []
         paths = (self.record(recording_of(run, branch)) for branch in (branches.current, *branches.all))
         return list(dict.fromkeys(paths))
@@ -332,10 +337,17 @@ def _next_steps(path: str, is_walkthrough: bool) -> Iterator[str]:
 
 
 def keep_with_results(recording: Recording) -> Path:
-    """Replay a run, save it with its digests, verdict, history and events, and return its path. Raises BadInput."""
+    """Save a run with its digests, verdict, history and events, and return its path. Raises BadInput.
+
+    A file that already has the run keeps its results, which may be those of an earlier release.
+    """
     from playground.debug.stored.saving import origin_of
 
-    return keep_recording(recording, origin_of(recording))
+    path = keep_recording(recording)
+    stored = json.loads(read_bytes(str(path), RECORDING))
+    if "events" not in stored.get("origin", {}):
+        keep_recording(recording, origin_of(recording))
+    return path
 
 
 def _add_results(recording: Recording) -> _Saved:

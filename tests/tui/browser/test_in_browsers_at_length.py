@@ -186,3 +186,18 @@ def test_the_dashboard_opens_in_firefox(site, tmp_path):
                 assert seen.wait(PATIENCE)
             finally:
                 os.killpg(firefox.pid, signal.SIGKILL)
+
+
+def test_unsaved_notes_guard_the_tab_until_they_are_downloaded(page):
+    def is_guarded():
+        return not page.browser.value("dispatchEvent(new Event('beforeunload', {cancelable: true}))")
+
+    page.open()
+    page.until("Quit")
+    assert not is_guarded()
+    page.press(*" x:note Mine.", "Enter")
+    page.browser.until(is_guarded)
+    page.press(*"load raft-leader-crash", "Enter")
+    assert "# Mine." in page.downloaded("session.chaos").read_text()
+    assert read_stored(str(page.downloaded("seed-*.json"))).origin.verdict
+    page.browser.until(lambda: not is_guarded())

@@ -21,13 +21,14 @@ if TYPE_CHECKING:
     from playground.teaching.lessons.progress import LessonSession
 
 LOOK = 0.25
-"""Real seconds between two checks whether another lesson is open."""
+"""Real seconds between two checks whether another lesson is open, and whether there are unsaved notes."""
 
 
 class PageApp(PlaygroundApp):
     """It keeps the page's address on what is shown, so that a reload comes back to it."""
 
     _lesson = ""
+    _has_unsaved_notes: bool | None = None
 
     def get_driver_class(self) -> type[Driver]:
         return PageDriver
@@ -46,8 +47,15 @@ class PageApp(PlaygroundApp):
     def on_mount(self) -> None:
         """Textual also calls the handlers of the base class."""
         self.set_interval(LOOK, self._follow_lesson)
+        self.set_interval(LOOK, self._report_unsaved_notes)
         # The first refresh only gives the widgets their sizes.
         self.main.call_after_refresh(self.main.call_after_refresh, tell_page, "shown")
+
+    def _report_unsaved_notes(self) -> None:
+        unsaved = bool(self.main.run.branches.unsaved_notes)
+        if unsaved != self._has_unsaved_notes:
+            self._has_unsaved_notes = unsaved
+            tell_page("notes", unsaved=unsaved)
 
     def _follow_lesson(self) -> None:
         sitting = self.sitting

@@ -18,6 +18,7 @@ const fit = new FitAddon();
 let interrupt, noticeTimer, cellWidth;
 let chosenWidth = Number(stored()[`${folder} cell`]);
 let isBusy = false;
+let hasUnsavedNotes = false;
 
 function notice(text) {
   $("#notice").textContent = text;
@@ -76,6 +77,7 @@ const handlers = {
     terminal.focus();
   },
   ended({ text }) {
+    hasUnsavedNotes = false; // The exit has downloaded them.
     $("#state").textContent = text;
     $("progress").hidden = true;
     $("#cover").hidden = $("#ways").hidden = false;
@@ -94,6 +96,7 @@ const handlers = {
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
   },
   progress: ({ key, row }) => store(PROGRESS + key, row.join("\n")),
+  notes: ({ unsaved }) => (hasUnsavedNotes = unsaved),
   notice: ({ text }) => notice(text),
   copy: ({ text }) => copy(text, "Copied."),
   share: ({ fragment }) => copy(fragment ? new URL(`#${fragment}`, location).href : location.href, "The link is copied."),
@@ -194,6 +197,8 @@ addEventListener("drop", (event) => {
   open(event.dataTransfer.files[0]);
 });
 addEventListener("hashchange", () => location.reload());
+// A page that is closing cannot save anything, so the browser asks for confirmation instead.
+addEventListener("beforeunload", (event) => hasUnsavedNotes && event.preventDefault());
 addEventListener("resize", layOut);
 
 layOut();
