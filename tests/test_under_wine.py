@@ -112,7 +112,8 @@ def test_a_file_that_is_open_is_refused_and_kept(windows):
     output(windows("run", "raft", "--save", "run.json"))
     before = Path("run.json").read_bytes()
     source = (
-        "from playground.io.output_file import Output\nwith open('run.json'): Output('--save', 'run.json').write(b'')"
+        "from playground.io.output_file import Output\n"
+        "with open('run.json'): Output('--save', 'run.json', force=True).write(b'')"
     )
     assert b"it is open in another program" in wine.wine("python", "-c", source, cwd=".").stderr
     assert Path("run.json").read_bytes() == before

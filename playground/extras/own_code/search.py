@@ -608,7 +608,7 @@ class Examination:
         decision = self._decision_of_checks
         if decision.outcome != "pass" or self.is_only_a_retrial:
             return decision
-        checked = self.checked
+        checked = coverage.checked(self.experiment, self.evidence)  # A check with a known failure still found no other.
         if set(checked) - {NO_CRASH} or (checked and self.limits.crashes_only):
             return decision
 

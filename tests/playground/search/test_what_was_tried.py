@@ -228,7 +228,7 @@ def test_a_search_goes_past_one_bug_to_the_next(capsys, monkeypatch):
     assert (code, "with 2 causes" in report, Path("two-failure-2.toml").exists()) == (1, True, True)
     code, report = tested("--known", "KeyError")
     assert (code, "crashed with AssertionError" in report, "crashed with KeyError" in report) == (1, True, False)
-    code, report = tested("--known", "KeyError", "--known", "line 8")
+    code, report = tested("--known", "KeyError", "--known", "line 8", "--crashes-only")
     assert (code, report.count("known cause and counted as passed")) == (0, 2)
 
 

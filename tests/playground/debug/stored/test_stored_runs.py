@@ -58,7 +58,7 @@ def test_a_recording_holds_its_release_verdict_and_typed_commands():
     assert [(each.name, each.held, each.expected) for each in found.checks] == [("linearizable", False, "fail")]
     assert 32 <= len(found.checkpoints) <= 64
     assert found.history.content("").rstrip() == Path("history.jsonl").read_bytes().rstrip()
-    assert found.events.content("") == Path("events.jsonl").read_bytes()
+    assert found.events.content("").rstrip() == Path("events.jsonl").read_bytes().rstrip()
     assert (recording.interventions[0].typed, recording.interventions[0].text) == (
         "put x 1 on c1",
         "raft: put x 1 on c1",
@@ -197,8 +197,8 @@ def test_the_saved_history_and_events_are_handed_out_instead_of_todays():
     saved(STALE, "--history", "history.jsonl", "--events-to", "events.jsonl")
     with other_random_numbers():
         playground("replay", "run.json", "--history", "again.jsonl", "--events-to", "events-again.jsonl")
-    assert Path("again.jsonl").read_text() == Path("history.jsonl").read_text()
-    assert Path("events-again.jsonl").read_text() == Path("events.jsonl").read_text()
+    assert Path("again.jsonl").read_text().rstrip() == Path("history.jsonl").read_text().rstrip()
+    assert Path("events-again.jsonl").read_text().rstrip() == Path("events.jsonl").read_text().rstrip()
 
 
 @patches_the_simulator

@@ -83,7 +83,7 @@ ONLY_A_SIMULATION = ("once.py", "--with", "faults=partition,time=1s", "--steps",
         slow=[(("once.py", "--with", "faults=lose+reorder,time=1s", *BRIEFLY), "that triggered it:", (), (1, 0))],
         long=[
             (ONLY_A_SIMULATION, "To reproduce it:", (), (1, 1)),
-            (STALE, "to reproduce:", ("--steps", "1", "--seeds", "20"), (0, 1)),
+            (STALE, "To reproduce:", ("--steps", "1", "--seeds", "20"), (3, 1)),
             (("once.py", *BRIEFLY), "edit this command:", BRIEFLY, (1, 1)),
         ],
     ),
