@@ -29,7 +29,9 @@ def verdict_of(report: RunReport) -> Passage:
     """Return the outcome of the run in one line."""
     result = report.result
     if result.outcome == "pass":
-        return Passage("good", visible(closing_words(result, verbose=True)), "Verdict:")
+        return Passage(
+            "ask" if report.is_degraded else "good", visible(closing_words(result, verbose=True)), "Verdict:"
+        )
     failed = [visible(entry.label) for entry in failed_checks(report)]
     return Passage("bad", "; ".join(failed), "Undecided:" if result.is_undecided else "Failed:", is_literal=True)
 

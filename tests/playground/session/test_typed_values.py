@@ -44,6 +44,10 @@ def test_a_setting_is_read_alike_in_a_header_an_option_and_the_console(typed, pl
     assert varied(usual, settings_in(f"set {typed}", usual)) == varied(usual, [plain])
 
 
+def test_a_pasted_zero_width_space_does_not_turn_a_setting_into_a_write():
+    assert len(read_script("set nodes\u200b=3\nwait 1s\n", "script").spec.nodes) == 3
+
+
 def test_the_other_lines_of_a_header_accept_the_same_notations():
     typed = read_script("use “production”\nseed 1,000\nset expect.settle=“5s”\nwait 1s\n", "script")
     assert (typed.cluster, typed.seed, typed.settle) == ("production", 1000, 5_000_000)

@@ -39,12 +39,14 @@ from nodes.observation import Turn
 from playground.checks.invariants import Held
 
 
-class Broken(Protocol):
-    """Reports a finding: the node, what it has done, the source of the rule, and the topic if there is one."""
+class BrokenInTopic(Protocol):
+    """Reports a finding like `Broken`, with its topic if it has one."""
 
     def __call__(self, node: str, what: str, source: str, topic: str = "") -> None: ...
 
 
+Broken = Callable[[str, str, str], None]
+"""Reports a finding: the node, what it has done, and the source of the rule."""
 Changed = Callable[[Image, PartitionRecord, PartitionRecord], None]
 """Takes a committed change of a partition: the metadata after it, the record before, and the record after."""
 FromBroker = AlterPartitionRequest | BrokerHeartbeatRequest | AllocateProducerIdsRequest
@@ -91,7 +93,7 @@ class _Term:
 class Decisions:
     """Follows the active controllers of one service."""
 
-    def __init__(self, broken: Broken, changed: Changed) -> None:
+    def __init__(self, broken: BrokenInTopic, changed: Changed) -> None:
         self._broken = broken
         self._changed = changed
         self._terms: dict[str, _Term] = {}

@@ -17,6 +17,7 @@ from playground.runs.playing.run import Run
 from playground.runs.reports.figure_table import Spread, sweep_rows
 from playground.runs.reports.json_report import as_json
 from playground.runs.scenarios.scenario import read_scenario
+from playground.runs.scenarios.what_if import edited
 from playground.session.recording import Intervention
 from playground.systems.broker.lookup import leading_replicas
 
@@ -126,9 +127,12 @@ def test_a_sloppy_quorums_stale_reads_are_a_finding_in_a_script():
 def test_both_lines_that_a_toml_scenario_is_offered_make_it_pass():
     rest = TWO + "[workload]\nrate = 10\n"
     result = toml(SPLIT, rest)
-    offers = re.findall(r"add under (\S+): (.*)", report(result))
-    assert (result.outcome, len(offers)) == ("fail", 2)
-    assert [toml(SPLIT, f"{rest}{table}\n{line}").outcome for table, line in offers] == ["pass", "pass"]
+    ((table, line),) = re.findall(r"add under (\S+): (.*)", report(result))
+    (setting,) = re.findall(r"To prevent it: --set (.*)", report(result))
+    assert result.outcome == "fail"
+    assert toml(SPLIT, f"{rest}{table}\n{line}").outcome == "pass"
+    scenario = read_scenario(f'title = "T"\nsteps = """\n{SPLIT}"""\n{rest}', "t", "t.toml")
+    assert Run(edited(scenario, [setting])).play().result().outcome == "pass"
 
 
 @pytest.mark.slow
