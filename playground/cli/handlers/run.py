@@ -27,6 +27,7 @@ import msgspec
 from playground.checks.decision import EXIT_CODES
 from playground.cli.commands import plant_option
 from playground.cli.event_options import FILE
+from playground.cli.handlers.loading import load_argument
 from playground.cli.handlers.run_files import history_of, saved_after_an_error
 from playground.cli.handlers.run_options import (
     Options,
@@ -235,7 +236,7 @@ def _plan(
     explicit_settings = (*settings, *first_design(option_alternatives))
     tries_each_fault = comparing is not None and comparing.each_fault
     settings_to_load = (*explicit_settings, NO_FAULT.setting) if tries_each_fault else explicit_settings
-    scenario = _load(name, settings_to_load).with_profile(profile)
+    scenario = load_argument(name, settings_to_load).with_profile(profile)
 
     script_alternatives = scenario.source.alternatives if scenario.source else ()
     not_overridden = unfixed_alternatives(script_alternatives, explicit_settings)
@@ -246,17 +247,6 @@ def _plan(
     if alternatives or comparing:
         return _plan_comparison(scenario, options, settings, alternatives, comparing)
     return edited(scenario, settings)  # This is where `--set` is applied.
-
-
-def _load(name: str, settings: Sequence[str]) -> Scenario:
-    """Load a scenario, or the script that a link carries."""
-    if "#script=" in name:  # An ordinary run does not load the package `debug`.
-        from playground.debug.travel.links import script_in
-        from playground.debug.travel.script_links import linked_scenario
-
-        if packed := script_in(name):
-            return linked_scenario(packed)
-    return load(name, settings)
 
 
 def _plan_each_fault(

@@ -5,11 +5,12 @@ from __future__ import annotations
 import sys
 from collections.abc import Sequence
 
+from playground.cli.handlers.loading import load_argument
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.terminal import can_show_screen, tell
 from playground.runs.scenarios.built_in import is_built_in
-from playground.runs.scenarios.scenario import Scenario, built_in, load
+from playground.runs.scenarios.scenario import Scenario, built_in
 from playground.session.own_code import OPTIONS, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
 from playground.session.set_option import apply_set_options
@@ -43,7 +44,7 @@ def show_cluster(
     """Show the screen until the person leaves it. Returns the exit code."""
     if scenario == "-":
         raise BadInput('standard input is needed for the keyboard; pass a file, as in "playground play my.chaos"')
-    loaded = _load(scenario, settings).with_profile(profile) if scenario else None
+    loaded = load_argument(scenario, settings).with_profile(profile) if scenario else None
     if settings:
         _try(loaded, settings)
     _needs_terminal(f"playground run {scenario or 'raft-leader-crash'}")
@@ -54,17 +55,6 @@ def show_cluster(
     if loaded and scenario and profile is None and (spec := _cluster_to_watch(scenario, loaded)):
         return show(spec, seed, speed, glyphs=glyphs, from_zero=from_zero, settings=settings)
     return show(None, seed, speed, loaded, None, glyphs, from_zero, coach=coach, settings=settings)
-
-
-def _load(name: str, settings: Sequence[str]) -> Scenario:
-    """Load a scenario, or the script that a link carries."""
-    from playground.debug.travel.links import script_in
-
-    if packed := script_in(name):
-        from playground.debug.travel.script_links import linked_scenario
-
-        return linked_scenario(packed)
-    return load(name, settings)
 
 
 def show_programs(

@@ -5,7 +5,7 @@ import random
 import re
 
 import pytest
-from helpers.measured import report, script, toml
+from helpers.measured import report, script, toml, toml_scenario
 from helpers.tiers import cases
 
 from playground.debug.event_report import story_of
@@ -131,8 +131,7 @@ def test_both_lines_that_a_toml_scenario_is_offered_make_it_pass():
     (setting,) = re.findall(r"To prevent it: --set (.*)", report(result))
     assert result.outcome == "fail"
     assert toml(SPLIT, f"{rest}{table}\n{line}").outcome == "pass"
-    scenario = read_scenario(f'title = "T"\nsteps = """\n{SPLIT}"""\n{rest}', "t", "t.toml")
-    assert Run(edited(scenario, [setting])).play().result().outcome == "pass"
+    assert Run(edited(toml_scenario(SPLIT, rest), [setting])).play().result().outcome == "pass"
 
 
 @pytest.mark.slow
