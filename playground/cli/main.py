@@ -507,7 +507,7 @@ PLAY_SECTIONS = {
     "Common options": "--seed --use --nodes --set --speed",
     "Fault injection": "--profile --plant",
     "Display": "--glyphs --from-zero",
-    "Your own servers": "--node --with --real-time --lockstep --write --variables",
+    "Your own servers": "--node --with --real-time --lockstep --sandbox --write --variables",
 }
 
 

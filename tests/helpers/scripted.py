@@ -19,3 +19,9 @@ def state_at(steps, service, seconds):
     run = script_run(steps)
     run.play_to(int(seconds * 1_000_000))
     return run.session.state(service)
+
+
+def unexplained(result):
+    """The checks that do not pass, although no documented weakness explains that."""
+    explained = {name for finding in result.by_design for name in finding.checks}
+    return [check.name for check in result.checks if check.verdict != "pass" and check.name not in explained]

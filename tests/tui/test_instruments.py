@@ -43,9 +43,11 @@ async def test_what_was_saved_is_loaded_into_the_screen_of_another_cluster(name:
     async with opened() as (app, pilot), asyncio.timeout(300):
         await pilot.press("x")
         assert "No such scenario or file" in answer(app, "load nothing.toml")
-        assert Path(answer(app, f"load {tmp_path / name}").rpartition(" is in ")[2]).is_file()
+        answer(app, f"load {tmp_path / name}")
         while app.main.run.now != saved.world.now or not app.main.is_mounted:
             await pilot.pause(0.02)
+        await pilot.pause()
+        assert "The previous run is in" in shown(app)
         assert app.main.run.session.world.view("b", "raft") == saved.world.view("b", "raft")
         await pilot.press("x")
         assert texts(app) == ["kill a", "restart a"]

@@ -7,6 +7,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.language import parse_step
 from playground.session.language.requests import verb_of
@@ -50,8 +52,12 @@ class Experiment(NamedTuple):
         return any(verb in (ADD_NODE, REMOVE_NODE) for verb in verbs)
 
     def scenario(self) -> Scenario:
-        """The script as `playground run` reads it, with the waits that it adds before and after."""
-        return load(str(self.file))
+        """The script as `playground run` reads it, with the waits that it adds before and after.
+
+        Lost writes are one of the compared figures, so they do not fail the run.
+        """
+        scenario = load(str(self.file))
+        return replace(scenario, expect=replace(scenario.expect, tabulates_loss=True))
 
 
 def read_experiment(file: Path) -> Experiment:

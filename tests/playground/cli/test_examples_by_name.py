@@ -71,7 +71,7 @@ def test_a_terminal_lists_the_examples_and_groups_unless_all_are_asked_for(capsy
 @pytest.mark.parametrize("options", cases(slow=["--nodes 3", "--seeds 1 --jobs 1"]))
 def test_a_report_and_a_comparison_begin_with_the_question(options):
     first, second, *_ = playground("run", "three-or-five", *options.split()).out.splitlines()
-    assert first.startswith("✓ three-or-five")
+    assert first.startswith("! three-or-five")  # Three servers do not survive two crashes.
     assert load("three-or-five").question in first + second
 
 

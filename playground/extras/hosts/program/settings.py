@@ -166,12 +166,10 @@ def _located(table: Table, key: str, line: str, path: str) -> str:
     with _errors_at(table, key):
         given = start_line(line)
         found = _with_paths(given, folder)
-    if table.source and given.remark:
-        (warn if given.ignored else inform)(visible(f"in the command line {brief(line, 200)}, {given.remark}"))
 
     located = str(found)
     shown = f"{given.interpreter} {located}" if os.path.dirname(given.interpreter) else located
-    prepare = partial(_prepare, table, key, given, folder)
+    prepare = partial(_prepare, table, key, line, folder)
     access = consent.Access("start", shown, sources_of(located, path), (located, portable_line(located)), prepare)
     with consent.named(is_typed):
         consent.require(access, table.where)
@@ -219,9 +217,10 @@ def _with_paths(line: StartLine, folder: Path) -> StartLine:
     return line._replace(words=(f"{_script(script, folder)}{colons}{function}", *line.words[1:]))
 
 
-def _prepare(table: Table, key: str, line: StartLine, folder: Path) -> None:
+def _prepare(table: Table, key: str, text: str, folder: Path) -> None:
     """Validate a command line, and make its libraries importable, which runs its interpreter. Raises BadInput."""
     with _errors_at(table, key):
+        line = start_line(text)
         try:
             input_of(_with_paths(line, folder))
         except BadInput as error:
@@ -232,6 +231,8 @@ def _prepare(table: Table, key: str, line: StartLine, folder: Path) -> None:
             curl.parse(line.words[1:])
         else:
             _prepare_script(line.words, line.interpreter, folder)
+    if table.source and line.remark:
+        (warn if line.ignored else inform)(visible(f"in the command line {brief(text, 200)}, {line.remark}"))
 
 
 def _prepare_script(words: tuple[str, ...], interpreter: str, folder: Path) -> None:

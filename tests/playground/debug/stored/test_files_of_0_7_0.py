@@ -52,8 +52,10 @@ def test_a_saved_failure_that_was_due_to_the_order_of_setting_up_is_gone():
 @pytest.mark.parametrize("arguments", SCRIPTS)
 def test_a_chaos_script_keeps_its_digest(arguments):
     ran = playground("run", *arguments.replace("`", "").split(), "--json", "now.json")
-    assert ran.code == 0, ran.both
-    assert json.loads(Path("now.json").read_bytes())["digest"][:16] == SCRIPTS[arguments]
+    report = json.loads(Path("now.json").read_bytes())
+    has_lost_writes = any(figures["lost_writes"] for figures in report["figures"].values())
+    assert ran.code == (1 if has_lost_writes else 0), ran.both
+    assert report["digest"][:16] == SCRIPTS[arguments]
 
 
 @pytest.mark.slow

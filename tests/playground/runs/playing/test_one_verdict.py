@@ -1,7 +1,7 @@
 """The same faults get one verdict, whoever gives them, and a weakness excuses only the harm that it explains."""
 
 import pytest
-from helpers.scripted import broken, script_run
+from helpers.scripted import broken, script_run, unexplained
 from helpers.tiers import cases
 from msgspec.structs import replace
 
@@ -56,8 +56,7 @@ def test_a_random_run_and_its_commands_have_one_verdict(service, profile, seed):
 def test_a_blackout_loses_unsynced_records_by_design_and_the_advice_prevents_it():
     result = script_run(BLACKOUT).play().result()
     (finding,) = result.by_design
-    assert result.outcome == "pass"
-    assert "lost-write" in finding.checks
+    assert (unexplained(result), finding.unaccepted) == ([], ["lost-write"])
     assert "lost power at 2.000 s" in finding.first_cause
     assert broken(script_run(f"set {finding.prevention}; {BLACKOUT}").play().result()) == []
 
@@ -81,7 +80,7 @@ def test_one_record_that_no_power_loss_took_fails_the_run_and_every_tool_finds_i
     monkeypatch.setattr(final_read, "_log", lambda *given: [each for each in read(*given) if each[1] != "late"])
     run = script_run(f"{BLACKOUT}; restart n1 n2 n3; wait 2s; produce orders k late; wait 500ms").play()
     lost = check_of(run.result(), "lost-write")
-    assert lost.verdict == "fail"
+    assert "lost-write" in unexplained(run.result())
     assert lost.total > MAX_FINDINGS
     assert "the record late" in lost.findings[0].sentence
     assert shrinker_of(run.scenario).violation.findings == lost.findings
@@ -93,19 +92,19 @@ def test_a_power_loss_does_not_excuse_a_record_that_should_have_been_synced(monk
     append = PartitionLog.append
     monkeypatch.setattr(PartitionLog, "append", lambda log, batch, sync: append(log, batch, False))
     result = script_run(f"set broker.flush_messages=1; {BLACKOUT}").play().result()
-    assert check_of(result, "lost-write").verdict == "fail"
+    assert "lost-write" in unexplained(result)
 
 
 @pytest.mark.slow
 def test_a_wrong_clock_does_not_excuse_a_write_that_no_other_has_beaten(monkeypatch):
     monkeypatch.setattr(Fates, "is_lost", lambda fates, written: written.key == "gone")
     steps = 'set services=["ring"]; set ring.conflicts=last_write_wins; skew n1 +1s; put gone 1; wait 100ms'
-    assert check_of(script_run(steps).play().result(), "acknowledged-writes").verdict == "fail"
+    assert "acknowledged-writes" in unexplained(script_run(steps).play().result())
 
 
 @pytest.mark.slow
-def test_a_weakness_is_shrunk_only_by_its_name():
-    scenario = script_run(BLACKOUT).scenario
+def test_an_accepted_loss_is_shrunk_only_by_its_name():
+    scenario = script_run(f"set expect.may_fail=lost-write; {BLACKOUT}").scenario
     with pytest.raises(NothingFails, match="lost-write"):
         shrinker_of(scenario)
     assert shrinker_of(scenario, "lost-write").violation.name == "lost-write"
@@ -144,4 +143,4 @@ def test_a_generation_whose_record_a_blackout_took_may_be_given_out_again():
     # The seed decides how much the disk keeps.
     results = (Run.of(run.scenario, seed).play().result() for seed in range(1, 20))
     result = next(result for result in results if "one-owner-a-generation" in broken(result))
-    assert result.outcome == "pass"
+    assert unexplained(result) == []

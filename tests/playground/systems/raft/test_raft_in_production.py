@@ -156,6 +156,7 @@ def test_a_wiped_member_stays_down_until_the_reports_advice_is_followed(steps):
     "steps",
     [
         "set production_edition=2\n" + wiping("n3"),
+        'set expect.may_fail=["election-safety", "leader-completeness", "state-machine-safety"]\n'
         "kill all\ndisk all wipe\nrestart n2 n3\nwait 3s\nrestart n1\n",
         "kill n3\nraft: members n1 n2\ndisk n3 wipe\nrestart n3\nwait 3s\nraft: members n1 n2 n3\n",
     ],

@@ -69,7 +69,7 @@ def test_exactly_the_keys_whose_replicas_are_all_removed_are_lost_although_the_h
     doomed = sum({*tokens.homes(f"k{number}", 2)} == {"n1", "n2"} for number in range(1, 41))
     result = run.play().result()
     assert result.figures["ring"].lost_writes == doomed > 0
-    assert (result.verdict, result.by_design[0].harm["lost write"]) == ("pass", doomed)
+    assert (result.verdict, result.by_design[0].harm["lost write"]) == ("fail", doomed)
     assert not run.session.state("ring").stores["n1"].keys
 
 

@@ -232,7 +232,7 @@ def test_a_program_is_a_script_a_module_or_a_function(line, expected):
     [
         ("program = '-m'", "the name of a module must follow -m"),
         ("program = 'tool.py::missing'", 'tool.py has no function "missing"'),
-        ("env = ['GROUP']", 'like "GROUP=billing", not "GROUP"'),
+        ("env = ['GROUP billing']", 'like "GROUP=billing", not "GROUP billing"'),
         ("hosts = ['db: n9']", 'a name and its node, like "db: n1", not "db: n9"'),
     ],
 )

@@ -1,7 +1,7 @@
 """A power loss excuses a wrong or missing end of a transaction only if it took the decision of that transaction."""
 
 import pytest
-from helpers.scripted import script_run
+from helpers.scripted import broken, script_run, unexplained
 
 from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.topics import TRANSACTIONS_TOPIC, TopicPartition
@@ -89,15 +89,15 @@ THEN_IDLE = f"set workload.broker.until=2s; {BLACKOUT}"
 )
 def test_a_lost_marker_does_harm_by_design_and_the_same_harm_fails_without_it(steps, seed, check, monkeypatch):
     result = script_run(steps, seed).play().result()
-    assert result.outcome == "pass"
-    assert check in result.excused
+    assert unexplained(result) == []
+    assert check in broken(result)
     assert ("are stuck" in headline(result)) == (check == "hanging-transaction")
     monkeypatch.setattr(final_read, "lost_decision", lambda *_: None)
-    assert check in [each.name for each in script_run(steps, seed).play().result().checks if each.verdict == "fail"]
+    assert check in unexplained(script_run(steps, seed).play().result())
 
 
 @pytest.mark.slow
 def test_the_timeout_of_an_abandoned_transaction_is_awaited():
     result = script_run(THEN_IDLE).play().result()
-    assert result.outcome == "pass"
+    assert unexplained(result) == []
     assert result.virtual_time > 8_200_000  # The coordinator is back at 2.2 s, and then waits for 6 s.
