@@ -56,7 +56,8 @@ SLOWING = (
     *["limit {a} -> * {bandwidth}"] * 3, "limit * -- * {bandwidth}", "limit {a} -- {b} {bandwidth} queue 500kB",
     "limit {client} -> * {bandwidth}", *["slow {a} -- * {time}"] * 2, "slow * -> {a} {time}", "slow * -- * {time}",
     "delay {a} -> * exponential {time}", "reorder {a} -- * 50% within {time}", "disk {a} {b} slow {time}",
-    "slow-node {a} {time}", "drift {a} -500000ppm", "load 8", "load 0.01", "kill {a}", "partition {a} {b} | rest",
+    "slow-node {a} {time}", "drift {a} -500000ppm", "load {surge}", "load 0.01", "kill {a}",
+    "partition {a} {b} | rest",
 )  # fmt: skip
 """Faults that pile work up, and two that do not."""
 CLUSTERS = ("ring", "raft", "broker", "paxos", "keeper", "balancer", "primary_backup", "ring raft broker")
@@ -73,12 +74,14 @@ def slowing_script(seed):
     services = CLUSTERS[seed % len(CLUSTERS)].split()
     lines = [f"seed {seed}", f"set services={services}".replace("'", '"')]
     lines += [f"set {setting}" for setting in chance.choice(HEAVY_LOADS)]
+    surge = 3 if "set workload.rate=150" in lines else 8  # A higher load would exceed the limit on the traffic.
     at = 500
     for _ in range(chance.randint(1, 3)):
         a, b = chance.sample(("n1", "n2", "n3", "n4", "n5"), 2)
         fault = chance.choice(SLOWING).format(
             a=a,
             b=b,
+            surge=surge,
             client=chance.choice(("app1", "app2")),
             bandwidth=chance.choice(("100B/s", "1kB/s", "5kB/s")),
             time=chance.choice(("300ms", "1900ms", "4s", "40s")),

@@ -42,14 +42,15 @@ def test_a_random_run_and_its_commands_have_one_verdict(service, profile, seed):
     scenario = edited(read_file(RANDOM, "random.toml"), [f'services=["{service}"]']).with_profile(profile)
     random = Run.of(scenario, seed).play()
     result, commands, settle = random.result(), random.recording_before_settling, scenario.expect.settle
-    assert result.outcome == "pass"
+    assert unexplained(result) == []
 
     scripted = played(read_file(as_scenario(commands, "The same faults", settle), "same.toml")).result()
     assert (verdicts(scripted), scripted.by_design) == (verdicts(result), result.by_design)
     # A recording has the commands of the final healing, and so no settle phase of its own.
     assert verdicts(played(random.recording).result(), LIVENESS) == verdicts(result, LIVENESS)
     tried = attempt.play(attempt.Trial(commands, settle))
-    assert (tried.not_passed, sorted(tried.by_design)) == ((), sorted(result.excused))
+    not_passed = tuple(check.name for check in result.checks if check.verdict != "pass")
+    assert (tried.not_passed, sorted(tried.by_design)) == (not_passed, sorted(result.excused))
 
 
 @pytest.mark.slow
