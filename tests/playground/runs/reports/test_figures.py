@@ -6,6 +6,7 @@ import re
 
 import pytest
 from helpers.measured import report, script, toml, toml_scenario
+from helpers.scripted import unexplained
 from helpers.tiers import cases
 
 from playground.debug.event_report import story_of
@@ -59,7 +60,7 @@ def stale_bounds(history):
 def test_the_figures_agree_with_the_clients_history(seed):
     run, result = script(random_script(random.Random(seed)), *["broker.client.acks=1"][: seed % 2], seed=seed)
     end, table = run.recording_before_settling.until, json.loads(as_json(result, 1.0))["figures"]
-    assert result.outcome == "pass"
+    assert unexplained(result) == []
     for service, history in run.histories.items():
         figures = table[service]
         sent = [one for one in history if one.f not in ("poll", "commit") and one.invoked_at < end]
@@ -75,6 +76,7 @@ def test_the_figures_agree_with_the_clients_history(seed):
     lost = sum(one.argument not in kept for one in produced if one.result.startswith("orders"))
     assert produced
     assert [figures["lost_writes"] for figures in table.values()] == [0, 0, lost]
+    assert result.outcome == ("fail" if lost else "pass")
 
 
 def test_a_joining_node_copies_as_many_keys_as_it_then_has():
