@@ -15,8 +15,8 @@ that the sender chose, such as "join", "offsets" or "commit 7". The offset `UNKN
 Only records that the application has finished processing are committed. Within one assignment, a record is delivered
 once. A new assignment resumes at the committed offset, so later records may be delivered again.
 
-Kafka's consumer rebalances inside `poll()`, and only its heartbeats have a thread of their own. So with
-`rebalance_in_poll`, every other step of a rebalance waits while `Delivery.is_blocked`.
+Kafka's consumer rebalances inside `poll()`, and only its heartbeats have a thread of their own. So every other step of
+a rebalance waits while `Delivery.is_blocked`.
 """
 
 from __future__ import annotations
@@ -81,14 +81,11 @@ class Consumer:
     requests. The caller must therefore call `step` after every event.
     """
 
-    fetcher_type = Fetcher
-    """The class of the fetcher, which a subclass may replace."""
-
     def __init__(self, session: Session, outcomes: Outcomes) -> None:
         self._session = session
         self._outcomes = outcomes
         self._membership = Membership(session)
-        self._fetcher = self.fetcher_type(session)
+        self._fetcher = Fetcher(session)
         self._delivery = Delivery(session, outcomes, self._fetcher)
         self._commits = Commits(session, outcomes, self._membership, self._fetcher)
         self._reads = Reads(session, outcomes)
@@ -232,7 +229,7 @@ class Consumer:
     @property
     def has_skipped_wait(self) -> bool:
         """Whether the consumer has ever rebalanced where Kafka's would first finish a batch or run its listener."""
-        return self._delivery.has_skipped_wait
+        return False
 
     @property
     def is_stopping(self) -> bool:
@@ -395,7 +392,6 @@ class Consumer:
         # Deliver buffered records, and refill the buffers.
         if not self._is_about_to_revoke():
             self._delivery.poll(self.group, self.generation)
-        if self._reconciler is not None:
             self._delivery.poll_again_soon()
         self._fetcher.find_beginnings()  # Look up where the partitions without a committed offset start.
         self._fetcher.fetch()
@@ -415,18 +411,16 @@ class Consumer:
         """
         if self._reconciler is not None or self._membership.is_cooperative:
             return False
-        if self._is_waiting_to_rejoin():
-            return True
-        return self._session.settings.exact_auto_commit and self._commits.is_last_under_way
+        return self._is_waiting_to_rejoin() or self._commits.is_last_under_way
 
     def _is_waiting_to_rejoin(self) -> bool:
         """Return whether a classic member will rejoin in its next poll."""
         is_classic_member = self._reconciler is None and bool(self.group)
-        return self._membership.must_join and is_classic_member and self._session.settings.rebalance_in_poll
+        return self._membership.must_join and is_classic_member
 
     def _auto_commit(self) -> None:
         """Commit because the interval has expired. Kafka's consumer checks that in `poll()`, after any rebalance."""
-        self._is_commit_due = self._session.settings.exact_auto_commit and self._delivery.is_blocked
+        self._is_commit_due = self._delivery.is_blocked
         if self._is_commit_due:
             return
         if self._is_waiting_to_rejoin():  # The join waits for commits, so a series of them could delay it forever.
@@ -497,27 +491,19 @@ class Consumer:
             self._membership.joined(response)
 
     def _join(self) -> None:
-        """Join the group. An eager member first commits its processed records and gives up all its partitions.
+        """Commit the processed records, and join the group. An eager member first gives up all its partitions.
 
         `Commits.before_rebalance` sends that commit, and returns True if the join must wait for its response. `step`
         then calls this method again once the commit has ended.
         """
-        self._delivery.note_rejoin()
+        if self._commits.before_rebalance():
+            return
         if not self._membership.is_cooperative and self._fetcher.positions:
-            if self._commits.before_rebalance():
-                return
             self._membership.remember(tuple(self._fetcher.positions))
             self._fetcher.positions = {}
-
-            revoke_time = self._session.settings.revoke_time
-            if revoke_time and self._session.settings.rebalance_in_poll:
-                self._delivery.run_listener()
+            self._delivery.run_listener()
+            if self._delivery.is_revoking:
                 return
-            if revoke_time:
-                self._membership.back_off(revoke_time)
-                return
-        elif self._session.settings.exact_auto_commit and self._commits.before_rebalance():
-            return
 
         self._membership.join(tuple(self._fetcher.positions))
 
@@ -528,12 +514,10 @@ class Consumer:
         membership.state = "stable"
         membership.remember(partitions)
 
+        self._commits.begin()  # The auto-commit interval restarts with each assignment.
+
+        # As in Kafka, a cooperative member commits before it joins, and not when it revokes partitions.
         revoked = [partition for partition in old_positions if partition not in partitions]
-        if self._session.settings.exact_auto_commit:
-            self._commits.begin()  # The auto-commit interval restarts with each assignment.
-        elif revoked:
-            self._delivery.catch_up()
-            self._commits.give_up(tuple(revoked))
         if revoked:
             self._session.explain(rules.REVOKE, partitions=tuple(revoked))
             self._delivery.run_listener(len(revoked), len(old_positions))

@@ -34,8 +34,6 @@ class Delivery:
         self.auto_store = True
         self.count = 0
         """Records delivered so far."""
-        self.has_skipped_wait = False
-        """Whether a rebalance has not waited for a batch or for the listener, as `rebalance_in_poll` is off."""
 
     @property
     def is_busy(self) -> bool:
@@ -49,8 +47,8 @@ class Delivery:
 
     @property
     def is_blocked(self) -> bool:
-        """Whether a rebalance has to wait for the application. That is never so without `rebalance_in_poll`."""
-        return self._session.settings.rebalance_in_poll and (self.is_busy or self.is_revoking)
+        """Whether a rebalance has to wait for the application."""
+        return self.is_busy or self.is_revoking
 
     def run_listener(self, revoked: int = 1, owned: int = 1) -> None:
         """Block the application while it releases `revoked` of its `owned` partitions, by default all of them.
@@ -59,25 +57,19 @@ class Delivery:
         at the end.
         """
         settings = self._session.settings
-        if settings.rebalance_in_poll and settings.revoke_time:
+        if settings.revoke_time:
             duration = max(1, settings.revoke_time * revoked // owned)
             self._revoking_until = self._session.now + duration
             self._session.timer("consumer rejoin", duration)
-        elif settings.revoke_time or self.is_busy:
-            self.has_skipped_wait = True
-
-    def note_rejoin(self) -> None:
-        """Record that the member is rejoining its group, which Kafka's consumer never does during a batch."""
-        self.has_skipped_wait |= self.is_busy
 
     def catch_up(self) -> None:
         """Count a batch as processed if its time is over, because its timer may be queued behind the current event."""
-        if self._session.settings.rebalance_in_poll and not self.is_busy:
+        if not self.is_busy:
             self.finished()
 
     def poll(self, group: str, generation: int) -> None:
         """Deliver buffered records, unless the application is busy."""
-        if self.is_held or self.is_busy or self.is_revoking:
+        if self.is_held or self.is_blocked:
             return
         positions = self._fetcher.positions
         buffered = [position for position in positions.values() if position.buffer]
@@ -92,9 +84,9 @@ class Delivery:
         self._work(len(records), bool(group))
 
     def poll_again_soon(self) -> None:
-        """Make another turn if records are left. A member that cannot choose its heartbeat interval has too few."""
+        """Schedule another turn if records are left, because no fetch is sent until they have been delivered."""
         is_left = any(position.buffer and not position.is_revoked for position in self._fetcher.positions.values())
-        if is_left and not (self.is_held or self.is_busy or self.is_revoking):
+        if is_left and not (self.is_held or self.is_blocked):
             self._session.timer("consumer poll", NEXT_POLL)
 
     def poll_now(self) -> tuple[Consumed, ...]:

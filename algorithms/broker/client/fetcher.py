@@ -2,6 +2,9 @@
 
 A fetch continues at the position. If the log no longer has that offset, the reset policy decides where reading
 continues; if the log was truncated, its leader epochs do.
+
+Fetches are delivered in the order of their arrival, so a slow consumer starves no partition. In Kafka's source, that
+is in `FetchCollector.collectFetch` and `AbstractFetch.prepareFetchRequests`.
 """
 
 from __future__ import annotations
@@ -34,15 +37,15 @@ class Fetcher:
         """By broker."""
 
     def in_order_of_delivery(self) -> Iterable[Position]:
-        """The partitions in the order in which a poll takes their records."""
-        return self.positions.values()
+        """Order the partitions as a poll takes their records. A buffer holds one fetch, which came at `served_at`."""
+        return sorted(self.positions.values(), key=lambda position: position.served_at)
 
     # ------------------------------------------------------------ asking
 
     def fetch(self) -> None:
         """Send a fetch to every broker that leads some of the partitions and has none under way."""
         by_target: dict[str, list[Position]] = {}
-        for position in self._with_room():
+        for position in self._of_drained_brokers():
             if position.position == UNKNOWN or position.wait_until > self._session.now or position.is_revoked:
                 continue
             target = self._source(position)
@@ -54,10 +57,16 @@ class Fetcher:
             request = self._request(positions, self._window(target).max_bytes)
             self._out[target] = self._session.ask(target, request, "consumer", "fetch")
 
-    def _with_room(self) -> list[Position]:
-        """The partitions for which buffered records do not hold back the next fetch."""
-        limit = self._session.settings.max_poll_records
-        return [position for position in self.positions.values() if len(position.buffer) < limit]
+    def _of_drained_brokers(self) -> list[Position]:
+        """List the partitions of the brokers from which no records are buffered.
+
+        Kafka's consumer skips any other broker, because its fetch session would drop the buffered partitions.
+        """
+        positions = self.positions.values()
+        busy = [self._source(position) for position in positions if position.buffer and not position.is_revoked]
+        if not busy:
+            return list(positions)
+        return [position for position in positions if self._source(position) not in busy]
 
     def _source(self, position: Position) -> str:
         """The broker to fetch from; empty if none is known."""

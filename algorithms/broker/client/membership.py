@@ -103,12 +103,8 @@ class Membership:
         self.is_asking = False
         self.must_join = True
         if is_for_now and (backoff := self._session.settings.rejoin_backoff):
-            self.back_off(backoff)
-
-    def back_off(self, time: int) -> None:
-        """Join no sooner than `time` from now."""
-        self.is_backing_off = True
-        self._session.timer("consumer rejoin", time)
+            self.is_backing_off = True
+            self._session.timer("consumer rejoin", backoff)
 
     @property
     def is_join_due(self) -> bool:
@@ -146,7 +142,7 @@ class Membership:
         again would start another rebalance, and a busy cooperative group would never finish one.
         """
         settings = self._session.settings
-        may_wait = settings.rebalance_in_poll and self.is_cooperative and not settings.keep_connections
+        may_wait = self.is_cooperative and not settings.keep_connections
         is_recent = self._session.now - self._syncs_since < settings.session_timeout
         return may_wait and is_recent and self.state == "syncing" and self.ask(request, "sync")
 

@@ -7,14 +7,12 @@ from collections.abc import Callable, Generator, Iterator
 from nodes.random_streams import RandomStream
 from playground.runs.conditions.evaluation import explain, holds
 from playground.runs.conditions.inquiry import Inquiry
-from playground.session.corrected_consumers import has_corrected_consumers
 from playground.session.language import affected_nodes, resolve, write_duration, write_who
 from playground.session.language.conditions import Call, ValueComparison, Word
 from playground.session.language.steps import StepAction, StepActions
-from playground.session.language.values import CONSUMERS, Command, Named, OnNodes, Who
+from playground.session.language.values import Command, Named, OnNodes, Who
 from playground.session.production import longest_reaction
 from playground.session.session import Session
-from playground.session.spec import Spec
 
 LONGEST_RECOVERY = 30_000_000
 """How long a rolling restart waits at most for a healthy cluster, in microseconds."""
@@ -31,7 +29,6 @@ def roll(
     `act` carries out commands. The `session` is asked anew each time, since going back in time replaces it.
     """
     choice = RandomStream(session().seed, "rolling restart")
-    awaits_consumers = _awaits_consumers(session().spec, servers)
     awaited = None
     for node in (*affected_nodes(resolve(servers, session().world, session().spec, choice)), None):
         latest = session().world.now + _longest_wait(session())
@@ -41,14 +38,8 @@ def roll(
             yield min(latest, session().world.now + GRID)
         if node:
             yield from act(tuple(StepAction(OnNodes(fault, (node,))) for fault in ("shut down", "restart")))
-            awaited = node if awaits_consumers else None
+            awaited = node
     return ""
-
-
-def _awaits_consumers(spec: Spec, command: Command) -> bool:
-    """Return whether a restarted consumer must rejoin before the next one stops. Before release 1.4.0, it need not."""
-    has_selector = Named(CONSUMERS) in affected_nodes(command) and CONSUMERS not in (*spec.nodes, *spec.clients)
-    return has_selector or spec.rules.rebalances_in_poll or has_corrected_consumers(spec)
 
 
 def _is_missing(session: Session, node: Who | None) -> bool:

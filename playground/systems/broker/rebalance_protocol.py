@@ -41,7 +41,6 @@ def settings_for(service: ServiceSpec, asked: Table) -> Iterator[str]:
     """Yield the settings that give all clients the protocol. Eager members keep an eager assignor. Raises BadInput."""
     protocol = _read_protocol(asked)
     table = f"{service.name}.client"
-    yield f"{table}.rebalance_in_poll=true"  # Without it, the protocols would be ranked wrongly.
     if protocol == KIP_848:
         yield f"{table}.group_protocol=consumer"
         return
