@@ -218,9 +218,8 @@ class Replication(Explaining):
         self._count_vote(self.name, FailoverVote(self._voted_in))
 
     def _vote(self, candidate: str, request: FailoverRequest, now: int) -> None:
-        if self.settings.outbid_refused:
-            # A stale replica that has campaigned for long would otherwise refuse this one's lower epochs for ever.
-            self._asked_for = max(self._asked_for, request.epoch)
+        # A stale replica that has campaigned for long would otherwise refuse this one's lower epochs for ever.
+        self._asked_for = max(self._asked_for, request.epoch)
         # Half the timeout, because the last heartbeat may have reached this replica a little later.
         has_lost_primary = not self.is_primary and now - self._primary_heard_at >= self.settings.down_after // 2
         if has_lost_primary and request.epoch > self._voted_in and request.offset >= len(self.log):

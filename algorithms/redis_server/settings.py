@@ -19,8 +19,3 @@ class RedisSettings(Record, frozen=True):
     """How long the primary must be unresponsive before a replica considers it failed."""
     min_replicas_to_write: int = 0
     """The primary rejects writes while fewer than this many replicas have responded within `down_after`."""
-    outbid_refused: bool = True
-    """Whether a candidate's epoch exceeds those that it has rejected. If not, a stale replica can block a failover."""
-    exact_commands: bool = True
-    """Keyspace events, `WATCH`, `CONFIG SET`, `CLIENT PAUSE` and the log of streams follow Redis. Off in runs that
-    were stored before release 0.5.0."""

@@ -33,7 +33,6 @@ from playground.checks.evidence import Remark
 from playground.extras.serving.experience import UNNAMED, Admitted, Experience, Experiences, Progress
 from playground.extras.serving.intake import Intake
 from playground.extras.serving.leases import Leases
-from playground.session import editions
 from playground.session.events import common_sentences as sentences
 from playground.session.language import read_duration
 from playground.session.language.sockets import (
@@ -182,8 +181,6 @@ class Gateway(ABC, Generic[C]):
 
     def __init__(self, name: str) -> None:
         self.name = name
-        self.edition = editions.LATEST_PROTOCOL
-        """The edition of the protocol that it serves. A stored run may set an earlier one."""
         self.connections: dict[int, C] = {}
         self.ports: dict[str, int] = {}
         """By server: its TCP port."""

@@ -81,7 +81,7 @@ def with_node(
     stated = settings_of(spec).mode  # A scenario that `shrink` wrote has the mode of its run.
     keeps_to_real_time = real_time or stated == "lockstep" or (stated == "real-time" and not lockstep)
     if not keeps_to_real_time and (invocation := invocation_of(node)):
-        program = PROGRAMS[visible(node)] = PythonProgram(node, invocation, lockstep, settings_of(spec).runtime_edition)
+        program = PROGRAMS[visible(node)] = PythonProgram(node, invocation, lockstep)
         program.try_out()
         fallback: Mode = "lockstep" if lockstep else "real-time"
         return _admitted(spec, node, fallback if program.refusal else "virtual-time", program.guest)

@@ -17,7 +17,7 @@ from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 from playground.extras.hosts.maelstrom.workloads import is_refusal, json_of
 
 ERROR_START = "error {}"
-"""How the reason of an outcome begins, with the code of the reply. It is part of digests."""
+"""How the reason of an outcome begins, with the code of the reply."""
 
 FIRST_WAIT = 125 * MS
 LONGEST_WAIT = 2 * SECOND

@@ -29,7 +29,7 @@ class SettingUp:
     """How far the first servers of a cluster have got. Nobody waits for one that is dead, down or paused."""
 
     def __init__(self, settings: MaelstromSettings, servers: tuple[str, ...]) -> None:
-        self.is_ordered = settings.ordered_setup and settings.mode != "class"
+        self.is_ordered = settings.mode != "class"
         self.nodes: Mapping[str, Node] = {}
         """The servers' nodes in the simulator. The schedule search has none, and injects no fault before the end."""
         self._without_init = dict.fromkeys(servers if self.is_ordered else ())

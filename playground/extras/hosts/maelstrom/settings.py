@@ -12,7 +12,6 @@ from playground.checks.transactions.levels import level_named
 from playground.io.errors import BadInput
 from playground.io.ranges import PERCENT, TIME_OR_NONE, Range, Ranges
 from playground.io.tables import Table
-from playground.session import editions
 
 NAME = "maelstrom"
 SERVICES_NODE = "services"
@@ -76,14 +75,9 @@ class MaelstromSettings(Record, frozen=True):
     """Set for a test of a lab that has a `rules.py`: the folder of the test. The rules run only with `--node`."""
     declared: str = ""
     """Set by `--node`: the names of the rules and the types of request that the class or the lab has declared."""
-    runtime_edition: int = editions.LATEST_RUNTIME
-    """The edition of the runtime for Python programs. A saved run keeps that of its release."""
     waits_for_lock: bool = False
     """Whether a client goes on waiting for its `acquire` at the end of a run. Otherwise it gives up with a `release`,
     which may end a deadlock."""
-    ordered_setup: bool = True
-    """Whether all programs must have replied to `init` before any gets `topology`, and that before any request, as in
-    Maelstrom. A run that was saved before 0.8.0 sets up each by itself."""
     latency_to_itself: Microseconds = 0
     """The longest that a server's message to itself takes; a later one may overtake it. With 0, it arrives at once."""
 
@@ -101,7 +95,6 @@ class MaelstromClientSettings(Record, frozen=True):
 
 
 RANGES: Ranges = {
-    "runtime_edition": Range(editions.RUNTIME_1, editions.LATEST_RUNTIME),
     "availability": PERCENT,
     "max_txn_length": Range(1, 1_000),
     "max_writes_per_key": Range(0, 1_000_000),

@@ -57,7 +57,6 @@ from playground.extras.hosts.variables.copies import copy_of
 from playground.io import consent
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
-from playground.session import editions
 from playground.session.events.chapter import Chapter
 from playground.session.events.log_line import Sort
 from playground.session.events.service_log import ServiceNotes
@@ -415,5 +414,4 @@ SYSTEM = System(
     inspection=MaelstromInspection(),
     checking=MaelstromChecking(),
     fault_model=MaelstromFaultModel(),
-    settings_before={**editions.EARLIER_RUNTIMES, "0.8.0": {"ordered_setup": False}},
 )

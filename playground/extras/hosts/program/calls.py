@@ -101,8 +101,6 @@ class Launch(NamedTuple):
     ports_of_clients: Mapping[str, int] = {}
     """By a client library: the port in `served` at which its protocol is spoken."""
     servers_have_programs: bool = False
-    edition: int = 1
-    """The setting `runtime_edition`."""
     holder: str = ""
     """What has the variables that the program reports, as in the setting `variables`; empty if it reports none."""
     wanted: tuple[str, ...] = ()

@@ -142,7 +142,6 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
         after=settings.in_turn[: settings.in_turn.index(launch.node)] if launch.node in settings.in_turn else (),
         ports_of_clients=_ports_of_clients(spec, ports),
         servers_have_programs=bool(settings.program or settings.on),
-        edition=settings.runtime_edition,
         holder="" if launch.is_writer else settings.holder,
         wanted=tuple(sorted(rules_in(settings.rules_path).named)) if settings.rules else (),
     )

@@ -54,7 +54,6 @@ from playground.extras.hosts.program.transport import Transport
 from playground.extras.hosts.program.views import FUNCTIONS, ClientView, Flush, ProgramView
 from playground.extras.hosts.variables.reading import VariableSnapshot
 from playground.io.run_limits import OVER_LIMIT
-from playground.session import editions
 from playground.session.debugging import passed_over
 
 if TYPE_CHECKING:
@@ -410,8 +409,8 @@ class ProgramMachine(WallClock):
             case calls.Store(change):
                 self._journal.add(change)
                 self.activity.take_change(change)
-                # Like Linux, write unsynced data back after a delay. Recordings of the first runtime edition do not.
-                if WRITEBACK not in self._timers and self._launch.edition > editions.RUNTIME_1:
+                # Like Linux, write unsynced data back after a delay.
+                if WRITEBACK not in self._timers:
                     self._set_timer(WRITEBACK, self._now + WRITEBACK_DELAY)
             case calls.Sync(number):  # The message must follow the write, so that it waits for the disk.
                 self._effects += [
@@ -507,8 +506,7 @@ class ProgramMachine(WallClock):
             failure = ""  # Many programs respond to SIGTERM with an exit code such as 143, which is not a crash.
 
         self.activity.has_finished = not failure and not was_terminated
-        detects_crash_loops = self._launch.edition > editions.RUNTIME_1
-        self.activity.fatal_file = self._crash_loop.end(failure if detects_crash_loops else "")
+        self.activity.fatal_file = self._crash_loop.end(failure)
         if failure:
             self.activity.crashes.append(failure)
             self._role = _FAILED

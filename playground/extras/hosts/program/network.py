@@ -148,8 +148,7 @@ class Network:
         self._has_keep_alive = False
         """Whether a line may have one that the machine's timer does not cover."""
         self._splits_writes, self._has_time_wait = (
-            launch.edition > 1 and RandomStream(launch.seed, habit).random() < UNKIND_RUNS
-            for habit in ("split writes", "time wait")
+            RandomStream(launch.seed, habit).random() < UNKIND_RUNS for habit in ("split writes", "time wait")
         )
         self._rng = rng
         self._lingering: dict[int, bool] = {}
@@ -298,7 +297,7 @@ class Network:
             self.close(Close(number, False))
 
     def _to_gateway(self, message: Record) -> None:
-        # `OUTSIDE` is part of digests. But it is also the id of a workload's first request, which this must not answer.
+        # `OUTSIDE` is also the id of a workload's first request, which this must not answer.
         self._effects.append(Answer(0 if OUTSIDE in self._open_requests else OUTSIDE, message))
 
     # ------------------------------------------------------------ what arrives

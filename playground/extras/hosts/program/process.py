@@ -142,7 +142,7 @@ class Process:
         except fresh.Ended as ended:
             how = f"({ended})" if ended.output.strip() else "(it may have opened a real socket)"
             raise self.refusal(Refuse(f"has ended in code that Python does not control {how}", ALTERNATIVE)) from None
-        if self._launch.edition > 1 and (failure := self._flood.failure_after(question[0], question[2], result[1])):
+        if failure := self._flood.failure_after(question[0], question[2], result[1]):
             return None, [Exit(failure)]
         return result
 

@@ -28,7 +28,6 @@ from playground.io.notices import inform, warn
 from playground.io.python_sources import own_sources
 from playground.io.ranges import TIME, Range
 from playground.io.tables import Table
-from playground.session import editions
 from playground.session.own_code import ONLY_READING
 
 if TYPE_CHECKING:
@@ -75,8 +74,6 @@ class ServerSettings(PromiseSettings, frozen=True):
     """Before this time of the run, only a program that has not used the network gets lines typed."""
     write_gap: Microseconds = 200_000
     """The pause before each line that is typed, and between two runs of a writer."""
-    runtime_edition: int = editions.LATEST_RUNTIME
-    """The edition of the runtime for Python programs. A saved run keeps that of its release."""
 
     def line(self, node: str) -> StartLine:
         """The command line of this node; empty if it runs nothing."""
@@ -103,7 +100,6 @@ class ClientSettings(Record, frozen=True):
 
 
 RANGES = {
-    "runtime_edition": Range(editions.RUNTIME_1, editions.LATEST_RUNTIME),
     "long_every": Range(1, 1_000),
     "write_gap": Range(1_000, TIME.most),
     "compute_limit": Range(100_000, 3_600_000_000),

@@ -17,7 +17,6 @@ from playground.extras.hosts.program.calls import Launch
 from playground.extras.hosts.program.checks.checker import ProgramWatcher, PromiseChecker, checker_of
 from playground.extras.hosts.program.checks.settling import PromiseSettling
 from playground.extras.hosts.program.cluster import complete, situated
-from playground.extras.hosts.program.literal_lines import with_literal_lines
 from playground.extras.hosts.program.machine import ProgramMachine
 from playground.extras.hosts.program.no_crash import NO_CRASH, NoCrash, Settling
 from playground.extras.hosts.program.packets import PACKETS
@@ -36,7 +35,6 @@ from playground.extras.hosts.program.state import ProgramNarrator, ProgramState
 from playground.extras.hosts.program.switchboard import connect
 from playground.extras.hosts.program.views import FUNCTIONS, ProgramView
 from playground.io.escaping import brief
-from playground.session import editions
 from playground.session.language.values import Ask
 from playground.session.plugin.system import (
     Checker,
@@ -96,7 +94,6 @@ class ProgramMachines(Machines):
 
 class ProgramCode(UserCode):
     has_sockets = True
-    upgraded = staticmethod(with_literal_lines)
     locate = staticmethod(locate)
     files = staticmethod(files)
     programs = staticmethod(programs)
@@ -186,8 +183,4 @@ SYSTEM = System(
     messaging=ProgramMessaging(),
     inspection=ProgramInspection(),
     checking=ProgramChecking(),
-    settings_before={
-        **editions.EARLIER_RUNTIMES,
-        "1.2.0": {**editions.EARLIER_RUNTIMES["1.2.0"], "awaits_late_records": False},
-    },
 )

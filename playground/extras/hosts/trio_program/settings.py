@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Literal
 
 from playground.extras.hosts.program.settings import ClientSettings, ServerSettings
-from playground.session import editions
 
 
 class ProgramSettings(ServerSettings, frozen=True):
@@ -14,8 +13,6 @@ class ProgramSettings(ServerSettings, frozen=True):
     runtime: Literal["", "shared", "process"] = ""
     """`process` gives each program a process, as `program` does. With `shared` they run in the playground's own. A
     scenario that says nothing gets the first, and a stored run the second, with which it was made."""
-    runtime_edition: int = editions.RUNTIME_1
-    """The edition of the runtime `process`."""
 
 
 class ProgramClientSettings(ClientSettings, frozen=True):

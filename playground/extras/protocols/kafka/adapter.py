@@ -8,7 +8,6 @@ partition leaders: finding the right broker and retrying after an error are up t
 The simulated network loses packets that TCP would retransmit, so the gateway resends messages that get no response,
 provided that a duplicate is harmless. If a response stays overdue for too long, the gateway closes the connection.
 
-An *edition* is a released version of the gateway's behaviour, kept so that recorded runs replay identically.
 `ADAPTER` is the entry point that the broker system refers to. Times are microseconds.
 """
 
@@ -38,19 +37,16 @@ from playground.extras.protocols.kafka import (
     consumer_groups,
     data,
     faults,
-    first_edition,
     group_administration,
     groups,
     topics,
     transactions,
 )
-from playground.extras.protocols.kafka.call import Brokers, Call, Context, Edition, Memory
+from playground.extras.protocols.kafka.call import Brokers, Call, Context, Memory
 from playground.extras.protocols.kafka.codec import Fields, Reader, encode
 from playground.extras.protocols.kafka.observer import KafkaObserver
 from playground.extras.protocols.kafka.operations import Operations
-from playground.extras.protocols.kafka.topic_settings import config_of
 from playground.extras.serving.gateway import Connection, Gateway, ProtocolError, Slot, framed
-from playground.session import editions
 from playground.session.language import write_duration
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
@@ -95,7 +91,7 @@ class ApiVersions(Call[Response]):
         return ()
 
     def answer(self, responses: Sequence[Response]) -> Fields:
-        return _api_versions_fields(self.context.edition, self.context.kafka_version)
+        return _api_versions_fields(self.context.kafka_version)
 
 
 PURPOSES: dict[str, tuple[type[Call[Any]], ...]] = {
@@ -113,14 +109,6 @@ _CALL_TYPES = sorted(chain(*PURPOSES.values()), key=lambda call_type: call_type.
 CALLS = {call_type.key: call_type for call_type in _CALL_TYPES}
 """The supported APIs, by API key in ascending order."""
 
-EDITIONS = {
-    editions.PROTOCOL_1: first_edition.edition(CALLS),
-    editions.PROTOCOL_2: Edition(CALLS, config_of, tells_old_commits=False, shares_broker_settings=False),
-    editions.PROTOCOL_3: Edition(CALLS, config_of, shares_broker_settings=False),
-    editions.LATEST_PROTOCOL: Edition(CALLS, config_of),
-}
-"""The behaviour of each edition, by its number."""
-
 
 def _supported_versions(call_type: type[Call[Any]], kafka_version: str) -> tuple[int, int] | None:
     """Return the oldest and newest version of an API that are offered as `kafka_version`; None if there are none."""
@@ -132,10 +120,10 @@ def _supported_versions(call_type: type[Call[Any]], kafka_version: str) -> tuple
     return oldest, call_type.newest_of_2_3
 
 
-def _api_versions_fields(edition: Edition, kafka_version: str) -> Fields:
+def _api_versions_fields(kafka_version: str) -> Fields:
     """Build the body of an ApiVersions response."""
     api_keys = []
-    for key, call_type in edition.calls.items():
+    for key, call_type in CALLS.items():
         versions = _supported_versions(call_type, kafka_version)
         if versions is not None:
             oldest, newest = versions
@@ -260,8 +248,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
             raise ProtocolError(f"a request of {len(frame)} bytes is too short for its header")
         key, version, correlation_id = REQUEST_PREFIX.unpack_from(frame)
 
-        edition = EDITIONS[self.edition]
-        call_type = edition.calls.get(key)
+        call_type = CALLS.get(key)
         versions = None if call_type is None else _supported_versions(call_type, self.kafka_version)
         if call_type is None or versions is None:
             if api_name := api_key_map.get(key):
@@ -274,7 +261,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
             self._begin(connection, call, correlation_id)
         elif call_type is ApiVersions:
             # Every client can read version 0, and finds in it the version to try next (KIP-511).
-            fields = {**_api_versions_fields(edition, self.kafka_version), "error_code": Error.UNSUPPORTED_VERSION}
+            fields = {**_api_versions_fields(self.kafka_version), "error_code": Error.UNSUPPORTED_VERSION}
             self.write(connection, _encode_reply(key, version=0, correlation_id=correlation_id, fields=fields))
         else:
             api_name = call_type.__name__
@@ -308,7 +295,6 @@ class KafkaGateway(Gateway[KafkaConnection]):
             operations=self.operations,
             memory=self.memory,
             kafka_version=self.kafka_version,
-            edition=EDITIONS[self.edition],
             date=self.epoch + self.now if self.epoch else 0,
         )
         return call_type(body, version, context)
@@ -573,19 +559,6 @@ ADAPTER = Adapter(
     vocabulary=VOCABULARY,
     variables={"KAFKA_BOOTSTRAP_SERVERS": "{addresses}"},
     witness=KafkaObserver,
-    # Broker settings that depend on the edition, so that stored runs replay identically.
-    first_edition={"strict_sequences": "all"},
-    third_edition={
-        "retention_rolls_segment": True,
-        "offsets_commit_timeout": 500_000,
-        "full_commit_validation": True,
-    },
-    before_fourth_edition={"flush_on_roll": False},
-    fourth_edition={
-        "strict_min_isr": True,
-        "exact_cleaning": True,
-        "static_rejoin_ignores_topics": True,
-    },
     remedies={
         "duplicate": "set enable.idempotence=true in the producer",
         "nonmonotonic-send": "set enable.idempotence=true in the producer",

@@ -66,10 +66,6 @@ class BadBatch(Exception):
         self.error = error
 
 
-class IncompleteBatch(BadBatch):
-    """Raised for bytes that end before their batch does. Kafka finds no batch in them."""
-
-
 class _Header(NamedTuple):
     attributes: int
     last_offset_delta: int
@@ -227,13 +223,11 @@ def sequence_of(data: bytes) -> tuple[int, int, int] | None:
 
 def _checked_header(data: bytes) -> _Header:
     if len(data) < BEFORE_RECORDS:
-        raise IncompleteBatch
+        raise BadBatch  # Kafka finds no batch in bytes that end too early.
     size = BEFORE_LENGTH + PLACE.unpack_from(data)[1]
     (magic, crc) = SEAL.unpack_from(data, PLACE.size)
-    if magic != MAGIC or size < len(data):
+    if magic != MAGIC or size != len(data):
         raise BadBatch
-    if size > len(data):
-        raise IncompleteBatch
     if crc != _crc(data[BEFORE_HEADER:]):
         raise BadBatch(Error.CORRUPT_MESSAGE)
     header = _Header(*HEADER.unpack_from(data, BEFORE_HEADER))

@@ -69,16 +69,14 @@ def simulated(cluster: DescribeClusterResponse, broker_id: str) -> dict[str, str
     return texts | {"broker.id": broker_id, "node.id": broker_id}
 
 
-def set_by_clients(context: Context, cluster: DescribeClusterResponse) -> dict[str, dict[str, str]]:
+def set_by_clients(cluster: DescribeClusterResponse) -> dict[str, dict[str, str]]:
     """The altered settings, by the id of their broker."""
-    if context.edition.shares_broker_settings:
-        return {config.broker_id: dict(config.settings) for config in cluster.broker_configs}
-    return context.memory.broker_settings
+    return {config.broker_id: dict(config.settings) for config in cluster.broker_configs}
 
 
 def described(context: Context, cluster: DescribeClusterResponse, broker_id: str) -> list[Fields]:
     """Every setting of one broker, or those that were set for all."""
-    changed = set_by_clients(context, cluster)
+    changed = set_by_clients(cluster)
     sources: dict[int, Mapping[str, str]] = {OF_ALL_BROKERS: changed.get(ALL_BROKERS, {})}
     if broker_id != ALL_BROKERS:
         defaults = {name: text for name, text in DYNAMIC.items() if text is not None}

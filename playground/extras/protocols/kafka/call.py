@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from types import SimpleNamespace
 from typing import Any, ClassVar, Generic, NamedTuple, TypeVar
 from uuid import UUID
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import Request, Response
-from algorithms.broker.topics import NO_TOPIC_ID, TopicConfig, TopicPartition
+from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.units import MS
 from playground.extras.protocols.kafka.codec import Fields
 from playground.extras.protocols.kafka.operations import REMEMBERED, Operations
@@ -18,6 +18,8 @@ from playground.extras.protocols.kafka.operations import REMEMBERED, Operations
 BLANK = "", 0
 """The header of a message, which the gateway fills in."""
 NO_BROKER = -1
+CLUSTER_ID = "cluster-playground-01A"
+"""Clients may read it as a UUID in base64, which has 22 characters."""
 FIRST_UUID = int.from_bytes(b"playground") << 48
 """Topic ids count from 1 in the simulation. Clients get them added to this, because Kafka reserves the smallest."""
 AUTHORIZED = {
@@ -48,8 +50,6 @@ class Memory:
         """The group and member id of new members that have not joined with that id yet (KIP-394)."""
         self.producer_epochs: dict[int, int] = {}
         """By producer id: the newest epoch that a transactional producer was given."""
-        self.broker_settings: dict[str, dict[str, str]] = {}
-        """What clients have set for a broker, by its id, or for all brokers, up to edition 3."""
 
     def note_topic(self, topic_id: int, name: str) -> None:
         """A client learns a topic's id."""
@@ -90,29 +90,6 @@ class Brokers:
         return next((name for name in self.ports if self.id_of(name) == broker_id), "")
 
 
-class Edition(NamedTuple):
-    """All in which the editions of the gateway differ. A stored run is replayed with the one that served it."""
-
-    calls: Mapping[int, type[Call[Any]]]
-    """By API key."""
-    config_of: Callable[[Iterable[tuple[str, str | None]]], TopicConfig]
-    """Reads the settings of a topic. Raises ValueError."""
-    cluster_id: str = "cluster-playground-01A"
-    """Clients may read it as a UUID in base64, which has 22 characters."""
-    nameless_group: str = "∅"
-    """What the brokers call the group with the empty id, which may have offsets but no members."""
-    of_all_brokers: tuple[str, ...] = ("min.insync.replicas",)
-    """The settings of topics whose defaults count as set for all brokers (KIP-966)."""
-    tells_operations: bool = True
-    """Whether replies say what the client is authorized to do (KIP-430)."""
-    reports_missing: bool = True
-    """See `OffsetCommitRequest`."""
-    tells_old_commits: bool = True
-    """Whether the coordinator learns that an OffsetCommit is older than version 9."""
-    shares_broker_settings: bool = True
-    """Whether the altered settings of brokers are in the metadata. Otherwise each gateway has its own."""
-
-
 class Context(NamedTuple):
     """What a call knows besides its request: `client_id` names its connection, which came to the IP address `host`."""
 
@@ -123,18 +100,13 @@ class Context(NamedTuple):
     operations: Operations
     memory: Memory
     kafka_version: str
-    edition: Edition
     date: int
     """`now` as a real date (Unix us); 0 if the gateway knows none."""
 
     def authorized(self, resource: str, is_asked: bool = True) -> Fields:
         """The field that says what the client may do with a topic, a group or the cluster, which is everything."""
         name, operations = AUTHORIZED[resource]
-        return (
-            {name: sum(1 << operation for operation in operations)}
-            if is_asked and self.edition.tells_operations
-            else {}
-        )
+        return {name: sum(1 << operation for operation in operations)} if is_asked else {}
 
     def address(self, broker: str) -> Fields:
         """Where this client finds a broker."""

@@ -10,7 +10,7 @@ from algorithms.broker.messages import DescribeClusterResponse, DescribeLogDirsR
 from algorithms.broker.topics import TopicPartition, unused_settings
 from playground.extras.protocols.kafka.administration import Administration, Inquiry, outcome
 from playground.extras.protocols.kafka.broker_settings import ALL_BROKERS, FOLLOWER_RATE, LOG_DIR, set_by_clients
-from playground.extras.protocols.kafka.call import BLANK, USUAL, Call, by_partition, by_topic
+from playground.extras.protocols.kafka.call import BLANK, CLUSTER_ID, USUAL, Call, by_partition, by_topic
 from playground.extras.protocols.kafka.codec import Fields
 from playground.extras.protocols.kafka.configs import config_in
 from playground.extras.protocols.kafka.topics import brokers_up
@@ -43,8 +43,7 @@ class DescribeCluster(Inquiry):
             if each.name in listed
         ]
         allowed = self.context.authorized("cluster", self.body.include_cluster_authorized_operations)
-        cluster_id = self.context.edition.cluster_id
-        return {"cluster_id": cluster_id, "controller_id": controller, "brokers": brokers, **allowed}
+        return {"cluster_id": CLUSTER_ID, "controller_id": controller, "brokers": brokers, **allowed}
 
 
 class ElectLeaders(Administration):
@@ -87,10 +86,7 @@ class AlterPartitionReassignments(Administration):
     def ask(self) -> Sequence[Request | Response]:
         self.moves = by_partition(self.body.topics, *USUAL)
         self.may_resize = getattr(self.body, "allow_replication_factor_change", True)
-        has_rates = any(FOLLOWER_RATE in settings for settings in self.context.memory.broker_settings.values())
-        if self.moves and (has_rates or self.context.edition.shares_broker_settings or not self.may_resize):
-            return self.look_up()
-        return self.decide(DescribeClusterResponse(*BLANK))
+        return self.look_up() if self.moves else []
 
     def decide(self, cluster: DescribeClusterResponse) -> Sequence[Request | Response]:
         sizes = {
@@ -119,7 +115,7 @@ class AlterPartitionReassignments(Administration):
     def _rate(self, cluster: DescribeClusterResponse, partition: TopicPartition, broker_id: int) -> int:
         """The bytes a second at which a new replica may copy the partition; 0 for no limit (KIP-73)."""
         config = config_in(cluster, partition.topic)
-        changed = set_by_clients(self.context, cluster)
+        changed = set_by_clients(cluster)
         throttled = unused_settings(config).get("follower.replication.throttled.replicas", "") if config else ""
         if throttled != "*" and f"{partition.partition}:{broker_id}" not in throttled.split(","):
             return 0

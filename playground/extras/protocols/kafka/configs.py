@@ -26,6 +26,7 @@ from playground.extras.protocols.kafka.topic_settings import (
     BY_DEFAULT,
     LIST,
     SETTINGS,
+    config_of,
     described,
     entry,
     must_exist,
@@ -79,7 +80,7 @@ class DescribeConfigs(Inquiry):
             if config is None:
                 error = Error.UNKNOWN_TOPIC_OR_PARTITION if is_topic_name(name) else Error.INVALID_TOPIC_EXCEPTION
                 return outcome(Response(*BLANK, error))
-            entries = described(config, cluster.defaults, self.context.edition.of_all_brokers)
+            entries = described(config, cluster.defaults)
         elif (others := self.entries(cluster, resource.resource_type, name)) is not None:
             entries = others
         else:
@@ -119,7 +120,7 @@ class IncrementalAlterConfigs(Administration):
         before = AS_TEXT | texts_of(cluster.defaults) | texts_of(config_in(cluster, topic) or TopicConfig())
         try:
             values = self.values(resource.configs, before)
-            config = self.context.edition.config_of(each for each in values.items() if each[1] is not None)
+            config = config_of(each for each in values.items() if each[1] is not None)
         except ValueError as error:
             return AdministrationResponse(*BLANK, Error.INVALID_CONFIG, str(error))
         self.ignored += ignored(values.items())
@@ -129,7 +130,7 @@ class IncrementalAlterConfigs(Administration):
     def alter_broker(self, cluster: DescribeClusterResponse, resource: SimpleNamespace) -> Request | Response:
         """The request for the controller, or the response if it needs none."""
         name = resource.resource_name
-        changed = broker_settings.set_by_clients(self.context, cluster)
+        changed = broker_settings.set_by_clients(cluster)
         if resource.resource_type != BROKER or not is_broker(self.context, cluster, name):
             return Response(*BLANK, Error.INVALID_REQUEST, "only topics and running brokers can be altered")
         before = changed.get(name, {})
@@ -143,10 +144,7 @@ class IncrementalAlterConfigs(Administration):
         self.ignored += ignored(values.items())
         if self.body.validate_only:
             return Response(*BLANK)
-        if self.context.edition.shares_broker_settings:
-            return AlterBrokerRequest(*BLANK, name, tuple((key, after.get(key)) for key in values))
-        changed[name] = after
-        return Response(*BLANK)
+        return AlterBrokerRequest(*BLANK, name, tuple((key, after.get(key)) for key in values))
 
     def broker_values(self, configs: list[SimpleNamespace], before: Mapping[str, str]) -> dict[str, str | None]:
         """As `values`, for a broker."""

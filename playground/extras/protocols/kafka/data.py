@@ -48,7 +48,6 @@ from playground.extras.protocols.kafka.call import (
     uuid_of,
 )
 from playground.extras.protocols.kafka.codec import Fields
-from playground.extras.protocols.kafka.operations import Producer
 from playground.extras.protocols.kafka.transactions import why_not_added
 from playground.systems.broker.checks.first_batches import Sequenced
 
@@ -74,8 +73,6 @@ class Produce(Call[ProduceResponse]):
     versions = (3, 11)
     newest_of_2_3 = 7
     was_repeated = False
-    tells_date = True
-    """Whether the leader learns the real date, without which it leaves timestamps alone."""
 
     def ask(self) -> Sequence[Request]:
         body = self.body
@@ -95,8 +92,9 @@ class Produce(Call[ProduceResponse]):
         self.is_repeatable = all(entry.batch.producer_id >= 0 for entry in batches)
         self.longest_wait = microseconds(body.timeout)
         name = body.transactional_id or ""
-        date = context.date if self.tells_date else 0
-        return [ProduceRequest(*BLANK, body.acks, self.longest_wait, name, tuple(batches), date)] if batches else []
+        if not batches:
+            return []
+        return [ProduceRequest(*BLANK, body.acks, self.longest_wait, name, tuple(batches), context.date)]
 
     def _arrive(self) -> dict[TopicPartition, SimpleNamespace]:
         parts = by_partition(self.body.topic_data, "name", "partition_data", "index")
@@ -112,19 +110,11 @@ class Produce(Call[ProduceResponse]):
             self.context.operations.first_batches.postponed(each)
 
     def _batch(self, reader: BatchReader, partition: TopicPartition, data: bytes) -> ExternalBatch:
-        batch = self.read(reader, data)
+        batch = reader.read(data, self.context.now)
         producer = batch.producer_id, batch.producer_epoch
         if batch.is_transactional and not self.context.operations.is_added(producer, partition):
-            raise BadBatch(self.not_added(producer))
+            raise BadBatch(why_not_added(self.context, producer, knows_abortable=self.version >= 11))
         return batch
-
-    def read(self, reader: BatchReader, data: bytes) -> ExternalBatch:
-        """One batch. Raises BadBatch."""
-        return reader.read(data, self.context.now)
-
-    def not_added(self, producer: Producer) -> Error:
-        """The error for a partition that is not part of the producer's transaction."""
-        return why_not_added(self.context, producer, knows_abortable=self.version >= 11)
 
     def own_errors(self) -> Iterable[Error]:
         return (response.error for response in self.answers.values())

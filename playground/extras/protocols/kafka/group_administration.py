@@ -17,6 +17,7 @@ from algorithms.broker.messages.external import DescribedMember
 from playground.extras.protocols.kafka.call import BLANK, USUAL, Call, by_partition, by_topic
 from playground.extras.protocols.kafka.codec import Fields
 from playground.extras.protocols.kafka.groups import (
+    NAMELESS_GROUP,
     SPACE,
     any_group_name,
     assignor_name,
@@ -35,7 +36,7 @@ class DescribeGroups(Call[DescribeGroupsResponse]):
 
     def ask(self) -> Sequence[Request]:
         self.groups = tuple(dict.fromkeys(self.body.groups))
-        return [messages.DescribeGroupsRequest(*BLANK, any_group_name(self.context, group)) for group in self.groups]
+        return [messages.DescribeGroupsRequest(*BLANK, any_group_name(group)) for group in self.groups]
 
     def answer(self, responses: Sequence[DescribeGroupsResponse]) -> Fields:
         return {"groups": [self._group(name, each) for name, each in zip(self.groups, responses, strict=True)]}
@@ -101,7 +102,7 @@ class ListGroups(Call[Response]):
         return {"groups": groups}
 
     def _id_of(self, name: str) -> str:
-        return "" if name == self.context.edition.nameless_group else name.replace(SPACE, " ")
+        return "" if name == NAMELESS_GROUP else name.replace(SPACE, " ")
 
 
 def _type_of(group: DescribeGroupsResponse) -> str:
@@ -121,7 +122,7 @@ class DeleteGroups(Call[GroupDeletionResponse]):
 
     def ask(self) -> Sequence[Request]:
         self.groups = tuple(dict.fromkeys(self.body.groups_names))
-        return [messages.DeleteGroupsRequest(*BLANK, any_group_name(self.context, group)) for group in self.groups]
+        return [messages.DeleteGroupsRequest(*BLANK, any_group_name(group)) for group in self.groups]
 
     def answer(self, responses: Sequence[GroupDeletionResponse]) -> Fields:
         results = zip(self.groups, responses, strict=True)

@@ -33,7 +33,6 @@ from playground.extras.protocols.kafka.call import (
     NO_BROKER,
     USUAL,
     Call,
-    Context,
     by_partition,
     by_topic,
     microseconds,
@@ -64,6 +63,8 @@ BEFORE_VERSION_9 = {
     Error.STALE_MEMBER_EPOCH: Error.UNSUPPORTED_VERSION,
 }
 """What takes the place of errors that OffsetCommit has only since version 9."""
+NAMELESS_GROUP = "∅"
+"""What the brokers call the group with the empty id, which may have offsets but no members."""
 
 
 def group_name(group_id: str) -> str:
@@ -71,9 +72,9 @@ def group_name(group_id: str) -> str:
     return group_id.replace(" ", SPACE)
 
 
-def any_group_name(context: Context, group_id: str) -> str:
+def any_group_name(group_id: str) -> str:
     """Like `group_name`, for the requests in which Kafka allows the empty id."""
-    return group_name(group_id) or context.edition.nameless_group
+    return group_name(group_id) or NAMELESS_GROUP
 
 
 def assignor_name(name: str) -> str:
@@ -136,7 +137,7 @@ class FindCoordinator(Call[messages.FindCoordinatorResponse]):
         self.keys = self.body.coordinator_keys if self.version >= 4 else [self.body.key]
         match self.body.key_type:
             case 0:
-                names = (any_group_name(self.context, key) for key in self.keys)
+                names = (any_group_name(key) for key in self.keys)
                 return [messages.FindCoordinatorRequest(*BLANK, name, GROUP) for name in names]
             case 1:
                 return [messages.FindCoordinatorRequest(*BLANK, key, TRANSACTION) for key in self.keys]
@@ -241,10 +242,6 @@ class SyncGroup(Call[messages.SyncGroupResponse]):
     def ask(self) -> Sequence[Request | messages.SyncGroupResponse]:
         if self.version >= 5 and None in (self.body.protocol_type, self.body.protocol_name):
             return [messages.SyncGroupResponse(*BLANK, Error.INCONSISTENT_GROUP_PROTOCOL)]  # KIP-559
-        return self.sync()
-
-    def sync(self) -> Sequence[Request]:
-        """The message for the coordinator."""
         body = self.body
         member = body.member_id, body.group_instance_id or ""
         assignments = tuple(_read_assignment(entry.member_id, entry.assignment) for entry in body.assignments)
@@ -338,12 +335,19 @@ class OffsetCommit(Call[messages.OffsetCommitResponse]):
 
     def ask(self) -> Sequence[Request]:
         body = self.body
-        group = any_group_name(self.context, body.group_id)
+        group = any_group_name(body.group_id)
         generation = body.generation_id_or_member_epoch
         member = body.member_id, body.group_instance_id or ""
-        offsets = offsets_of(body), self.context.edition.reports_missing
-        is_old = self.version < 9 and self.context.edition.tells_old_commits
-        return [messages.OffsetCommitRequest(*BLANK, group, generation, *member, *offsets, is_old)]
+        request = messages.OffsetCommitRequest(
+            *BLANK,
+            group,
+            generation,
+            *member,
+            offsets_of(body),
+            reports_missing=True,
+            is_before_version_9=self.version < 9,
+        )
+        return [request]
 
     def answer(self, responses: Sequence[messages.OffsetCommitResponse]) -> Fields:
         (response,) = responses
@@ -383,9 +387,7 @@ class OffsetFetch(Call[messages.OffsetFetchResponse]):
 
     def _requests(self) -> list[Request]:
         return [
-            messages.OffsetFetchRequest(
-                *BLANK, any_group_name(self.context, group), partitions, stable, *self.members[group]
-            )
+            messages.OffsetFetchRequest(*BLANK, any_group_name(group), partitions, stable, *self.members[group])
             for group, partitions, stable in self.asked
         ]
 

@@ -196,12 +196,15 @@ def entry(name: str, values: Mapping[int, str], read_only: bool = False) -> Fiel
     }
 
 
-def described(config: TopicConfig, defaults: TopicConfig, of_all_brokers: tuple[str, ...]) -> list[Fields]:
-    """Every setting of a topic, as DescribeConfigs and CreateTopics list them. The defaults of the settings named last
-    count as set for all brokers."""
+SET_FOR_ALL_BROKERS = ("min.insync.replicas",)
+"""The settings of topics whose defaults count as set for all brokers (KIP-966)."""
+
+
+def described(config: TopicConfig, defaults: TopicConfig) -> list[Fields]:
+    """Every setting of a topic, as DescribeConfigs and CreateTopics list them."""
     own = texts_of(config)
     entries = []
     for name, default in sorted((texts_of(defaults) | AS_TEXT).items()):
-        usual = {OF_ALL_BROKERS if name in of_all_brokers else BY_DEFAULT: default}
+        usual = {OF_ALL_BROKERS if name in SET_FOR_ALL_BROKERS else BY_DEFAULT: default}
         entries.append(entry(name, {OF_TOPIC: own[name], **usual} if name in own else usual))
     return entries

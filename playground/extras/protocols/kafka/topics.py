@@ -22,9 +22,9 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.data import PartitionMetadata, TopicMetadata
 from algorithms.broker.topics import INTERNAL, TopicConfig, is_topic_name
 from playground.extras.protocols.kafka.administration import MOST_TOPICS, Administration, Inquiry, limited, outcome
-from playground.extras.protocols.kafka.call import BLANK, Call, Context, topic_id_of, uuid_of
+from playground.extras.protocols.kafka.call import BLANK, CLUSTER_ID, Call, Context, topic_id_of, uuid_of
 from playground.extras.protocols.kafka.codec import Fields
-from playground.extras.protocols.kafka.topic_settings import described
+from playground.extras.protocols.kafka.topic_settings import config_of, described
 from playground.extras.protocols.kafka.without_effect import ignored
 from playground.systems.broker.settings import PARTITIONS
 
@@ -129,7 +129,7 @@ class Metadata(Call[MetadataResponse]):
         return {
             **context.authorized("cluster", getattr(self.body, "include_cluster_authorized_operations", False)),
             "brokers": context.addresses(up),
-            "cluster_id": context.edition.cluster_id,
+            "cluster_id": CLUSTER_ID,
             "controller_id": controller,
             "topics": topics,
         }
@@ -221,7 +221,7 @@ class CreateTopics(ChangeOfTopics):
         if factor != DEFAULT and factor < 1:
             return AdministrationResponse(*BLANK, Error.INVALID_REPLICATION_FACTOR, "a partition needs a replica")
         try:
-            config = self.context.edition.config_of((setting.name, setting.value) for setting in topic.configs)
+            config = config_of((setting.name, setting.value) for setting in topic.configs)
         except ValueError as error:
             return AdministrationResponse(*BLANK, Error.INVALID_CONFIG, str(error))
         self.ignored += ignored((setting.name, setting.value) for setting in topic.configs)
@@ -236,12 +236,12 @@ class CreateTopics(ChangeOfTopics):
             result = {"name": topic.name, **outcome(response)}
             if isinstance(responses[0], DescribeClusterResponse) and response.error is Error.NONE:
                 assert isinstance(asked, ExternalCreateTopicsRequest), f"{topic.name} was created without a request"
-                result |= _created(self.context, asked, responses[0])
+                result |= _created(asked, responses[0])
             topics.append(result)
         return {"topics": topics}
 
 
-def _created(context: Context, asked: ExternalCreateTopicsRequest, cluster: DescribeClusterResponse) -> Fields:
+def _created(asked: ExternalCreateTopicsRequest, cluster: DescribeClusterResponse) -> Fields:
     """A new topic, or what it would be. It has no id if it was only validated, or this broker has not heard of it."""
     usual = dict(cluster.settings)
     factor = min(usual["default_replication_factor"], len(cluster.registered))
@@ -251,7 +251,7 @@ def _created(context: Context, asked: ExternalCreateTopicsRequest, cluster: Desc
         ),
         "num_partitions": asked.partitions or usual["num_partitions"],
         "replication_factor": asked.replication_factor or factor,
-        "configs": described(asked.config, cluster.defaults, context.edition.of_all_brokers),
+        "configs": described(asked.config, cluster.defaults),
     }
 
 

@@ -132,16 +132,15 @@ class TxnOffsetCommit(_OfProducer):
     def ask(self) -> Sequence[Request | Response]:
         body = self.body
         if not self.context.operations.is_added(self.producer, body.group_id):
-            return [messages.TxnOffsetCommitResponse(*BLANK, self.not_added())]
+            error = why_not_added(self.context, self.producer, knows_abortable=self.version >= 4)
+            return [messages.TxnOffsetCommitResponse(*BLANK, error)]
         names = body.transactional_id, group_name(body.group_id)
         generation = body.generation_id
         member = (body.member_id, body.group_instance_id or "")
-        offsets = offsets_of(body), self.context.edition.reports_missing
-        return [messages.TxnOffsetCommitRequest(*BLANK, *names, *self.producer, generation, *member, *offsets)]
-
-    def not_added(self) -> Error:
-        """The error for a group that is not part of the producer's transaction."""
-        return why_not_added(self.context, self.producer, knows_abortable=self.version >= 4)
+        request = messages.TxnOffsetCommitRequest(
+            *BLANK, *names, *self.producer, generation, *member, offsets_of(body), reports_missing=True
+        )
+        return [request]
 
     def answer(self, responses: Sequence[Response]) -> Fields:
         (response,) = responses

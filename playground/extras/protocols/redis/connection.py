@@ -7,7 +7,6 @@ from playground.extras.protocols.redis.commands import COMMANDS
 from playground.extras.protocols.redis.plans import Listing, Plan, quoted
 from playground.extras.protocols.redis.resp import Refusal, Reply, RequestReader
 from playground.extras.serving.gateway import Connection, ProtocolError
-from playground.session import editions
 from playground.session.language.sockets import SocketOpened
 
 LONGEST_NAME = 200
@@ -17,9 +16,8 @@ NO_TRANSACTIONS = "the playground's stores have no transactions; use a pipeline 
 class RedisConnection(Connection):
     """`protocol` is the version of RESP that the client has asked for."""
 
-    def __init__(self, opened: SocketOpened, edition: int = editions.LATEST_PROTOCOL) -> None:
+    def __init__(self, opened: SocketOpened) -> None:
         super().__init__(opened)
-        self._offer = facts.offer_of(edition)
         self.requests = RequestReader(self.buffer)
         self.protocol = 2
         self.has_begun_work = False
@@ -35,10 +33,10 @@ class RedisConnection(Connection):
             raise ProtocolError("this is HTTP")  # Otherwise any web page could write to the store.
         if (self.is_in_transaction and verb != b"RESET") or verb == b"MULTI":
             return self._refuse_transaction(verb)
-        if verb in self._offer.own_commands:
+        if verb in facts.OWN_COMMANDS:
             return self._own(verb, arguments, now)
-        if verb not in self._offer.commands:
-            raise Refusal(f"ERR {_why_not(verb, arguments, self._offer)}")
+        if verb not in COMMANDS:
+            raise Refusal(f"ERR {_why_not(verb, arguments)}")
         command = COMMANDS[verb]
         if not command.least <= len(arguments) <= command.most:
             raise Refusal(f"ERR wrong number of arguments for {quoted(verb.lower())} command")
@@ -82,16 +80,16 @@ class RedisConnection(Connection):
     def _about_server(self, verb: bytes, arguments: list[bytes], now: int) -> Reply:
         match verb, *(argument.upper() for argument in arguments):
             case [b"CONFIG", b"GET", *_]:
-                return facts.configuration(arguments[1:], self._offer)
+                return facts.configuration(arguments[1:])
             case [b"COMMAND", *words]:
-                return facts.commands(words, self._offer)
+                return facts.commands(words)
             case [b"INFO", *names]:
-                return facts.info(self.server, names, self._offer)
+                return facts.info(self.server, names)
             case [b"ROLE"]:
                 return [b"master", 0, []]
             case [b"TIME"]:
                 return [b"%d" % each for each in divmod(now, 1_000_000)]
-        return Refusal(f"ERR {_why_not(verb, arguments, self._offer)}")
+        return Refusal(f"ERR {_why_not(verb, arguments)}")
 
     def _rename(self, name: bytes) -> None:
         if not _is_name(name):
@@ -131,7 +129,7 @@ def _is_name(name: bytes) -> bool:
     return len(name) <= LONGEST_NAME and all(0x21 <= each <= 0x7E for each in name)
 
 
-def _why_not(verb: bytes, arguments: list[bytes], offer: facts.Offer) -> str:
+def _why_not(verb: bytes, arguments: list[bytes]) -> str:
     match verb, len(arguments):
         case b"SELECT", 1:
             return "DB index is out of range"
@@ -139,7 +137,7 @@ def _why_not(verb: bytes, arguments: list[bytes], offer: facts.Offer) -> str:
             return "AUTH called without any password configured: the playground has no authentication"
         case ((b"CLIENT" | b"CONFIG"), count) if count:
             return f"unknown subcommand or wrong number of arguments for {quoted(arguments[0])}"
-        case _ if verb in offer.own_commands:
+        case _ if verb in facts.OWN_COMMANDS:
             return f"wrong number of arguments for {quoted(verb.lower())} command"
         case _:
-            return f"unknown command {quoted(verb)}; the playground's stores have {b' '.join(offer.commands).decode()}"
+            return f"unknown command {quoted(verb)}; the playground's stores have {b' '.join(COMMANDS).decode()}"

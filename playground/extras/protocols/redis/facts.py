@@ -5,14 +5,10 @@ Where Redis would have an answer and the playground has none, the reply is an er
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import NamedTuple
-
 from playground.extras.protocols.redis import patterns
 from playground.extras.protocols.redis.commands import COMMANDS
 from playground.extras.protocols.redis.plans import quoted
 from playground.extras.protocols.redis.resp import LONGEST_VALUE, Refusal, Reply
-from playground.session import editions
 
 VERSION = b"7.0.0"
 """The version of Redis whose commands these are. Clients choose theirs by it."""
@@ -40,45 +36,12 @@ MOST_NAMES = 64
 """The most names of one CONFIG GET, because each may be a pattern that has to be compiled."""
 
 
-class Offer(NamedTuple):
-    """The names that one edition of the protocol serves. Replies list them, so a released edition keeps its own."""
-
-    commands: Sequence[bytes]
-    own_commands: Sequence[bytes]
-    configuration: Sequence[bytes]
-    sections: Sequence[str]
-
-
-_FIRST_COMMANDS = (
-    b"GET SET DEL EXISTS APPEND INCR DECR INCRBY DECRBY GETSET GETDEL SETNX MGET MSET UNLINK STRLEN TYPE TTL SCAN "
-    b"KEYS DBSIZE FLUSHDB FLUSHALL SETEX PSETEX GETEX EXPIRE PEXPIRE EXPIREAT PEXPIREAT PERSIST PTTL EXPIRETIME "
-    b"PEXPIRETIME GETRANGE TOUCH "
-)
-_FIRST_CONFIGURATION = (
-    b"save appendonly databases maxmemory maxmemory-policy timeout notify-keyspace-events proto-max-bulk-len"
-)
-_LATEST = Offer(tuple(COMMANDS), OWN_COMMANDS, tuple(CONFIGURATION), tuple(SECTIONS))
-_RELEASED = {
-    editions.PROTOCOL_1: Offer(
-        _FIRST_COMMANDS.split(),
-        b"PING ECHO HELLO SELECT CLIENT RESET QUIT TIME ROLE INFO CONFIG COMMAND".split(),
-        _FIRST_CONFIGURATION.split(),
-        ("Server", "Memory", "Persistence", "Replication", "Cluster"),
-    ),
-}
-
-
-def offer_of(edition: int) -> Offer:
-    """An edition that is not released yet has everything."""
-    return _RELEASED.get(edition, _LATEST)
-
-
-def info(server: str, names: list[bytes], offer: Offer = _LATEST) -> bytes:
+def info(server: str, names: list[bytes]) -> bytes:
     """The sections with these names in capitals, or all. Raises Refusal."""
-    known = {name.upper().encode(): name for name in offer.sections}
+    known = {name.upper().encode(): name for name in SECTIONS}
     for name in names:
         if name not in known and name not in (b"DEFAULT", b"ALL", b"EVERYTHING"):
-            sections = ", ".join(offer.sections)
+            sections = ", ".join(SECTIONS)
             raise Refusal(f"ERR the playground has no section {quoted(name.lower())}; INFO has {sections}")
     is_all = not names or any(name not in known for name in names)
     wanted = (name for key, name in known.items() if is_all or key in names)
@@ -86,26 +49,26 @@ def info(server: str, names: list[bytes], offer: Offer = _LATEST) -> bytes:
     return "\r\n".join(lines).format(server=server).encode()
 
 
-def configuration(names: list[bytes], offer: Offer = _LATEST) -> Reply:
+def configuration(names: list[bytes]) -> Reply:
     """The parameters that match these patterns. An exact name keeps the client's spelling. Raises Refusal."""
     if not 0 < len(names) <= MOST_NAMES:
         raise Refusal("ERR wrong number of arguments for 'config|get' command")
     found: list[bytes] = []
     for pattern in (patterns.checked(name.lower()) for name in names):
-        matching = [each for each in offer.configuration if patterns.matches(pattern, each)]
+        matching = [each for each in CONFIGURATION if patterns.matches(pattern, each)]
         if not matching:
-            known = b", ".join(offer.configuration).decode()
+            known = b", ".join(CONFIGURATION).decode()
             raise Refusal(f"ERR the playground has no parameter {quoted(pattern)}; CONFIG GET has {known}")
         found += matching
     spellings = {each.lower(): each for each in reversed(names)}
     return {spellings.get(name, name): value for name, value in CONFIGURATION.items() if name in found}
 
 
-def commands(words: list[bytes], offer: Offer = _LATEST) -> Reply:
+def commands(words: list[bytes]) -> Reply:
     """The reply to COMMAND with these words in capitals. Raises Refusal."""
     if words == [b"DOCS"]:
         return {}  # redis-cli asks for its hints when it starts.
-    names: list[Reply] = [each.lower() for each in (*offer.commands, *offer.own_commands)]
+    names: list[Reply] = [each.lower() for each in (*COMMANDS, *OWN_COMMANDS)]
     if words not in ([b"COUNT"], [b"LIST"]):
         raise Refusal("ERR the playground does not describe its commands; COMMAND LIST names them")
     return names if words == [b"LIST"] else len(names)

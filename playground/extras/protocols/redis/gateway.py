@@ -155,7 +155,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         return self._client.view()
 
     def accept(self, opened: SocketOpened) -> RedisConnection:
-        return RedisConnection(opened, self.edition)
+        return RedisConnection(opened)
 
     def on_start(self, saved: Saved) -> None:
         self._count = max(0, self.now)  # A late answer to a listing of an earlier life matches none of this one.

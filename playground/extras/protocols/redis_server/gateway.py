@@ -239,6 +239,5 @@ ADAPTER = Adapter(
     variables={"REDIS_URL": "redis://{host}:{port}"},
     route=primary_of,
     servers=1,
-    before_fourth_edition={"exact_commands": False},
     lossy={"appendfsync": "everysec", "failover": True},
 )

@@ -23,6 +23,7 @@ from playground.extras.protocols.redis_server.story import RedisNarrator, RedisN
 from playground.extras.protocols.redis_server.views import RedisView
 from playground.io.ranges import NODES, Range
 from playground.session.plugin.faults import FaultModel
+from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import (
     Checker,
     Checking,
@@ -53,8 +54,8 @@ class RedisMachines(Machines):
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         is_server = isinstance(factory, partial) and factory.func is RedisServer
-        loads_slowly = any(getattr(candidate.settings, "runtime_edition", 1) > 1 for candidate in spec.services)
-        options = {"seed": f"{seed} {service.name}", "loads_slowly": loads_slowly}
+        has_programs = any(system_of(candidate.kind).user_code.has_sockets for candidate in spec.services)
+        options = {"seed": f"{seed} {service.name}", "loads_slowly": has_programs}
         return partial(factory, **options) if is_server else factory
 
 
@@ -115,5 +116,4 @@ SYSTEM = System(
     fault_model=RedisFaultModel(),
     adapter="playground.extras.protocols.redis_server.gateway",
     following="playground.extras.protocols.redis_server.following",
-    settings_before={"0.4.0": {"outbid_refused": False}, "0.5.0": {"exact_commands": False}},
 )

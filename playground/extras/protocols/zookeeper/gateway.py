@@ -267,6 +267,5 @@ ADAPTER = Adapter(
         dict.fromkeys(KINDS.values()), [error.name for error in protocol.CODES if error is not Error.OK]
     ),
     variables={"ZOOKEEPER_HOSTS": "{addresses}"},
-    first_edition={"acl_checked_first": False},
     third_edition={"kill_resets_connections": True},
 )

@@ -43,7 +43,6 @@ from playground.io.input_file import written
 from playground.io.long_computations import long_limit
 from playground.io.notices import inform
 from playground.io.python_sources import own_sources
-from playground.session import editions
 from playground.session.debugging import passed_over
 
 MOST_FRAMES = 8
@@ -92,13 +91,10 @@ def invocation_of(command: str) -> Invocation | None:
 class PythonProgram:
     """How the lives of one command are started. Creating it runs nothing."""
 
-    def __init__(
-        self, command: str, invocation: Invocation, lockstep: bool = False, edition: int = editions.LATEST_RUNTIME
-    ) -> None:
+    def __init__(self, command: str, invocation: Invocation, lockstep: bool = False) -> None:
         self._command = command
         self._invocation = invocation
         self._lockstep = lockstep
-        self._edition = edition
         self.script = _script_of(invocation.arguments)
         self._files = own_sources([Path(os.path.realpath(self.script))])
         self.sources = tuple(file.content.decode(errors="replace") for file in self._files)
@@ -126,8 +122,7 @@ class PythonProgram:
             compute_limit=COMPUTE_LIMIT,
             real_connections=True,
             is_piped=True,
-            edition=self._edition,
-            holder=AUTO if self._edition > 1 and may_be_raft(self.sources) else "",
+            holder=AUTO if may_be_raft(self.sources) else "",
             compiled={content: code for content, code in compiled.items() if code},
         )
 

@@ -376,7 +376,7 @@ def run_batch(node: str, source: str | None, task: Task) -> Result:
     task.plan.rules.admit(task.plan.settings)
     try:
         with _rare_collections():
-            result = Batch(guests_of(node, source, task.plan.settings.runtime_edition), task).search()
+            result = Batch(guests_of(node, source), task).search()
     except Refused as refused:
         result = Result(Tally(), refusal=str(refused))
     result.tally.cpu_seconds = clock() - began

@@ -69,7 +69,7 @@ class Schedule(Record, frozen=True):
     is_stuck: bool
     ignores_crashes: bool
     follows_setup: bool = False
-    """Whether the steps begin when all servers are set up. Before release 0.8.0, they included some of that."""
+    """Whether the steps begin when all servers are set up. If not, they include steps of the prelude."""
 
     def __post_init__(self) -> None:
         if any(step.node not in self.setting.nodes for step in self.steps if step.kind not in (DELIVER, WAIT)):
@@ -148,7 +148,7 @@ class Follower:
         return f"the {put_off[0].in_words} is missing from the run" if put_off else ""
 
     def _steps_after_setup(self) -> Iterator[SavedStep]:
-        """The saved steps, without those of an old schedule that the prelude has already taken."""
+        """The saved steps, without those that the prelude has already taken."""
         prelude = () if self._schedule.follows_setup else self._cluster.prelude
         taken = Counter((step.node, step.packet.source if step.packet else step.timer) for step in prelude)
         for step in self._schedule.steps:

@@ -13,7 +13,6 @@ from playground.extras.hosts.maelstrom.guests.python_class import ClassGuest, Co
 from playground.extras.hosts.maelstrom.guests.python_program import PythonProgram, invocation_of
 from playground.extras.hosts.maelstrom.guests.supervision import SUPERVISOR, supervised
 from playground.extras.hosts.maelstrom.guests.transcript import Transcript
-from playground.session import editions
 
 PLAIN = (str, bytes, int, float, type(None), Enum, range, re.Pattern)
 DEFINITIONS = (type, FunctionType, BuiltinFunctionType, ModuleType, property, staticmethod, classmethod)
@@ -40,18 +39,18 @@ class Guests:
         return False
 
 
-def guests_of(node: str, source: str | None, edition: int = editions.LATEST_RUNTIME) -> Guests:
+def guests_of(node: str, source: str | None) -> Guests:
     """The guests of a user's code. `source` is the text of a class, and None for the command of a program."""
-    return _Programs(node, edition) if source is None else _Classes(SharedCode(node, source))
+    return _Programs(node) if source is None else _Classes(SharedCode(node, source))
 
 
 class _Programs(Guests):
     """Each life is a process. Its turns raise Refused if it cannot stay in virtual time."""
 
-    def __init__(self, command: str, edition: int) -> None:
+    def __init__(self, command: str) -> None:
         invocation = invocation_of(command)
         assert invocation is not None, "It was admitted as a program in Python."
-        self._program = PythonProgram(command, invocation, edition=edition)
+        self._program = PythonProgram(command, invocation)
         self._outputs: Transcript = {}
 
     def guest(self) -> Guest:

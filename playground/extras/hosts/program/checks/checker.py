@@ -81,7 +81,7 @@ from playground.session.language import write_duration
 INPUT_NAME = re.compile(r"record-[0-9]+")
 """Matches the name within the value of an input record. A record without a match is named by its whole value."""
 MAX_RECOVERY_TIMEOUTS = 4
-"""The recovery timeouts that `longest_wait` allows for. With `awaits_late_records`, outstanding input adds more."""
+"""The recovery timeouts that `longest_wait` allows for. Outstanding input adds more."""
 MOST_PLACES = 3
 """The maximum number of waiting programs that a finding lists, and of source locations for each."""
 LOST_RECORD_CHECKS = (AT_LEAST_ONCE, DURABLE_OUTPUT)
@@ -268,7 +268,7 @@ class PromiseChecker:
         # Assume the maximum timeout, because clients may reveal theirs only during the settle phase.
         recovery_timeout = settings.patience or max(ClientTimeouts.MAX_RECOVERY_TIMEOUT, settings.lasting)
         timeout_count = MAX_RECOVERY_TIMEOUTS
-        if settings.input and settings.awaits_late_records:
+        if settings.input:
             timeout_count += len(self._pending_input) + len(self.records.waiting)
         return timeout_count * recovery_timeout + settings.run_time + settings.lasting
 
@@ -455,9 +455,7 @@ class PromiseChecker:
         repeats do not count as progress, or a consumer stuck in a loop would be excused forever.
         """
         processed_at = self._processed_at.get(record)
-        if not self._settings.awaits_late_records or processed_at is None:
-            return False
-        return processed_at <= self._faults.changed_at
+        return processed_at is not None and processed_at <= self._faults.changed_at
 
     def observe_client(self, seen: Observation) -> None:
         """Learn the timeouts of another service's client, and which input records that service acknowledged."""
@@ -640,8 +638,6 @@ class PromiseChecker:
         Only such records can show that a consumer stopped permanently while the servers were down. The input is finite,
         so all of it counts. A program may send forever, so only its first record after the faults counts.
         """
-        if not self._settings.awaits_late_records:
-            return
         now = self._world.now
         if now - healed_at <= self.recovery_timeout:
             for request in self._pending_input.values():

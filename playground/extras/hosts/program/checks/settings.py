@@ -75,8 +75,6 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """The patterns that `playground test` has guessed. An error matches none of them, and a warning only `leader`."""
     harmless: tuple[str, ...] = ()
     """Names that do not make a line an error, such as the topic `failed-payments`."""
-    awaits_late_records: bool = True
-    """Whether a run also waits for records that are acknowledged after the last fault. Before 1.2.0 none did."""
     output_files: tuple[str, ...] = ()
     """Glob patterns of the files in which processed records must survive. Setting them enables `durable-output`."""
     log_files: tuple[str, ...] = ()

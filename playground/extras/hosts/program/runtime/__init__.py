@@ -6,8 +6,7 @@ never removed. So nothing outside a program's process may import this package's 
 
 `start` is the entry point, and `scheduler` is the heart: it decides which thread runs, and talks to the machine.
 `pipes` is for programs that speak on their standard streams. `uncaught`, `caught`, `levels`, `waits`, `variables` and
-`breakpoints` let the machine see into a program, and change nothing in its run. `edition` explains why old behaviour
-stays beside the new.
+`breakpoints` let the machine see into a program, and change nothing in its run.
 
 These parts rely on the interpreter's internals. With a new version of Python, first run their tests in
 `tests/playground/extras/hosts/program`, with `-m ""`.

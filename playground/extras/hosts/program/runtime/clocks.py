@@ -12,8 +12,6 @@ from itertools import count
 from types import FrameType
 from typing import Any
 
-from playground.extras.hosts.program.calls import Launch
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER, never
 from playground.extras.hosts.program.runtime.stand_ins import remove, replace
 from playground.io.python_sources import is_own
@@ -23,11 +21,6 @@ UPTIME = 100_000_000_000
 FREE_READINGS = 5_000
 """A thread that reads a clock so often at one instant is waiting for it to move, and has to pause."""
 
-_readings = count()
-_read_at = 0
-_readings_differ = False
-"""In the first edition, only the readings of Maelstrom's nodes differ."""
-_latest = -1
 _processor_readings = count(1)
 _was_wall_read = False
 
@@ -37,25 +30,12 @@ def _count_reading() -> int:
 
     Computing takes no time here. On a real computer it does, and programs divide by it or make unique ids from it.
     """
-    if EDITION.is_first:
-        return _count_in_first_edition()
+    if SCHEDULER.line is None:
+        return 0  # A program's clock must not depend on which libraries its warm parent has imported.
     if SCHEDULER.shown - SCHEDULER.now >= FREE_READINGS:
         SCHEDULER.pause()
     SCHEDULER.shown += 1
     return SCHEDULER.shown - SCHEDULER.now
-
-
-def _count_in_first_edition() -> int:
-    global _readings, _read_at, _latest
-    if _read_at != SCHEDULER.now:
-        _readings = count()
-        _read_at = SCHEDULER.now
-    elif next(_readings) >= FREE_READINGS:
-        SCHEDULER.pause()
-    if not _readings_differ:
-        return 0
-    _latest = max(_latest + 1, SCHEDULER.now)
-    return _latest - SCHEDULER.now
 
 
 def monotonic() -> float:
@@ -96,12 +76,13 @@ def wall_ns() -> int:
 
 
 def _processor_time_ns() -> int:
-    since_boot = monotonic_ns() - UPTIME * 1_000
-    return since_boot if EDITION.is_first else (SCHEDULER.spun + next(_processor_readings)) * 1_000
+    _count_reading()  # A loop that waits for processor time to pass must pause too.
+    reading = 0 if SCHEDULER.line is None else next(_processor_readings)
+    return (SCHEDULER.spun + reading) * 1_000
 
 
 def _processor_time() -> float:
-    return monotonic() - UPTIME / 1e6 if EDITION.is_first else _processor_time_ns() / 1e9
+    return _processor_time_ns() / 1e9
 
 
 def sleep(seconds: float) -> None:
@@ -151,8 +132,3 @@ def install() -> None:
     _set_class_method(datetime.datetime, "now", _now)
     _set_class_method(datetime.datetime, "utcnow", lambda kind: _now(kind, datetime.UTC).replace(tzinfo=None))
     _set_class_method(datetime.date, "today", lambda kind: kind.fromtimestamp(wall()))
-
-
-def begin(launch: Launch) -> None:
-    global _readings_differ
-    _readings_differ = launch.is_piped

@@ -9,7 +9,6 @@ from types import CodeType
 
 from playground.extras.hosts.program.calls import Launch
 from playground.extras.hosts.program.runtime import spinning
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.stand_ins import replace
 
 _ahead: dict[bytes, bytes] = {}
@@ -25,7 +24,7 @@ def code_of(content: bytes, path: str) -> CodeType:
 
 
 def begin(launch: Launch) -> None:
-    if not launch.is_piped and not EDITION.is_first:
+    if not launch.is_piped:
         spinning.begin()
     if launch.compiled:
         _ahead.update(launch.compiled)

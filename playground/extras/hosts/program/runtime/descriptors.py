@@ -10,7 +10,6 @@ from collections.abc import Callable
 from itertools import count
 from typing import Any
 
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER, Strand
 from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace, would_block
 from playground.extras.hosts.program.runtime.switches import at_io
@@ -70,10 +69,7 @@ class Description:
         if timeout == 0:
             SCHEDULER.poll(lambda: None)  # The caller may be trying in a loop.
             raise would_block()
-        if EDITION.is_first:
-            is_ready = SCHEDULER.wait(lambda: self.events & events or not self.references, timeout)
-        else:
-            is_ready = self._wait_keeping_open(events, timeout)
+        is_ready = self._wait_keeping_open(events, timeout)
         if not self.references:
             raise failure(errno.EBADF)
         if not is_ready:
@@ -103,7 +99,7 @@ def status(mode: int, number: int, size: int, changed_at: int) -> os.stat_result
         more |= {name: changed_at / 1e6, f"{name}_ns": changed_at * 1_000}
     known = {name: value for name, value in more.items() if hasattr(os.stat_result, name)}
     owner = 0, 0
-    if sys.platform != "win32" and not EDITION.is_first:
+    if sys.platform != "win32":
         owner = os.getuid(), os.getgid()
     return os.stat_result((mode, number, 0, 1, *owner, size, *[changed_at // 1_000_000] * 3), known)
 
@@ -198,7 +194,7 @@ def _install_fcntl() -> None:
         raise failure(errno.ENOTTY)
 
     def flock(file: Any, operation: int) -> None:
-        if EDITION.is_first or (description := TABLE.get(number_of(file))) is None:
+        if (description := TABLE.get(number_of(file))) is None:
             return
         _locks.pop(description, None)
         if operation & fcntl.LOCK_UN:

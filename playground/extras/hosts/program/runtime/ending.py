@@ -10,7 +10,6 @@ from typing import NoReturn
 from playground.extras.hosts.program.calls import Exit, Refuse
 from playground.extras.hosts.program.failures import ALTERNATIVE, Frame, first_of, place, sentence
 from playground.extras.hosts.program.runtime import output
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.grpc import stubs
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.extras.hosts.program.runtime.stand_ins import GAP, REMOVED
@@ -68,9 +67,9 @@ def refuse_if_needed(error: BaseException) -> None:
     for each in (first, first.__cause__):
         if isinstance(each, NotSimulated):
             refuse(each.action, place(frames_of(first)), library=each.name or "")
-        if each is not None and not EDITION.is_first and (action := _gap_behind(each)):
+        if each is not None and (action := _gap_behind(each)):
             refuse(action, place(frames_of(first)))
-    if not EDITION.is_first and (refusal := stubs.refusal_for(first, frames_of(first))):
+    if refusal := stubs.refusal_for(first, frames_of(first)):
         output.finish()
         SCHEDULER.finish(refusal)
 

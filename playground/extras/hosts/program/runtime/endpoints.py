@@ -53,7 +53,6 @@ from playground.extras.hosts.program.runtime.descriptors import (
     WRITABLE,
     Description,
 )
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.names import ANY, BROADCAST, HOSTS, LOOPBACK, Address, is_loopback
 from playground.extras.hosts.program.runtime.redirection import REDIRECTION
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
@@ -127,7 +126,7 @@ class Endpoint(Description):
         self.local = address
         self._place = place
         _bound.setdefault((self.type, place), []).insert(0, self)
-        if self.type == SOCK_STREAM and self.family == AF_INET and not EDITION.is_first:
+        if self.type == SOCK_STREAM and self.family == AF_INET:
             self._lingers = not (self.is_set(SO_REUSEADDR) or self.is_set(SO_REUSEPORT))
 
     def is_set(self, option: int) -> bool:
@@ -136,8 +135,6 @@ class Endpoint(Description):
 
     def _can_share(self, address: Any, other: Endpoint) -> bool:
         """Whether it can be bound beside another endpoint with the same port or path."""
-        if EDITION.is_first:
-            return False
         if self.family != AF_INET:
             return not address.startswith("\0")  # It is the file that keeps a path in use.
         if address[0] != other.local[0] and ANY not in (address[0], other.local[0]):
@@ -148,7 +145,7 @@ class Endpoint(Description):
     def until(self, events: int, timeout: float | None) -> None:
         """Without a timeout of Python's, those of the kernel count: `O_NONBLOCK`, `SO_RCVTIMEO` and `SO_SNDTIMEO`."""
         option = SO_RCVTIMEO if events == READABLE else SO_SNDTIMEO
-        if timeout is not None or EDITION.is_first:
+        if timeout is not None:
             super().until(events, timeout)
         elif not (self.is_blocking and self.is_set(option)):
             super().until(events, None if self.is_blocking else 0)
@@ -247,7 +244,7 @@ class Stream(Endpoint):
             self.events = READABLE if self.unread or self.has_peer_ended else 0
             if self._room > 0 or self.is_ending:
                 self.events |= WRITABLE
-            if self.has_peer_ended and not EDITION.is_first:
+            if self.has_peer_ended:
                 self.events |= PEER_ENDED
         else:
             self.events = READABLE if self.backlog else 0
@@ -323,7 +320,7 @@ class Stream(Endpoint):
         return node, port
 
     def _size_buffers(self, peer: Any) -> None:
-        if self.family == AF_INET and is_loopback(peer[0]) and not EDITION.is_first:
+        if self.family == AF_INET and is_loopback(peer[0]):
             self._room = LOOPBACK_BUFFERS
 
     def _dial(self, node: str, port: int) -> None:
@@ -385,7 +382,7 @@ class Stream(Endpoint):
     def _take_error(self) -> int:
         """Linux reports why a connection broke only once. After that, reads find its end and writes a broken pipe."""
         error = self.error
-        if error and self.is_established and not EDITION.is_first:
+        if error and self.is_established:
             self.error = errno.EPIPE
             self.has_peer_ended = True
         return error

@@ -30,7 +30,6 @@ from playground.extras.hosts.program.runtime.descriptors import (
     Description,
     for_descriptors,
 )
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.ending import here, refuse
 from playground.extras.hosts.program.runtime.output import Null
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
@@ -106,8 +105,7 @@ class OpenFile(Description):
         return TREE.status(self.file)
 
     def change_mode(self, mode: int) -> None:
-        if not EDITION.is_first:
-            TREE.describe(self.file, mode=self.kind | stat.S_IMODE(mode))
+        TREE.describe(self.file, mode=self.kind | stat.S_IMODE(mode))
 
 
 class OpenFolder(Description):
@@ -224,7 +222,7 @@ def _open(
     if buffering != 0:
         buffers = vars(_pyio)  # A buffer in C holds a real lock, so it must not be used for what may have to wait.
         if isinstance(TABLE.get(stream.fileno()), OpenFile):
-            buffers = vars(io) if EDITION.is_first else BUFFERS
+            buffers = BUFFERS
         kind = "BufferedRandom" if "+" in mode else "BufferedReader" if "r" in mode else "BufferedWriter"
         stream = buffers[kind](stream, buffering if buffering > 1 else io.DEFAULT_BUFFER_SIZE)
     if is_text:
@@ -371,5 +369,4 @@ def install() -> None:
 
 
 def begin() -> None:
-    if not EDITION.is_first:
-        vars(tempfile)["_O_TMPFILE_WORKS"] = False  # It has looked for the flag before `install` removed it.
+    vars(tempfile)["_O_TMPFILE_WORKS"] = False  # It has looked for the flag before `install` removed it.

@@ -14,7 +14,6 @@ from playground.extras.hosts.program.calls import Launch, Refuse
 from playground.extras.hosts.program.failures import TESTED_TRIO
 from playground.extras.hosts.program.runtime import output
 from playground.extras.hosts.program.runtime.clocks import UPTIME, monotonic
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.extras.hosts.program.runtime.stand_ins import after_import, replace
 from playground.extras.hosts.program.runtime.uncaught import note_uncaught
@@ -61,7 +60,7 @@ async def _getaddrinfo(loop: asyncio.BaseEventLoop, host: Any, port: Any, **opti
 
 def _time(loop: asyncio.BaseEventLoop) -> float:
     """The loop's own looks at its timers do not move the clock, so that `event_loop` can leave them out."""
-    if EDITION.is_first or sys._getframe(1).f_code.co_name == "_run_once":
+    if sys._getframe(1).f_code.co_name == "_run_once":
         return (UPTIME + SCHEDULER.shown) / 1e6
     return monotonic()
 

@@ -15,7 +15,6 @@ from weakref import ref
 from algorithms.units import SECOND
 from playground.extras.hosts.program.calls import STDERR, STDOUT, Print
 from playground.extras.hosts.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description, find
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.levels import level_of
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.extras.hosts.program.runtime.stand_ins import after_import
@@ -60,7 +59,7 @@ class Output(Description):
             self._second = SCHEDULER.now // SECOND
             self._written = 0
         self._written += len(data)
-        if self._written > OUTPUT and not EDITION.is_first:
+        if self._written > OUTPUT:
             give_up(TooMuchOutput.__name__)
         *lines, rest = (self._rest + data).split(b"\n")
         self._rest = rest[: 4 * LONGEST_LINE]

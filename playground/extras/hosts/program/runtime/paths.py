@@ -15,7 +15,6 @@ from typing import Any, Self
 
 from playground.extras.hosts.program.calls import EPOCH, FOLDER, NOTHING, Resized
 from playground.extras.hosts.program.runtime.descriptors import TABLE
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.ending import refuse
 from playground.extras.hosts.program.runtime.files import OpenFile, located
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
@@ -29,7 +28,7 @@ def _stat(path: Any, *, dir_fd: int | None = None, follow_symlinks: bool = True)
         return os.fstat(path)
     if TREE.is_real(full := located(path, dir_fd)):
         real = real_stat(path if dir_fd is None and TREE.is_as_given(path) else full, follow_symlinks=follow_symlinks)
-        return real if EDITION.is_first else _as_everywhere(real)
+        return _as_everywhere(real)
     return TREE.status(full if (file := TREE.existing(full)) == FOLDER else file)
 
 
@@ -139,9 +138,7 @@ def _ignore(path: Any, *arguments: Any, dir_fd: int | None = None, **options: An
 
 def _describe(path: Any, dir_fd: int | None, **fields: int) -> None:
     """Change the inode of a path or a descriptor. A real folder stays as it is."""
-    if EDITION.is_first:
-        _stat(path, dir_fd=dir_fd)
-    elif isinstance(path, int):
+    if isinstance(path, int):
         if isinstance(opened := TABLE.get(path), OpenFile):
             TREE.describe(opened.file, **fields)
     elif (found := TREE.existing(full := located(path, dir_fd))) != REAL_FOLDER:

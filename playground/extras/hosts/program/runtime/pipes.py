@@ -9,7 +9,6 @@ from typing import Any
 
 from playground.extras.hosts.program.calls import Launch, Piped, Reading, Unread
 from playground.extras.hosts.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.output import Null, Raw, finish
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
@@ -133,8 +132,6 @@ def begin(launch: Launch) -> None:
     elif launch.input:
         TABLE[0] = Null(launch.input)
         TABLE[0].references = 1
-    elif EDITION.is_first:
-        return
     # The buffer in C holds a real lock while it reads. A second thread would block on it, and keep the baton.
     buffer: Any = vars(_pyio)["BufferedReader"](Raw(0, "<stdin>"))
     sys.stdin = io.TextIOWrapper(buffer, "utf-8", "surrogateescape", "\n")

@@ -9,7 +9,6 @@ import sys
 import traceback
 
 from playground.extras.hosts.program.calls import Launch, Redirected
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
 BENEATH_CLIENTS = sys.stdlib_module_names | {"playground"}
@@ -22,8 +21,7 @@ class Redirection:
         """By the usual port of a system, and by an address that was asked for: its server."""
 
     def begin(self, launch: Launch) -> None:
-        if not EDITION.is_first:
-            self._launch = launch
+        self._launch = launch
 
     def usual_port(self, port: int) -> int:
         """The port of the system that the caller wants at this one; 0 if it is no client of any."""

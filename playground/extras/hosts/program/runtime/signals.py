@@ -13,7 +13,6 @@ from functools import partial
 from typing import Any
 
 from playground.extras.hosts.program.calls import Terminated
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.ending import end, here, refuse
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace
@@ -46,7 +45,7 @@ def _get_handler(number: int) -> Any:
 
 def _set_handler(number: int, handler: Any) -> Any:
     _must_be_main()
-    if not EDITION.is_first and number in UNCATCHABLE:
+    if number in UNCATCHABLE:
         raise failure(errno.EINVAL)
     before = _get_handler(number)
     _handlers[number] = handler
@@ -132,7 +131,7 @@ def _set_mask(how: int, mask: Iterable[int]) -> set[int]:
     global _blocked
     before = set(_blocked)
     given = set(mask) - UNCATCHABLE
-    if sys.platform != "win32" and not EDITION.is_first and SCHEDULER.current is SCHEDULER.main:
+    if sys.platform != "win32" and SCHEDULER.current is SCHEDULER.main:
         _blocked = before | given if how == signal.SIG_BLOCK else before - given if how == signal.SIG_UNBLOCK else given
         for number in sorted(_pending - _blocked):
             _pending.discard(number)
@@ -177,6 +176,5 @@ def install() -> None:
 
 
 def begin() -> None:
-    if not EDITION.is_first:
-        vars(signal)["sigwait"] = _wait_for
-        replace(_thread, "interrupt_main", _interrupt_main)
+    vars(signal)["sigwait"] = _wait_for
+    replace(_thread, "interrupt_main", _interrupt_main)

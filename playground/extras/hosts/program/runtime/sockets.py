@@ -20,7 +20,6 @@ from typing import Any
 from playground.extras.hosts.program.calls import NOTHING
 from playground.extras.hosts.program.runtime import descriptors
 from playground.extras.hosts.program.runtime.descriptors import NON_BLOCKING, TABLE, WRITABLE
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.endpoints import KEEP_ALIVE, Mailbox, Stream
 from playground.extras.hosts.program.runtime.names import ANY, HOSTS, LOOPBACK
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
@@ -75,7 +74,7 @@ class Socket:
         self._type: int = end.type
         self._proto: int = max(proto, 0)
         self._timeout: float | None = 0.0 if type != -1 and type & NON_BLOCKING else self._timeout
-        if self._timeout is not None and not EDITION.is_first:
+        if self._timeout is not None:
             end.is_blocking = False
 
     family = property(lambda self: self._family)
@@ -165,18 +164,14 @@ class Socket:
 
     def getpeername(self) -> Any:
         end = self._end
-        if (
-            end.peer is None
-            or (end.error and not EDITION.is_first)
-            or (end.type == SOCK_STREAM and not end.is_established)
-        ):
+        if end.peer is None or end.error or (end.type == SOCK_STREAM and not end.is_established):
             raise failure(errno.ENOTCONN)
         return self._shown(end.peer)
 
     def bind(self, address: Any) -> None:
         if self._family == AF_UNIX:
             path = self._meant(address)
-            if not (EDITION.is_first or TREE.is_real(path) or TREE.find(path) == NOTHING):
+            if not (TREE.is_real(path) or TREE.find(path) == NOTHING):
                 raise failure(errno.EADDRINUSE)
             self._end.bind(path)
             with suppress(OSError, ValueError):  # Servers change the mode of this file, and remove it in the end.
@@ -201,7 +196,7 @@ class Socket:
 
     def _completing(self, call: Callable[..., Any], *arguments: object) -> Any:
         """A blocking call completes even if another thread closes the socket. With a timeout, it then gets EBADF."""
-        if self._timeout is not None or EDITION.is_first:
+        if self._timeout is not None:
             return call(*arguments)
         end = self._end
         end.references += 1
@@ -227,7 +222,7 @@ class Socket:
         is_new = end.peer is None
         if is_new:
             end.connect(self._meant(address))
-        is_slow = is_new and end.family == AF_INET and not EDITION.is_first  # On Linux, even the loopback is.
+        is_slow = is_new and end.family == AF_INET  # On Linux, even the loopback is.
         if self._timeout == 0 and (is_slow or not end.events & WRITABLE):
             raise failure(errno.EINPROGRESS if is_new else errno.EALREADY)
         end.until(WRITABLE, self._timeout)
@@ -304,7 +299,7 @@ class Socket:
     def send(self, data: Any, flags: int = 0) -> int:
         if self._type == SOCK_STREAM:
             sent: int = self._end.send(data, 0 if flags & DONT_WAIT else self._timeout)
-            if self._timeout is None and not (flags & DONT_WAIT or EDITION.is_first):
+            if self._timeout is None and not flags & DONT_WAIT:
                 sent = self._send_rest(data, sent)
         elif self._end.peer is None:
             raise failure(errno.EDESTADDRREQ)
@@ -334,7 +329,7 @@ class Socket:
         return sent
 
     def sendmsg(self, parts: Any, ancillary: Any = (), flags: int = 0, address: Any = None) -> int:
-        if list(ancillary) and not EDITION.is_first:
+        if list(ancillary):
             raise unsupported(errno.EOPNOTSUPP, "sends ancillary data, such as a descriptor")
         data = b"".join(parts)
         return Socket.send(self, data, flags) if address is None else Socket.sendto(self, data, address)

@@ -46,7 +46,6 @@ from playground.extras.hosts.program.runtime import (
     variables,
     waits,
 )
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.ending import described, end, is_deliberate, refuse_if_needed
 from playground.extras.hosts.program.runtime.grpc import finder as grpc_finder
 from playground.extras.hosts.program.runtime.requests import Requests
@@ -81,8 +80,6 @@ def prepare_with_real_files() -> None:
 def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     """Run one life of a program, with its seed and the files on its node. This never returns."""
     launch, seed, saved = argument
-    EDITION.is_first = launch.edition == 1
-    EDITION.slows_busy_io = launch.edition >= 3
     SCHEDULER.begin(line, seed)
     entropy.begin(seed, launch.node)
     names.HOSTS.begin(launch)
@@ -90,7 +87,6 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     endpoints.begin(launch)
     files.begin()
     signals.begin()
-    clocks.begin(launch)
     loops.begin(launch)
     polling.begin(launch)
     _set_variables(launch)
@@ -141,7 +137,7 @@ def _run(launch: Launch, requests: Requests) -> None:
         os.path.abspath(launch.folder) if is_module or launch.command else os.path.dirname(os.path.realpath(target))
     )
     target = script_path or target
-    if not EDITION.is_first and any(variable.startswith("PYTHONPATH=") for variable in launch.variables):
+    if any(variable.startswith("PYTHONPATH=") for variable in launch.variables):
         sys.path[:0] = map(os.path.abspath, os.environ["PYTHONPATH"].split(os.pathsep))
     sys.path.insert(0, folder)
     if os.path.isdir(sources := os.path.abspath(os.path.join(launch.folder, "src"))):

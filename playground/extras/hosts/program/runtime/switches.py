@@ -16,7 +16,6 @@ from functools import cache, partial
 from types import CodeType, FrameType
 
 from playground.extras.hosts.program.calls import Launch, Switched
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.scheduler import PREEMPTION, SCHEDULER, Strand, always, never
 from playground.io.python_sources import is_own
 
@@ -40,7 +39,7 @@ _is_on = True
 def at_io() -> None:
     """Perhaps let other threads run. The caller must hold no real lock, such as that of a buffer in C."""
     global _next_stall, _stalled
-    if len(SCHEDULER.strands) == 1 or EDITION.is_first or not SCHEDULER.may_switch:
+    if len(SCHEDULER.strands) == 1 or not SCHEDULER.may_switch:
         return
     if SCHEDULER.rng.random() >= PREEMPTION or (frame := _own_frame(sys._getframe())) is None or not _is_on:
         return
@@ -60,7 +59,7 @@ def _stall() -> None:
     spun = SCHEDULER.spun
     SCHEDULER.wait(never, SCHEDULER.rng.randint(1, LONGEST_STALL) / 1e6, is_noted=True)
     have_others_rested = SCHEDULER.spun == spun  # Otherwise the busy loop is in another thread.
-    if EDITION.slows_busy_io and have_others_rested and spun - _spun_at_wait > LONG_SPIN:
+    if have_others_rested and spun - _spun_at_wait > LONG_SPIN:
         SCHEDULER.wait(never, NAP, is_noted=True)
 
 

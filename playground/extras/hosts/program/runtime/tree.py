@@ -30,7 +30,6 @@ from playground.extras.hosts.program.calls import (
     change_content,
 )
 from playground.extras.hosts.program.runtime.descriptors import status
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.ending import refuse
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.extras.hosts.program.runtime.stand_ins import failure
@@ -133,19 +132,15 @@ class Tree:
         if isinstance(subject, int):
             return self._inodes.get(subject) or Inode(subject, subject, stat.S_IFREG | 0o644, self._booted_at)
         path = self._stored(subject)
-        number = FOLDER if EDITION.is_first else FIRST_FOLDER
-        return self._inodes.get(path) or Inode(path, number, stat.S_IFDIR | 0o755, self._booted_at)
+        return self._inodes.get(path) or Inode(path, FIRST_FOLDER, stat.S_IFDIR | 0o755, self._booted_at)
 
     def status(self, subject: int | str) -> os.stat_result:
         inode = self._inode(subject)
         return status(inode.mode, inode.number, len(self.contents.get(inode.number, b"")), inode.changed_at)
 
     def describe(self, subject: int | str, **fields: int) -> None:
-        """Change fields of an inode. The first edition keeps only the times of files, and not on the disk."""
-        if EDITION.is_first:
-            if isinstance(subject, int):
-                self._inodes[subject] = replace(self._inode(subject), changed_at=SCHEDULER.wall)
-        elif (inode := replace(self._inode(subject), **fields)) != self._inodes.get(inode.of):
+        """Change fields of an inode."""
+        if (inode := replace(self._inode(subject), **fields)) != self._inodes.get(inode.of):
             self._inodes[inode.of] = inode
             SCHEDULER.calls.append(Store(inode))
 

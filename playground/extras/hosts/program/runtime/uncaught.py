@@ -25,7 +25,6 @@ from weakref import ref
 
 from playground.extras.hosts.program.calls import Casualty, Raised
 from playground.extras.hosts.program.failures import first_of
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.ending import described, end, frames_of, refuse_if_needed
 from playground.extras.hosts.program.runtime.expected import is_expected
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
@@ -76,7 +75,7 @@ def note_uncaught(what: Casualty, error: BaseException, is_handled: bool = False
 
 def _is_absence(error: BaseException | None) -> bool:
     """The error of a file is an OSError too, but it has the file's name."""
-    return isinstance(error, ABSENCES) and (EDITION.is_first or getattr(error, "filename", None) is None)
+    return isinstance(error, ABSENCES) and getattr(error, "filename", None) is None
 
 
 def _tell(what: Casualty, error: BaseException) -> None:
@@ -131,7 +130,7 @@ def _tell_if_unread(holder: Any) -> None:
 
 
 def _is_expected(holder: object, error: BaseException) -> bool:
-    if EDITION.is_first or isinstance(error, SLIPS):
+    if isinstance(error, SLIPS):
         return False
     files = [file for file, _ in frames_of(error) if is_own(file)]
     return is_expected(error, getattr(holder, CREATED_AT, None), files)
@@ -140,8 +139,8 @@ def _is_expected(holder: object, error: BaseException) -> bool:
 def _is_mistake(error: BaseException, is_task: bool) -> bool:
     """Libraries report a peer's failure with exceptions of their own, and so do the calls that programs give a pool."""
     module = type(error).__module__
-    if module == "builtins" or EDITION.is_first:
-        return module == "builtins" and not _is_absence(error)
+    if module == "builtins":
+        return not _is_absence(error)
     is_empty_reply = isinstance(error, JSONDecodeError) and not error.doc
     if is_empty_reply or any(map(_is_absence, (error, error.__cause__, error.__context__))):
         return False
@@ -177,17 +176,15 @@ def begin() -> None:
             due = deadline if due is None else min(due, deadline)
         return due
 
-    if not EDITION.is_first:
-        SCHEDULER.next_turn = next_turn
+    SCHEDULER.next_turn = next_turn
 
 
 def finish() -> None:
     """A program that has ended will not ask any more."""
-    if not EDITION.is_first:
-        _look()
-        for reference, _ in _failed:
-            if (holder := reference()) is not None:
-                _tell_if_unread(holder)
+    _look()
+    for reference, _ in _failed:
+        if (holder := reference()) is not None:
+            _tell_if_unread(holder)
 
 
 # ---------------------------------------------------------------- tracebacks

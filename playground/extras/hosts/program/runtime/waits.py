@@ -12,7 +12,6 @@ from types import FrameType
 from typing import Any
 
 from playground.extras.hosts.program.calls import Launch, Spun, Timeout, Waiting, Where
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.ending import here
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.extras.hosts.program.runtime.stand_ins import replace
@@ -34,8 +33,8 @@ def _tell_timeout(duration: int) -> None:
         if package != "playground" and package not in sys.stdlib_module_names:
             chooser = frame.f_code.co_filename
             break
-    if not EDITION.is_first:  # What remains until a deadline lacks a microsecond for each reading of the clock.
-        duration = round(duration, -3) or duration
+    # What remains until a deadline lacks a microsecond for each reading of the clock.
+    duration = round(duration, -3) or duration
     SCHEDULER.calls.append(Timeout(duration, here(), is_own(chooser)))
 
 

@@ -5,19 +5,22 @@ Importing this module replaces their entries in fakeredis' table, which is why o
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from functools import partial
 from typing import Any, Protocol
 
 from fakeredis import _msgs as messages
-from fakeredis._command_args_parsing import Int, Timeout
+from fakeredis._command_args_parsing import DbIndex, Int, Timeout
 from fakeredis._commands import COMMANDS_WITH_SUB, SUPPORTED_COMMANDS, Key, Signature
 from fakeredis._core import CommandItem
 from fakeredis._helpers import OK, SimpleError, compile_pattern
 from fakeredis._socket._fakesocket import FakeSocket
+from fakeredis.model import ZSet
 
+from playground.extras.protocols.redis_server import served
 from playground.extras.protocols.redis_server.engine import dumps
-from playground.extras.protocols.redis_server.engine.data import PORT, VERSION, Data
+from playground.extras.protocols.redis_server.engine.data import PORT, VERSION, Data, Pause
 from playground.extras.protocols.redis_server.engine.lua import NO_WRITES
 from playground.extras.protocols.redis_server.engine.tracking import read_options
 
@@ -61,13 +64,15 @@ class Client(Protocol):
 
 OWN: dict[str, Callable[..., Any]] = {}
 """By name: a function of the connection and the arguments."""
-FIXED_SETTINGS = (b"appendonly", b"appendfsync", b"min-replicas-to-write", b"maxmemory", b"databases")
-"""CONFIG SET must not pretend to change these."""
+EVENT_CLASSES = "g$lshzxetd"
+"""What `A` stands for in `notify-keyspace-events`."""
+KINDS_OF_CLIENTS = (b"normal", b"master", b"replica", b"slave", b"pubsub")
 
 # Modules depend on which other packages are installed, and the commands of ACL can read and write files.
+# HIMPORT writes fields that only its connection knows, so the log could not repeat it. Redis 7.4 does not have it.
 for _name, _signature in list(SUPPORTED_COMMANDS.items()):
     _home = getattr(getattr(FakeSocket, _signature.func_name, None), "__module__", "stack")
-    if "stack" in _home or "array" in _home or _name.startswith("acl"):
+    if "stack" in _home or "array" in _home or _name.startswith(("acl", "himport")):
         del SUPPORTED_COMMANDS[_name]
 
 
@@ -187,6 +192,79 @@ def flushall(client: Client, *mode: bytes) -> Any:
     return client.flushall(*(each for each in mode if each.lower() != b"sync"))
 
 
+@command("swapdb", (DbIndex, DbIndex), in_scripts=True)
+def swapdb(client: Client, first: int, second: int) -> Any:
+    pair = client.data.keyspaces[first], client.data.keyspaces[second]
+    for keyspace in pair if first != second else ():
+        keyspace.abort_watches([key for other in pair for key in other])
+    return client.swapdb(first, second)
+
+
+@command("zrangestore", (Key(), Key(ZSet), bytes, bytes), (bytes,), in_scripts=True)
+def zrangestore(client: Client, target: CommandItem, source: CommandItem, *words: bytes) -> Any:
+    """It replaces the target, whatever its type and expiry time."""
+    stored = CommandItem(target.key, target.db, default=ZSet())
+    count = client.zrangestore(stored, source, *words)
+    target.value = stored.value
+    return count
+
+
+# ---------------------------------------------------------------- clients
+
+
+@command("client pause", (bytes,), (bytes,))
+def client_pause(client: Client, *words: bytes) -> Any:
+    """A second pause can only lengthen the first, or widen it."""
+    client.client_pause(*words)  # For its errors.
+    data = client.data
+    stops_reads = [word.upper() for word in words[1:]] != [b"WRITE"]
+    before = data.pause if data.pause.until > data.now else Pause()
+    data.pause = Pause(max(before.until, data.now + int(words[0]) * 1_000), before.stops_reads or stops_reads)
+    return OK
+
+
+@command("client unpause")
+def client_unpause(client: Client) -> Any:
+    client.data.pause = Pause()
+    return OK
+
+
+@command("client list", (), (bytes,))
+def client_list(client: Client, *words: bytes) -> bytes:
+    listed = client.data.sockets
+    option = words[0].upper() if words else b""
+    if option == b"TYPE" and len(words) == 2:
+        if words[1].lower() not in KINDS_OF_CLIENTS:
+            raise SimpleError(f"ERR Unknown client type '{words[1].decode(errors='replace')}'")
+        listed = [other for other in listed if other._client_type(other) == words[1].lower()]
+    elif option == b"ID" and len(words) > 1:
+        wanted = [Int.decode(word) for word in words[1:]]
+        listed = [other for other in listed if other.id in wanted]
+    elif words:
+        raise SimpleError(messages.SYNTAX_ERROR_MSG)
+    return b"".join(other.described() for other in listed)
+
+
+@command("client info")
+def client_info(client: Client) -> bytes:
+    return client.described()
+
+
+@command("client maint_notifications", (), (bytes,))
+def maint_notifications(client: Client, *words: bytes) -> None:
+    """Only hosted servers have it, and redis-py goes on without."""
+    raise SimpleError("ERR unknown subcommand 'MAINT_NOTIFICATIONS'. Try CLIENT HELP.")
+
+
+@command("reset")
+def reset(client: Client) -> Any:
+    client.data.tracking.clients.pop(client.number, None)
+    return client.reset()
+
+
+SUPPORTED_COMMANDS["reset"].flags.add(messages.FLAG_TRANSACTION)
+
+
 # ---------------------------------------------------------------- client-side caching
 
 
@@ -286,9 +364,24 @@ def config_get(client: Client, *patterns: bytes) -> dict[bytes, bytes]:
 
 @command("config set", (bytes, bytes), (bytes, bytes))
 def config_set(client: Client, *words: bytes) -> Any:
-    changes = {name.lower(): value for name, value in zip(words[::2], words[1::2], strict=True)}
-    for name in FIXED_SETTINGS:
-        if changes.get(name, client.data.config[name]) != client.data.config[name]:
-            raise SimpleError(f"ERR CONFIG SET failed: {name.decode()} cannot be changed in the playground")
-    client.data.config.update(changes)
+    """All settings change, or none."""
+    changes = served.settings_in([b"CONFIG", b"SET", *words])
+    config = client.data.config
+    for name, value in changes.items():
+        failed = f"ERR CONFIG SET failed (possibly related to argument '{name}')"
+        if (present := config.get(name.encode("latin-1"))) is None:
+            raise SimpleError(f"ERR Unknown option or number of arguments for CONFIG SET - '{name}'")
+        if name not in served.SETTABLE and value.lower() != present.decode():
+            raise SimpleError(f"{failed} - it cannot be changed in the playground")
+        if name in served.SETTABLE and not re.fullmatch(served.SETTABLE[name].valid, value, re.IGNORECASE):
+            raise SimpleError(f"{failed} - the playground takes no such value")
+    for name, value in changes.items():
+        config[name.encode()] = (_in_order(value) if name == "notify-keyspace-events" else value.lower()).encode()
     return OK
+
+
+def _in_order(flags: str) -> str:
+    """As CONFIG GET returns them."""
+    has_all = "A" in flags or all(letter in flags for letter in EVENT_CLASSES)
+    classes = "A" if has_all else "".join(letter for letter in EVENT_CLASSES if letter in flags)
+    return classes + "".join(letter for letter in "nKE" if letter in flags)

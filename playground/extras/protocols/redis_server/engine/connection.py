@@ -28,8 +28,6 @@ from playground.extras.protocols.redis_server.engine.data import PORT, Data
 from playground.extras.protocols.redis_server.engine.replies import as_in_redis, encoded, reply_to
 
 DEMOTED = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"
-EVENT_CLASSES: dict[type, bytes] = {bytes: b"$", list: b"l"}
-"""Without `exact_commands`: the letters of `notify-keyspace-events`. The other types are not told apart."""
 WITHOUT_KEYS = ("flush", "swapdb", "function")
 """The writes that begin like this have no events."""
 MAY_REPLICATE = ("eval", "evalsha", "fcall", "publish", "spublish", "pfcount")
@@ -76,7 +74,7 @@ class Connection(FakeSocket):
         self._reply: bytearray | None = None
         """While its own command runs: what the client gets for it."""
         self._result: Any = None
-        if data.is_exact and not number:
+        if not number:
             data.sockets.remove(self)  # It is no client, so none may list it or kill it.
 
     def __hash__(self) -> int:
@@ -111,7 +109,7 @@ class Connection(FakeSocket):
     @property
     def idle_at(self) -> int | None:
         """When the setting `timeout` closes it. Redis counts whole seconds, and spares those who wait."""
-        timeout = int(self.data.config[b"timeout"]) if self.data.is_exact else 0
+        timeout = int(self.data.config[b"timeout"])
         if not timeout or self._pubsub or self.requests:
             return None
         return (self.active_at // SECOND + timeout + 1) * SECOND
@@ -223,7 +221,7 @@ class Connection(FakeSocket):
         return partial(OWN[cmd_name], client) if cmd_name in OWN else function, signature
 
     def _unknown_subcommand(self, fields: list[bytes]) -> None:
-        """It gets the error of an unknown command, which is part of stored runs and which the gateway reports."""
+        """It gets the error of an unknown command, which the gateway reports."""
 
     def _hello_auth(self, username: bytes, password: bytes) -> None:
         """Any password will do, as for AUTH."""
@@ -254,7 +252,7 @@ class Connection(FakeSocket):
         tracking = self.data.tracking
         tracked = tracking.clients.get(self.number)
         tracking.reader = tracked if tracked and tracked.remembers and not _writes(sig.name) else None
-        is_watched = self.data.is_exact and bool(args) and _writes(sig.name) and not sig.name.startswith(WITHOUT_KEYS)
+        is_watched = bool(args) and _writes(sig.name) and not sig.name.startswith(WITHOUT_KEYS)
         write = Write(self.data.keyspaces, number, sig.name, args) if is_watched else None
         keyspace.is_quiet = is_watched
         try:
@@ -346,11 +344,7 @@ class Connection(FakeSocket):
         """fakeredis would publish it whatever `notify-keyspace-events` says, and beside the one of `changes`."""
 
     def _keyspace_notifications(self, command_items: list[CommandItem], event: bytes) -> None:
-        """Without `exact_commands`, an event has the name of its command."""
-        for each in command_items if self.data.config[b"notify-keyspace-events"] and not self.data.is_exact else ():
-            if each.is_modified:
-                letters = b"g" if each.value is None else EVENT_CLASSES.get(type(each.value), b"gshzt")
-                self.notify(self._db_num, each.key, event, letters)
+        """fakeredis would name each event after its command. `_announce` publishes those of Redis instead."""
 
     def notify(self, db: int, key: bytes, event: bytes, classes: bytes) -> None:
         """Publish an event of the keyspace, if one of its `classes` is switched on."""

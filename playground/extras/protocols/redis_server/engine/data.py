@@ -91,24 +91,9 @@ class Data(FakeServer):
     """`now` is the Unix time (us), which stands still while a command, a transaction or a script runs."""
 
     def __init__(self, settings: RedisSettings) -> None:
-        config = {
-            b"appendonly": b"yes",
-            b"appendfsync": settings.appendfsync.encode(),
-            b"min-replicas-to-write": b"%d" % settings.min_replicas_to_write,
-            b"databases": b"16",
-            b"maxmemory": b"0",
-            b"maxmemory-policy": b"noeviction",
-            b"notify-keyspace-events": b"",
-            b"save": b"",
-            b"timeout": b"0",
-            b"tcp-keepalive": b"300",
-        }
-        if settings.exact_commands:
-            texts = {name: setting.default for name, setting in served.SETTABLE.items()} | served.FIXED
-            texts |= {name: str(getattr(settings, field)) for name, field in served.OF_THE_SERVICE.items()}
-            config = {name.encode(): text.encode() for name, text in texts.items()}
-        super().__init__(VERSION, config=config)
-        self.is_exact = settings.exact_commands
+        texts = {name: setting.default for name, setting in served.SETTABLE.items()} | served.FIXED
+        texts |= {name: str(getattr(settings, field)) for name, field in served.OF_THE_SERVICE.items()}
+        super().__init__(VERSION, config={name.encode(): text.encode() for name, text in texts.items()})
         self.pause = Pause()
         self.fields_due: int | None = None
         """No field of a hash expires before this Unix time (us)."""

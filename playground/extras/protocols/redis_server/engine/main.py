@@ -12,7 +12,6 @@ from math import inf
 
 from algorithms.redis_server.messages import Command
 from algorithms.redis_server.settings import RedisSettings
-from playground.extras.protocols.redis_server.engine import exact
 from playground.extras.protocols.redis_server.engine.calls import (
     Close,
     Describe,
@@ -80,7 +79,7 @@ class Engine:
         if (connection := self._connections.get(request.connection)) is None:
             connection = Connection(self._data, request.connection, request.peer)
             self._connections[request.connection] = connection
-            if self._data.is_exact and len(self._data.sockets) > int(self._data.config[b"maxclients"]):
+            if len(self._data.sockets) > int(self._data.config[b"maxclients"]):
                 self._data.outputs.append(Output(connection.number, "reply", TOO_MANY_CLIENTS))
                 connection.kill()
         connection.requests.append(request.words)
@@ -192,8 +191,6 @@ def main(argument: tuple[RedisSettings, str, int], line: Line) -> None:
     _confine()
     random.seed(seed)
     time.time = lambda: booted_at / 1e6
-    if settings.exact_commands:
-        exact.install()
     data = Data(settings)
     time.time = lambda: data.now / 1e6
     engine = Engine(data)

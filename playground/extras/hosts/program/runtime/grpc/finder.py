@@ -9,7 +9,6 @@ from importlib.machinery import ModuleSpec
 from types import ModuleType
 
 from playground.extras.hosts.program.calls import StoodIn
-from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.ending import NotSimulated
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
@@ -20,8 +19,8 @@ class Finder(Loader):
             return None
         from playground.extras.hosts.program.runtime.grpc.modules import MODULES  # Most programs never need it.
 
-        # A warm parent serves both editions, so it only loads the stand-in, and leaves the import to its children.
-        if SCHEDULER.line is None or EDITION.is_first or name not in MODULES:
+        # A warm parent only loads the stand-in. Each program must import it, so that its run reports `StoodIn`.
+        if SCHEDULER.line is None or name not in MODULES:
             raise NotSimulated(name, "gRPC")
         return ModuleSpec(name, self, loader_state=MODULES[name], is_package=True)
 
