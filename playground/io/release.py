@@ -72,8 +72,8 @@ def this_release() -> Release:
 
 def writer_of(scenario: str) -> Release | None:
     """The release that has saved a run as this scenario; None if a person wrote it."""
-    found = re.search(rf"^{SIGNATURE} ([0-9.]+)\+(\w+)", scenario, re.MULTILINE)
-    return Release(found[1], found[2], "") if found else None
+    found = re.search(rf"^{SIGNATURE} ([0-9]+(?:\.[0-9]+)*)(?:\+(\w+))?", scenario, re.MULTILINE)
+    return Release(found[1], found[2] or "", "") if found else None
 
 
 @cache

@@ -103,12 +103,6 @@ class Origin(Struct, frozen=True, omit_defaults=True):
         """The digest of the whole run; empty if it is not known."""
         return self.checkpoints[-1].digest if self.checkpoints else ""
 
-    def corrected(self) -> Origin:
-        """With the right verdict: release 0.2.0 stored "fail" for a run whose checks had passed or were undecided."""
-        verdicts = {check.verdict for check in self.checks}
-        is_undecided = self.verdict == "fail" and "unknown" in verdicts and "fail" not in verdicts
-        return replace(self, verdict="undecided") if is_undecided else self
-
     def short(self) -> Origin:
         """The part that a share line has room for."""
         step = -(-len(self.checkpoints) // CHECKPOINTS_OF_A_LINE) or 1

@@ -56,9 +56,10 @@ def share(
     if found.divergence is not None and at is not None:
         tell("playground: the saved run cannot be truncated at this time; omit --at to share the whole run")
     elif stored and at is None and (found.divergence or stored.origin.verdict):
-        say(prefix + as_line(*stored))
+        say(prefix + as_line(stored.recording, stored.origin))
     elif isinstance(run, Scenario) and at is None:
-        say(prefix + as_line(*stored_run_of(run)))
+        played = stored_run_of(run)
+        say(prefix + as_line(played.recording, played.origin))
     else:
         moment = moment_of(run, at)
         say(prefix + as_line(moment, origin_of(moment, whole=False)))

@@ -1,0 +1,60 @@
+"""Migrates settings of the form `KEY=VALUE`, as in `--set`, a script's header, a link or a lesson."""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Iterable, Mapping
+
+from playground.session.migrations.retired import (
+    NO_LONGER_ZERO,
+    RENAMED_PRESETS,
+    RETIRED_IN_SYSTEM,
+    Dropped,
+    drop_from_cluster,
+    drop_from_service,
+    note_on,
+)
+
+
+def migrate_settings(settings: Iterable[str], kinds: Mapping[str, str] | None = None) -> tuple[list[str], str]:
+    """Return the settings without the retired ones, and the note about those.
+
+    `kinds` has the system of each known service, so that a plug-in may reuse the name of a retired setting.
+    """
+    kept = []
+    dropped = []
+    for setting in settings:
+        if retired := _as_retired(setting, kinds or {}):
+            dropped += retired
+        else:
+            kept.append(setting)
+    return kept, note_on(dropped)
+
+
+def is_retired(setting: str) -> bool:
+    """Return whether `migrate_settings` drops this setting. A key without a value is judged by its name."""
+    return bool(_as_retired(setting, {}))
+
+
+def migrate_preset(name: str) -> tuple[str, tuple[str, ...]]:
+    """Return today's name of a preset, and the settings to apply to it before any others."""
+    return RENAMED_PRESETS.get(name, (name, ()))
+
+
+def _as_retired(setting: str, kinds: Mapping[str, str]) -> list[Dropped]:
+    key, _, text = setting.partition("=")
+    path, _, field = key.strip().removeprefix("cluster.").rpartition(".")
+    table = {field: _parsed(text.strip())}
+    if not path:
+        return drop_from_cluster(table)
+
+    service = path.partition(".")[0]
+    systems = [kinds[service]] if service in kinds else [*RETIRED_IN_SYSTEM, *NO_LONGER_ZERO]
+    return [dropped for system in systems for dropped in drop_from_service(table, system, path)]
+
+
+def _parsed(text: str) -> object:
+    try:
+        return tomllib.loads(f"value = {text}")["value"]
+    except (ValueError, RecursionError):
+        return text
