@@ -78,9 +78,7 @@ HUNTS = (
     "hunt-second-failover",
 )
 
-PUZZLES = HUNTS
-
-SECTIONS = {"first-hour": tuple(FIRST_HOUR), "second-hour": tuple(SECOND_HOUR), "deeper": DEEPER, "puzzles": PUZZLES}
+SECTIONS = {"first-hour": tuple(FIRST_HOUR), "second-hour": tuple(SECOND_HOUR), "deeper": DEEPER, "puzzles": HUNTS}
 """The lessons under each heading of a list, by the id of its words."""
 
 WHOLE_COURSE = tuple(name for names in SECTIONS.values() for name in names)
@@ -100,7 +98,7 @@ MERGED = {
 }
 """The lessons that are no longer listed or offered, each with the one that has taken over from it.
 
-Their files stay as they were released, so that they still open, progress counts, and no lesson changes its number.
+Their files stay, so that they still open, progress counts, and no lesson changes its number.
 """
 
 BEFORE_THE_LABS = "your-own-server"

@@ -10,7 +10,7 @@ from helpers.warm import run_python
 
 from playground.teaching.first_steps import DEEPER, FIRST_HOUR, HUNTS, SECOND_HOUR, SHORT_PATH, UNLISTED, WHOLE_COURSE
 from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.onward import next_to_take, offers_after, short_path
+from playground.teaching.lessons.onward import next_to_take, offers_after
 from playground.teaching.lessons.parser import read_lesson
 from playground.teaching.lessons.plain import converse
 from playground.teaching.lessons.progress import LessonSession
@@ -69,7 +69,6 @@ def test_a_teachers_course_keeps_its_order_even_with_our_names():
     for name in ("first-look", "silence", "zab"):
         Path(f"{name}.md").write_text(source(AIM))
     own = Course(".")
-    assert short_path(own) == []
     assert [offer.cover.name for offer in LessonSession(own, "first-look").offers()] == ["silence"]
 
 
@@ -111,20 +110,3 @@ async def test_the_screen_has_a_key_for_each_offer(key, name):
         assert "enter Next lesson Y Deeper Z Puzzle" in reader.footer
         await reader.press(key)
         assert reader.screen.lesson.sitting.name == name
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("ended", "opened"),
-    [
-        ("first-look", "nodes-and-components"),
-        ("file-on-three-nodes", "hot-keys"),
-        ("partitions-and-order", "losing-data-on-purpose"),
-        ("keeper-tree", "keeper-tree"),
-        ("quorums-and-hints", "quorums-and-hints"),
-    ],
-)
-async def test_the_key_for_the_next_lesson_by_number_opens_what_it_did_in_its_release(ended, opened):
-    async with reading(one_page_of(ended), (80, 24)) as reader:
-        await reader.press("n", "N")
-        assert reader.screen.lesson.sitting.name == opened

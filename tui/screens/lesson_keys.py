@@ -14,7 +14,6 @@ These actions have names that do not reveal their meaning in a lesson:
     action_grow      The continue key (`n`). On the dashboard it adds a node.
     action_onward    Enter, which also continues.
     action_branches  Go back one slide.
-    action_shrink    At the end, open the lesson with the next number.
 
 `lesson_footer` chooses the footer's buttons, `lesson_yes_no` handles `y` and `n`, and `lesson_ending` offers further
 lessons after the last slide.
@@ -269,15 +268,6 @@ class LessonControl:
         if self.player.is_in_free_play or self.view.is_at_open_goal:
             raise SkipAction
         self._move(lambda: self._advance("grow"))
-
-    def action_shrink(self) -> None:
-        """Open the lesson with the next number, if the ending offers that. Otherwise leave the key to the dashboard."""
-        if not self._ending.offers or not self.view.is_reading:
-            raise SkipAction
-        cover = self.sitting.following_by_number()
-        if cover is None:
-            raise SkipAction
-        self._move(lambda: self._open_lesson(cover))
 
     def action_deeper(self) -> None:
         """Open the advanced lesson that builds on this one, if the ending offers it."""

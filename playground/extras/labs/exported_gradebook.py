@@ -20,7 +20,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from algorithms.machine import counted
-from playground.extras.labs.gradebook import ERROR, Row
+from playground.extras.labs.gradebook import ERROR, UNVERIFIED, Row
 from playground.extras.labs.submissions import Submission, first_names
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
@@ -129,6 +129,7 @@ class Export:
         entered = 0
         replaced = []
         left = []
+        unverified = []
         for result, rows in zip(graded, places, strict=True):
             who = brief(result.submission.student)
             if not rows or result.status in ("missing", "unreadable", ERROR):
@@ -145,12 +146,15 @@ class Export:
                     continue
                 if before and not (NUMBER.fullmatch(before) and _number(before) == _number(mark)):
                     replaced.append(f"{who} (was {brief(before)})")
+                if result.status == UNVERIFIED:
+                    unverified.append(who)
                 cells[self.column] = mark
                 entered = entered + 1
         heading = brief(self.table[0][self.column])
         absent = len(self.ids) - sum(map(len, places))
         remarks = [f'Entered {counted(entered, "mark")} under "{heading}", out of {self.most}.']
         remarks += [f"Replaced: {', '.join(replaced)}."] if replaced else []
+        remarks += [f"Entered, but unverified: {', '.join(unverified)}."] if unverified else []
         remarks += [f"Left for you to enter: {', '.join(left)}."] if left else []
         why = " without a submission" if all(places) else ", including any of those above without a matching row"
         return remarks + ([f"Unchanged: {counted(absent, 'student')}{why}."] if absent else [])

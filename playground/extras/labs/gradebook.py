@@ -27,6 +27,8 @@ from playground.io.run_limits import NO_RETURN, NO_TIME_LEFT, EndlessTurn
 
 ERROR = "error"
 """The status of a row without a mark, because the lab or the playground has failed."""
+UNVERIFIED = "unverified"
+"""The status of a lesson's row whose marks come from an earlier release, and which this release cannot confirm."""
 HANGING = re.compile("|".join(map(re.escape, (EndlessTurn.__name__, NO_RETURN, NO_TIME_LEFT))))
 """How the sandbox says that a turn did not end."""
 CRASH = re.compile("(?:no-crash|assertions): ")
@@ -35,7 +37,10 @@ NUMBER_OR_DATE = re.compile(r"(?![1-9]\d{0,10}$)\d[\d.,:/eE% -]*")
 
 
 class Row(NamedTuple):
-    """`status` is `graded`, `broken`, `hangs`, `missing`, `unreadable` or `error`. `report` is the name of a file."""
+    """One student's result. `report` is the name of a file.
+
+    `status` is `graded`, `unverified`, `broken`, `hangs`, `missing`, `unreadable` or `error`.
+    """
 
     submission: Submission
     status: str

@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 
 from algorithms.machine import counted
 from playground.extras.labs.archives import in_download
-from playground.extras.labs.gradebook import ERROR, Row, report_names
+from playground.extras.labs.gradebook import ERROR, UNVERIFIED, Row, report_names
 from playground.extras.labs.grading import Mark
 from playground.extras.labs.layouts import read_class
 from playground.extras.labs.submissions import MARKDOWN, Missing, Submission, hand_in_of, is_python
@@ -63,7 +63,7 @@ class LessonGradebook:
                 status = ERROR
                 mark = self._unearned(f"no mark, because the playground failed ({type(error).__name__}: {error})")
             else:
-                status = ERROR if result.code == ANOTHER_RUN else "graded"
+                status = _status(result)
                 most = self._maximum(result)
                 mark = Mark(self._lesson.name, "", "", most, share=result.points / most)
                 submission.notes += self._notes(result)
@@ -88,7 +88,9 @@ class LessonGradebook:
         return Mark(self._lesson.name, "", "", self._most, complaint=cause.replace(self._scratch + os.sep, ""))
 
     def _notes(self, result: Grade) -> Iterator[str]:
-        if result.code == ANOTHER_RUN:
+        if result.unverified:
+            yield f"unverified marks of an earlier release; the replay scores {result.replayed}"
+        elif result.code == ANOTHER_RUN:
             yield f"the record claims {result.claimed} of {result.most} points, which this release cannot verify"
         elif result.verified is False:
             yield "the recorded marks do not match the replay"
@@ -98,6 +100,12 @@ class LessonGradebook:
             yield f"{counted(len(result.ignored), 'invalid line')} ignored (see the report)"
         if result.most < self._maximum(result):
             yield f"the submission covers only {result.most} of the lesson's {self._maximum(result)} points"
+
+
+def _status(result: Grade) -> str:
+    if result.unverified:
+        return UNVERIFIED
+    return ERROR if result.code == ANOTHER_RUN else "graded"
 
 
 def _all_points(lesson: Lesson) -> int:

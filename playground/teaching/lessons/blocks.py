@@ -24,7 +24,7 @@ KINDS = (
 )  # fmt: skip
 """The blocks with a meaning. All others are displayed unchanged."""
 ALWAYS = tuple(kind for kind in KINDS if kind not in ("wrong", "setup"))
-"""These have their meaning in any fence. Released lessons display `~~~setup`, and `~~~wrong` outside a goal."""
+"""These have their meaning in any fence. Stored lessons use `~~~setup`, and `~~~wrong` outside a goal, as text."""
 SHOWN = ("", "text", "console", "toml", "python")
 
 _OPENING = re.compile(r"((?:[ \t>]|[-*+] |\d{1,9}[.)] )*+)(`{3,}+(?!.*`)|~{3,}+)(.*)")

@@ -78,7 +78,7 @@ class Proof(Struct):
 
 def prove(lesson: Lesson, seeds: int = SEEDS) -> Proof:
     """Play a lesson under its first `seeds` seeds, with its counter-runs. Each play bets on another option."""
-    checker = _Checker(lesson, is_strict=True)
+    checker = _Checker(lesson)
     options = max((len(page.question.options) for page in lesson.pages if page.question), default=0)
     for number in range(max(seeds, options) if seeds == SEEDS else seeds):
         checker.play(lesson.seeds[number % SEEDS], number)
@@ -93,13 +93,6 @@ def prove(lesson: Lesson, seeds: int = SEEDS) -> Proof:
         elif isinstance(page.task, Goal):
             checker.try_without_bug(index, page.task)
             checker.advise_on_dead_ends(page.line, page.task)
-    return checker.proof
-
-
-def play_once(lesson: Lesson) -> Proof:
-    """Verify only what a reader sees: one play under the lesson's own seed."""
-    checker = _Checker(lesson, is_strict=False)
-    checker.play(lesson.seeds[0], 0)
     return checker.proof
 
 
@@ -129,9 +122,8 @@ def _reseeded(lesson: Lesson, seed: int) -> Lesson:
 class _Checker:
     """Plays the part of the reader: it bets, gives up on every goal at once, and lets time pass."""
 
-    def __init__(self, lesson: Lesson, is_strict: bool) -> None:
+    def __init__(self, lesson: Lesson) -> None:
         self.lesson = lesson
-        self.is_strict = is_strict
         self.proof = Proof(lesson.name, lesson.cover.title, True, [], [], [])
         self.came_true: defaultdict[int, set[str]] = defaultdict(set)
         self.dead_ends_seen: set[DeadEnd] = set()
@@ -150,7 +142,7 @@ class _Checker:
             flaw.seeds.append(self.seed)
 
     def object_to(self, line: int, sentence: str) -> None:
-        """A flaw in a built-in lesson. In another it is advice, because an earlier release has let it pass."""
+        """A flaw in a built-in lesson. In a teacher's own it is only advice, because the lesson still works."""
         if self.lesson.is_trusted:
             self.flaw(line, sentence)
         else:
@@ -215,7 +207,7 @@ class _Checker:
         page = player.page
         scene = player.scene
         questions = player.lesson.answered_by(player.number)
-        unchanged = {at: truths(asked, scene) for at, asked in questions.items() if self.is_strict}
+        unchanged = {at: truths(asked, scene) for at, asked in questions.items()}
         earlier_answer = scene.value(ANSWER)
         player.advance()
         while unchanged := {at: was for at, was in unchanged.items() if truths(questions[at], scene) == was}:

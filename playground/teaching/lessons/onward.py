@@ -16,7 +16,6 @@ from playground.teaching.first_steps import (
     MERGED,
     SECOND_HOUR,
     SHORT_PATH,
-    UNLISTED,
     WHOLE_COURSE,
 )
 from playground.teaching.lessons.catalogue import HOME
@@ -30,9 +29,6 @@ HUNT = "go-hunt"
 DETOURS = {GO_DEEPER: DEEPER, HUNT: HUNTS}
 """The phrases of the offers that leave the course's order, each with the lessons from which it chooses."""
 
-LEAD_ON_BY_NUMBER = FIRST_HOUR.keys() - {"keeper-tree", "zab"}
-"""The lessons at whose end 0.9.0 offers the next by number. Its key still works there."""
-
 
 class Offer(NamedTuple):
     """A lesson to go on with. `phrase` is the id of the words that stand before it."""
@@ -41,24 +37,9 @@ class Offer(NamedTuple):
     cover: Cover
 
 
-def short_path(course: Course) -> list[Cover]:
-    """The lessons of the short path, in its order."""
-    covers = {course.key(cover.name): cover for cover in course.covers}
-    return [covers[name] for name in SHORT_PATH if name in covers]
-
-
 def next_to_take(course: Course, done: Set[str]) -> Cover | None:
     """The lesson for somebody who comes back; None if all are finished."""
     return course.upcoming(done)
-
-
-def next_by_number(course: Course, key: str, done: Set[str]) -> Cover | None:
-    """The next unfinished lesson by number, if this one leads there. It is no offer: it may skip a prerequisite."""
-    if course.folder != HOME or key not in LEAD_ON_BY_NUMBER:
-        return None
-    place = [cover.name for cover in course.covers].index(key)
-    listed = (cover for cover in course.covers[place + 1 :] if cover.name not in UNLISTED)
-    return next((cover for cover in listed if cover.name not in done), None)
 
 
 def offers_after(course: Course, key: str, done: Set[str] = frozenset()) -> list[Offer]:

@@ -27,7 +27,7 @@ from playground.teaching.first_steps import BEFORE_THE_LABS, WHOLE_COURSE
 from playground.teaching.lessons.attempt import Attempt, Score, read_attempt
 from playground.teaching.lessons.lesson import Cover, Lesson
 from playground.teaching.lessons.library import Course, continued
-from playground.teaching.lessons.onward import Offer, next_by_number, offers_after, practice_after
+from playground.teaching.lessons.onward import Offer, offers_after, practice_after
 from playground.teaching.lessons.player import LessonPlayer
 
 SCHEMA = "CREATE TABLE IF NOT EXISTS attempts (lesson TEXT PRIMARY KEY, standing TEXT NOT NULL, attempt TEXT NOT NULL)"
@@ -229,10 +229,6 @@ class LessonSession:
     def following(self) -> Cover | None:
         """The lesson that is offered first."""
         return next((offer.cover for offer in self.offers()), None)
-
-    def following_by_number(self) -> Cover | None:
-        """See `next_by_number`."""
-        return next_by_number(self.course, self.key, self._done)
 
     @cached_property
     def practice(self) -> tuple[str, ...]:

@@ -69,7 +69,7 @@ def _shown(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
             return {"service": place.known(entry, place.names.services)}
         case "pane" | "diagram":
             return {"pane": place.known(entry, PANES) if entry.word == "pane" else entry.word}
-        case "follow":  # Released lessons may have any words here, so only the check objects to them.
+        case "follow":  # Stored lessons may have any words here, so only the check objects to them.
             return {"follows": True, "followed": entry.text}
         case "hide":
             return {"hidden": (*(shown.hidden or ()), *_details(entry, place))}

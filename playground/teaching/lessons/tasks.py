@@ -236,7 +236,7 @@ def _question(block: Block, entries: list[Entry], place: Place) -> tuple[str, st
 def goal(block: Block, solution: tuple[Line, ...], place: Place) -> tuple[Goal, list[Doubt]]:
     """Parse the task in words, `{CONDITION}`, and the lines that begin with a keyword.
 
-    In released lessons a line of the task may begin with "lost" or "not-yet", so one without a condition is text.
+    A line of the task may itself begin with "lost" or "not-yet", so one without a condition is text.
     """
     others = []
     dead_ends = []

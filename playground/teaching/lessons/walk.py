@@ -23,7 +23,7 @@ def walked_service(lesson: Lesson, number: int) -> str | None:
     services = services_on(lesson, number)
     if not (page.focus.follows and isinstance(page.task, Demonstration)):
         return None
-    if page.focus.followed:  # Released lessons may have other words there, which have always been ignored.
+    if page.focus.followed:  # Words that name no service are ignored, so that stored lessons still open.
         return page.focus.followed if page.focus.followed in services else FIRST_REQUEST
     actions = (action for line in page.task.lines for action in getattr(line.step, "actions", ()))
     if any(isinstance(action.command, Ask) for action in actions):

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from playground.io.browser import IN_BROWSER
-from playground.teaching.lessons.lesson import Cover, Lesson
+from playground.teaching.lessons.lesson import Lesson
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import Offer
 from playground.teaching.lessons.player import LessonPlayer
@@ -40,9 +40,6 @@ class WalkthroughSession(LessonSession):
 
     def offers(self) -> list[Offer]:
         return []
-
-    def following_by_number(self) -> Cover | None:
-        return None
 
     def greeting(self, player: LessonPlayer) -> str:
         warnings = self._walkthrough.warnings

@@ -8,7 +8,7 @@ import pytest
 from helpers.lesson_texts import AIM, ASK, COUNTER, ELECT, lesson
 
 from playground.io.errors import BadInput
-from playground.teaching.lessons.check import play_once, prove
+from playground.teaching.lessons.check import prove
 
 
 def test_a_true_lesson_passes() -> None:
@@ -110,7 +110,7 @@ def test_a_number_that_is_none_is_refused_with_its_line(text: str) -> None:
 
 def test_what_is_true_by_luck_fails_under_another_seed() -> None:
     claims = (lesson(f"{ELECT}```claim\nleader(raft) == n{number}\n```\n") for number in range(1, 6))
-    lucky = next(each for each in claims if play_once(each).ok)
+    lucky = next(each for each in claims if prove(each, seeds=1).ok)
     assert {seed for flaw in prove(lucky).flaws for seed in flaw.seeds} & {4, 5, 6, 7}
 
 

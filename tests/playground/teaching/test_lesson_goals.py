@@ -13,7 +13,7 @@ from playground.runs.steps.line import Line
 from playground.session.language import parse_step
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.catalogue import id_of, translated
-from playground.teaching.lessons.check import play_once, prove
+from playground.teaching.lessons.check import prove
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.vocabulary import forms_in
 from playground.teaching.lessons.web import web_page
@@ -204,7 +204,7 @@ def test_a_wrong_solution_must_be_refused_under_every_seed() -> None:
         for number in range(1, 6)
     )
     lessons = [lesson(f"{body}```wrong\nKill whoever leads.\nkill leader(raft)\n```\n") for body in bodies]
-    assert any(not prove(each).ok for each in lessons if play_once(each).ok)
+    assert any(not prove(each).ok for each in lessons if prove(each, seeds=1).ok)
 
 
 def test_a_dead_end_that_no_wrong_solution_reaches_earns_advice() -> None:

@@ -3,6 +3,7 @@
 import json
 import tarfile
 from contextlib import closing
+from itertools import chain
 from pathlib import Path
 
 import msgspec
@@ -14,6 +15,7 @@ from playground.io.release import this_release
 from playground.teaching.lessons import LessonPlayer, library
 from playground.teaching.lessons.attempt import read_attempt
 from playground.teaching.lessons.grading import grade
+from playground.teaching.lessons.stored_marks import are_possible
 
 RELEASED = Path(__file__).parents[2] / "released"
 RECORDS = {
@@ -55,12 +57,21 @@ def test_every_record_has_reached_all_goals_of_its_edition():
         assert score.reached == score.goals, (release, name)
 
 
+@pytest.mark.slow
+def test_no_stored_record_is_taken_for_a_forgery_if_its_run_changes():
+    unfinished = (file.read_text("utf-8").splitlines() for file in RELEASED.glob("*/half-way/records.jsonl"))
+    for line in chain(RECORDS.values(), *unfinished):
+        attempt = read_attempt(line, "record")
+        assert are_possible(attempt, library.released(attempt.lesson, attempt.edition)), line
+
+
 @pytest.mark.parametrize(("release", "name"), cases(slow=FORMATS + SOLUTIONS + EDITIONS))
 def test_a_record_of_the_lessons_own_solution_keeps_its_marks(release, name, graded):
     record = json.loads(RECORDS[release, name])
     result = graded(record)
     then = read_attempt(RECORDS[release, name], name).score(library.released(name, record["edition"]))
-    assert (result.verified, result.points, result.most) == (True, then.points, then.most), result.report()
+    assert (result.points, result.most) == (then.points, then.most), result.report()
+    assert result.verified or result.unverified, result.report()
 
 
 @pytest.mark.slow
@@ -70,9 +81,10 @@ def test_a_goal_that_has_become_harder_takes_no_points_away(graded):
 
 
 @pytest.mark.slow
-def test_a_record_replays_with_the_faults_of_its_release(graded):
+def test_a_record_whose_run_differs_today_keeps_its_marks(graded):
     result = graded(json.loads((RELEASED / "131a1471" / "long-delay-record.json").read_bytes()))
-    assert (result.verified, result.diverges) == (True, "")
+    assert result.diverges
+    assert result.points == result.claimed > 0
 
 
 def test_a_forged_record_of_a_released_edition_is_still_found_out(graded):
@@ -87,11 +99,11 @@ def test_nobody_is_accused_if_the_text_of_the_edition_is_not_known(graded, tmp_p
         text = archive.extractfile(f"{later.name}/{later.edition}.md").read().decode()
     successor = text.replace("+++\n", f'+++\nreplaces = ["{PREVOTE["edition"]}"]\n', 1)
     (tmp_path / "ours.md").write_text(successor, "utf-8")
-    for releases in (PREVOTE["releases"], [msgspec.to_builtins(this_release())]):
+    todays = [msgspec.to_builtins(this_release())]
+    for releases, points in ((PREVOTE["releases"], 6), (todays, 3)):
         result = graded(PREVOTE | {"lesson": "ours", "releases": releases}, str(tmp_path / "ours.md"))
-        assert (result.verified, result.points, result.claimed, result.code) == (None, 3, 6, 3)
-        assert "claims 6 of 9 points" in result.report()
-        assert "scores 3" in result.report()
+        assert (result.verified, result.claimed, result.replayed, result.code) == (None, 6, 3, 3)
+        assert result.points == points
 
 
 @pytest.mark.parametrize("is_on_screen", [False, True])

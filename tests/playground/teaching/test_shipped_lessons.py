@@ -17,7 +17,7 @@ from playground.session.language.steps import commands_in
 from playground.teaching.first_steps import DEEPER, FIRST_HOUR, MERGED, SECOND_HOUR, SHORT_PATH
 from playground.teaching.lessons import library, names
 from playground.teaching.lessons.catalogue import Phrases, drift, interface, paragraphs, translated_captions
-from playground.teaching.lessons.check import play_once, prove
+from playground.teaching.lessons.check import prove
 from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.prediction import Bet
@@ -133,7 +133,7 @@ def test_a_lesson_asks_lets_one_try_and_is_true_as_the_reader_sees_it(name: str)
     assert any(page.question for page in lesson.pages)
     assert any(isinstance(page.task, Goal) for page in lesson.pages)
     assert text_of(lesson).startswith(f"# {lesson.cover.title}")
-    proof = play_once(lesson)
+    proof = prove(lesson, seeds=1)
     assert proof.ok, proof.report()
 
 

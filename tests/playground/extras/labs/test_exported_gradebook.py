@@ -61,6 +61,12 @@ def test_canvas_gets_scaled_marks_by_its_own_ids_and_an_excuse_stays(column):
     assert "Left for you to enter: x (EX), x (no unambiguous matching row)." in told
 
 
+def test_an_unverified_mark_is_entered_and_its_student_is_named():
+    marks, told = filled(MOODLE, "moodle", [Submission("Ada Lovelace", "7")], status="unverified")
+    assert marks == ["7,50", "", ""]
+    assert "unverified: Ada Lovelace" in told
+
+
 def test_other_downloads_are_matched_by_what_is_certain():
     by_name = [Submission("ada_lovelace"), Submission("Bo Li"), Submission("cy")]
     assert filled(CANVAS, "plain", by_name, "12")[0] == ["15.00", "3.00", "EX", "15.00"]
