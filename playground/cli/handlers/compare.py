@@ -35,17 +35,16 @@ from playground.runs.reports.headline import lasting_harm_in
 from playground.runs.reports.terminal import MARKS, width_of_tables
 from playground.runs.scenarios.compared_designs import Design, heading_of
 from playground.runs.scenarios.estimate import announce_cost
-from playground.runs.scenarios.scenario import Scenario, name_for_ci, typed_with
+from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
 from playground.search.sweeps.batch import SeedResult, run_seed
 from playground.search.sweeps.progress import SweepProgress, can_preview
 from playground.search.sweeps.sweep import Sweep
 from playground.search.sweeps.untouched import untouched_services, without_services
-from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language.steps import Expect, ExpectFor, WaitUntil
 from playground.session.sandboxing import without_secret
 from playground.session.timings import cluster_line, short_timeouts
-from playground.session.variation import as_options, format_for_title, key_of
+from playground.session.variation import as_options, format_for_title
 
 USUAL_SEEDS = 5
 PREVIEW_GROWTH = 1.1
@@ -230,17 +229,12 @@ class Comparison:
 
     def _command(self, seeds: Sequence[int | str]) -> str:
         """Return the shell command that repeats the comparison with the seeds that have finished."""
-        spec = self.scenarios[0].spec
-        # `typed_with` appends the edition, so it must not also be among the settings.
-        settings = [setting for setting in self._settings if key_of(setting) != PRODUCTION_EDITION]
-        options = as_options(settings)
+        options = as_options(self._settings)
         options += "".join(f" --compare {as_argument(text)}" for text in self._request.texts)
         if self._request.each_fault:
             options += " --each-fault"
         options += f" --seeds {seeds[0]}..{seeds[-1]}"
-        if any(key_of(setting) == PRODUCTION_EDITION for setting in self._designs[0]):
-            return f"playground run {name_for_ci(self._scenario)}{options}"
-        return f"playground run {typed_with(self._scenario, options, spec)}"
+        return f"playground run {self._scenario.typed}{options}"
 
     def _opening(self, outcome: Outcome) -> str:
         runs = (result.details.run for results in self._finished() for result in results)
@@ -332,4 +326,4 @@ def _passing(table: ComparisonTable, has_goal: bool) -> str:
 def _suite(scenario: Scenario, runs: Sequence[SeedResult]) -> Suite:
     failures = sum(run.verdict == "fail" for run in runs)
     seconds = sum(run.cpu_seconds for run in runs)
-    return Suite(name_for_ci(scenario), len(runs), failures, 0, seconds, map(as_case, runs))
+    return Suite(scenario.typed, len(runs), failures, 0, seconds, map(as_case, runs))

@@ -66,7 +66,7 @@ from playground.runs.scenarios.compared_designs import (
     unfixed_alternatives,
 )
 from playground.runs.scenarios.estimate import announce_cost
-from playground.runs.scenarios.scenario import Scenario, load, name_for_ci
+from playground.runs.scenarios.scenario import Scenario, load
 from playground.runs.scenarios.single_fault import FAULT, KILL, NO_FAULT, SingleFault
 from playground.runs.scenarios.what_if import edited
 from playground.session.debugging import before_each_stop, debugging_on_a_terminal
@@ -181,7 +181,7 @@ def print_script(names: Sequence[str]) -> int:
     if len(names) != 1:
         raise BadInput("--show-script works with one scenario only")
 
-    name = name_for_ci(load(names[0]))  # The name of a system stands for its first scenario.
+    name = load(names[0]).typed  # The name of a system stands for its first scenario.
     if not is_built_in(name):
         raise BadInput(f'--show-script prints a scenario from "playground list", and {visible(names[0])} is not listed')
 

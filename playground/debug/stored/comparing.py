@@ -11,12 +11,11 @@ from msgspec.structs import replace
 
 from nodes.observation import Observation
 from nodes.world import World
-from playground.debug.stored.corrections import corrected_since
 from playground.debug.stored.saving import changes_since
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.io.release import RELEASE_0BE8155, this_release
+from playground.io.release import RELEASE_0BE8155, VERSION, this_release
 from playground.session.digest import Digest
 from playground.session.failure import crash_handler
 from playground.session.planted_bugs.catalogue import planted_bugs, with_bug
@@ -147,8 +146,10 @@ def unverified(stored: StoredRun) -> str:
 def _since(stored: StoredRun) -> Iterator[str]:
     """Sentences without their full stops: what may have changed the run, and where it can be seen unchanged."""
     release = stored.origin.release
-    if fixes := corrected_since(release, stored.recording.spec):
-        yield f"Bugs have since been corrected in {fixes}"
+    if stored.migration_note:
+        yield stored.migration_note
+    if release.version != VERSION:
+        yield "The changelog lists the results that have changed"
     if commit := release.commit:
         yield f"Commit {commit} shows the run as it was"
 

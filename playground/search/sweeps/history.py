@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager
 from datetime import datetime
@@ -12,9 +11,10 @@ from typing import Any
 from algorithms.machine import counted
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
+from playground.io.release import VERSION
 from playground.search.sweeps.progress import span
 from playground.search.sweeps.store import BROKEN_OFF, Flake, Store, Summary, Total, open_store, usual_path
-from playground.session import editions
+from playground.session.migrations import migrate_arguments
 
 
 def existing(path: str | None) -> AbstractContextManager[Store]:
@@ -36,32 +36,12 @@ def facts(summary: Summary) -> dict[str, Any]:
     fields = summary._asdict()
     number = fields.pop("id")
     totals = fields.pop("totals")
-    if advice := _advice_on_edition(summary):
-        fields["advice"] = advice
     return {"sweep": number, **fields, "scenarios": [*map(_total_facts, totals)]}
 
 
-def _advice_on_edition(summary: Summary) -> str:
-    """What the commands of a sweep lack if its release named no edition in them; empty for other sweeps.
-
-    Such a sweep has not stored its cluster either. On any other than `production`, the setting would change the run.
-    """
-    release = summary.version.partition("+")[0]
-    for edition in (editions.PRODUCTION_1, editions.PRODUCTION_2):
-        if editions.PRODUCTION[edition].release == release:
-            option = f"--set {editions.PRODUCTION_EDITION}={edition}"
-            return f"to repeat a run of a file that uses production and names no edition, add {option}"
-    return ""
-
-
 def name_of(total: Total) -> str:
-    """What JSON and JUnit call a scenario. Sweeps that were killed, and those before 1.1.0, have not stored that."""
-    return str(total.outcomes.get("scenario") or stable_name(total.scenario))
-
-
-def stable_name(typed: str) -> str:
-    """A scenario's arguments without the edition, which a new release would change."""
-    return re.sub(rf" --set {editions.PRODUCTION_EDITION}=\d+$", "", typed)
+    """Return the name of a scenario in JSON and JUnit output. CI systems track a test by its name."""
+    return str(total.outcomes.get("scenario") or migrate_arguments(total.scenario))
 
 
 def _total_facts(total: Total) -> dict[str, Any]:
@@ -83,7 +63,7 @@ def totals_text(summary: Summary) -> str:
 
 
 def _state_of(summary: Summary) -> str:
-    """Return how the sweep ended, for display. The database and JSON keep the released values."""
+    """Return how the sweep ended, for display. The database and JSON have `BROKEN_OFF`."""
     return "aborted" if summary.state == BROKEN_OFF else summary.state
 
 
@@ -136,8 +116,8 @@ def _row(summary: Summary) -> tuple[str, ...]:
 def run_lines(store: Store, summary: Summary, failed: bool) -> Iterator[str]:
     """A line for each run, or for each that `failed`; then the totals."""
     yield f"sweep {summary.id}, started at {summary.began} with playground {summary.version}"
-    if advice := _advice_on_edition(summary):
-        yield advice
+    if summary.version.partition("+")[0] != VERSION:
+        yield f"These are the stored results. In playground {VERSION}, the same seeds may give different runs."
     for total in summary.totals:
         width = max(len(str(seed)) for seed in (total.first_seed, total.last_seed, "seed"))
         yield f"{total.scenario}\n  {'seed':>{width}}  verdict  {'digest':<16}  {'CPU':>9}  Python   host"

@@ -24,7 +24,7 @@ from playground.io.folders import state_folder
 from playground.io.notices import warn
 from playground.io.output_file import PRIVATE
 from playground.runs.chaos.drawing import AT_THE_BUDGET
-from playground.runs.scenarios.scenario import Scenario, name_for_ci
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.sweeps.batch import SeedResult, identity, version
 from playground.search.sweeps.mix import profiles_to_mix
 from playground.search.sweeps.outcomes import Outcomes
@@ -90,7 +90,7 @@ class Total(NamedTuple):
     profiles: Mapping[str, int] = {}
     """If the sweep has mixed profiles: the number of runs of each. The scenario's own has an empty name."""
     outcomes: Mapping[str, Any] = {}
-    """`Outcomes.facts` and the scenario's `name_for_ci`, if the sweep has come to its end."""
+    """`Outcomes.facts`, if the sweep has come to its end."""
     notes: tuple[str, ...] = ()
     """The `outcomes` in words."""
 
@@ -141,7 +141,6 @@ class Store:
         self._sweep = 0
         self._identities: dict[tuple[str, str], str] = {}
         """By scenario and profile."""
-        self._names_for_ci: dict[str, str] = {}
         self._unwritten: list[SeedResult] = []
         self._written_at = self._began = time.monotonic()
 
@@ -153,7 +152,6 @@ class Store:
             for scenario in scenarios
             for profile in profiles_to_mix(scenario)
         }
-        self._names_for_ci = {scenario.typed: name_for_ci(scenario) for scenario in scenarios}
         row = datetime.now(UTC).isoformat(timespec="seconds"), version(), workers
         statement = "INSERT INTO sweeps (began, version, workers) VALUES (?, ?, ?)"
         added = self._commit(lambda writing: writing.execute(statement, row))
@@ -172,7 +170,7 @@ class Store:
             (
                 self._sweep,
                 name,
-                json.dumps(tally.facts() | {"scenario": self._names_for_ci[name]}),
+                json.dumps(tally.facts()),
                 "\n".join(tally.lines()),
             )
             for name, tally in (outcomes or {}).items()

@@ -24,7 +24,6 @@ from playground.session.migrations.retired import (
     note_on,
     tables_in,
 )
-from playground.session.migrations.settings import is_retired
 
 _SCOPE_PHRASES = {"checks": "the check ", "workloads": "the workload ", "faults": "the fault "}
 
@@ -106,10 +105,6 @@ def migrate_failure_recipe(recipe: dict[str, Any]) -> None:
     phrases = recipe.pop("scope", None)  # Release 0.6.0 stored phrases, such as "the workload lin-kv".
     if isinstance(phrases, list) and not recipe.get("tested"):
         recipe["tested"] = {field: _after(prefix, phrases) for field, prefix in _SCOPE_PHRASES.items()}
-
-    for flags in tables_in([recipe.get("flags")]):
-        if isinstance(settings := flags.get("varied"), list):
-            flags["varied"] = [setting for setting in settings if not is_retired(str(setting))]
 
 
 def _after(prefix: str, phrases: list[Any]) -> list[str]:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
 import tomllib
 from collections.abc import Iterable, Mapping
 
 from playground.session.migrations.retired import (
     NO_LONGER_ZERO,
+    PRODUCTION_EDITION,
     RENAMED_PRESETS,
     RETIRED_IN_SYSTEM,
     Dropped,
@@ -34,6 +36,11 @@ def migrate_settings(settings: Iterable[str], kinds: Mapping[str, str] | None = 
 def is_retired(setting: str) -> bool:
     """Return whether `migrate_settings` drops this setting. A key without a value is judged by its name."""
     return bool(_as_retired(setting, {}))
+
+
+def migrate_arguments(typed: str) -> str:
+    """Return a sweep's stored arguments without the edition that releases 1.0.0 to 1.4.0 appended to them."""
+    return re.sub(rf" --set {PRODUCTION_EDITION}=\d+$", "", typed)
 
 
 def migrate_preset(name: str) -> tuple[str, tuple[str, ...]]:
