@@ -84,7 +84,7 @@ def _request(state: State, leadership: Leadership, source: str, message: Forward
     if isinstance(message.operation, Sync):
         _sync(state, leadership, source, message)
     else:
-        requester = Requester(session_id, message.known_as, state.settings.max_data, state.settings.acl_checked_first)
+        requester = Requester(session_id, message.known_as, state.settings.max_data)
         state.broadcast(session_id, xid, source, leadership.processor.prepare(message.operation, requester))
 
 

@@ -61,7 +61,6 @@ class Requester(NamedTuple):
     session_id: int
     credentials: Credentials
     max_data: int
-    acl_checked_first: bool = True
 
 
 class Refused(Exception):
@@ -212,12 +211,10 @@ class RequestProcessor:
         if not mode.allows(operation.ttl):
             raise Refused(Error.BADARGUMENTS)
         parent = parent_of(numbered(path, 0) if mode.sequential else path)
-        if requester.acl_checked_first:
-            _checked_acl(operation.acl, requester)
+        acl = _checked_acl(operation.acl, requester)
         above = self._existing(parent, -1, "c", requester)
         if above.owner:
             raise Refused(Error.NOCHILDRENFOREPHEMERALS)
-        acl = _checked_acl(operation.acl, requester)
         if mode.sequential:
             path = numbered(path, above.created)
         if self.expected(path).exists:
@@ -249,12 +246,10 @@ class RequestProcessor:
 
     def _set_acl(self, operation: SetAcl, requester: Requester) -> SetAclTxn:
         _check_path(operation.path)
-        if requester.acl_checked_first:
-            _checked_acl(operation.acl, requester)
+        acl = _checked_acl(operation.acl, requester)
         found = self._existing(operation.path, -1, "a", requester)
         if operation.version not in (-1, found.aversion):
             raise Refused(Error.BADVERSION)
-        acl = _checked_acl(operation.acl, requester)
         self._expect(operation.path, found._replace(aversion=found.aversion + 1, acl=acl))
         return SetAclTxn(operation.path, acl, found.aversion + 1)
 

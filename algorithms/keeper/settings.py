@@ -55,11 +55,9 @@ class KeeperSettings(Record, frozen=True):
     different transactions."""
     system_znodes: bool = False
     """The tree starts with `/zookeeper` and its children `config` and `quota`, as ZooKeeper's does."""
-    acl_checked_first: bool = True
-    """As in ZooKeeper, an invalid ACL is rejected before a missing znode, permission or version is detected."""
-    kill_resets_connections: bool = False
+    kill_resets_connections: bool = True
     """The operating system resets the connections of a killed server, so its peers and clients do not wait for a
-    timeout. If off, a kill looks to them like a power loss. On for real clients and with real timings."""
+    timeout. If off, a kill looks to them like a power loss."""
 
 
 def granted_timeout(settings: KeeperSettings, requested: int) -> int:

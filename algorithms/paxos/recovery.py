@@ -13,6 +13,7 @@ from algorithms.paxos.messages import AcceptorState, Configuration, Configuratio
 from algorithms.paxos.proposer import make_ballot
 from algorithms.paxos.snapshots import install, restore
 from algorithms.paxos.state import State, become_follower, see
+from algorithms.wording import join_with_and
 
 SKIPPED = 1_000_000
 """The slots that a forced recovery skips. The lost acceptors may have used some that no survivor has heard of."""
@@ -73,7 +74,7 @@ def force_acceptors(state: State, request_id: int, acceptors: tuple[str, ...]) -
     become_follower(state, rules.BEING_FORCED.words())
     last = max(state.acceptor.last_slot, state.commit_index)
     lost = [name for name in state.configuration_for(state.commit_index + 1).acceptors if name not in acceptors]
-    risk = f"whatever {' '.join(lost)} chose beyond the log of {state.name}, which ends at {last}, is lost"
+    risk = f"whatever {join_with_and(lost)} chose beyond the log of {state.name}, which ends at {last}, is lost"
     state.explain(rules.FORCED, acceptors=acceptors, lost=tuple(lost), server=state.name, slot=last)
     for proposal in state.acceptor.proposals(state.commit_index + 1, last):
         state.apply(proposal.value, proposal.slot)

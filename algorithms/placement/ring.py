@@ -20,7 +20,7 @@ from itertools import islice
 from math import ceil, inf
 
 from algorithms.placement.hashing import hash_named
-from algorithms.placement.members import Member, check_known, check_removable, checked_length, checked_members
+from algorithms.placement.members import Member, check_removable, checked_length, checked_members
 
 __all__ = ["HashRing", "InitialTokens", "Member", "ring_of"]
 
@@ -186,15 +186,6 @@ class HashRing:
         """The ring without the node. Only its keys move."""
         check_removable(node, self.nodes)
         return self._of(tuple(member for member in self.members if member.name != node))
-
-    def with_weight(self, node: str, weight: float) -> HashRing:
-        """The ring with another weight of the node. Keys move only to it, or only from it."""
-        check_known(node, self.nodes)
-        new = (
-            Member(member.name, weight if member.name == node else member.weight, member.zone)
-            for member in self.members
-        )
-        return self._of(tuple(new))
 
     def _of(self, members: tuple[Member, ...]) -> HashRing:
         return HashRing(members, *self._options)

@@ -1,6 +1,9 @@
 """A member of etcd answers a request with an error once it has had it for `ReqTimeout`.
 
 In etcd's source, that is in `processInternalRaftRequestOnce` for writes, and in `requestCurrentIndex` for reads.
+
+A write that has waited for a leader all that time gets another error, after which its client repeats it: `Propose`
+blocks without a leader, and its context's error reaches the client unchanged.
 """
 
 from __future__ import annotations
@@ -24,7 +27,18 @@ class ExpiringMachine(MemberMachine):
     """A member whose clients wait longer than it does. No others would see the error, so they need no such timers."""
 
     def handle(self, event: Event, now: int) -> list[Effect]:
-        """One turn. A request's timer runs from its arrival until its answer leaves."""
+        """One turn. Overdue writes are returned first, since any turn may forget them before their timers fire."""
+        state = self.state
+        fired = event.name if type(event) is TimerFired else ""
+        oldest = now - request_timeout(state.settings.election_timeout_shortest)
+        is_due = fired.startswith(EXPIRY) or (state.held and state.held[0].arrived_at < oldest)
+        effects = self._return_writes(fired, oldest) if is_due else []
+        if effects and CancelTimer(fired) in effects:
+            return effects
+        return effects + self._handle_with_timers(event, now)
+
+    def _handle_with_timers(self, event: Event, now: int) -> list[Effect]:
+        """Handle the event. A request's timer runs from its arrival until its answer leaves."""
         match event:
             case TimerFired(name) if name.startswith(EXPIRY):
                 _, client, client_id, sequence = name.split()
@@ -42,24 +56,6 @@ class ExpiringMachine(MemberMachine):
             timeout = request_timeout(state.settings.election_timeout_shortest)
             effects.append(SetTimer(_timer(event.source, request.client_id, request.sequence), timeout, timeout))
         return effects
-
-
-class ReturningMachine(ExpiringMachine):
-    """A write that has waited for a leader all that time gets another error, after which its client repeats it.
-
-    In etcd, `Propose` blocks without a leader, and its context's error reaches the client unchanged.
-    """
-
-    def handle(self, event: Event, now: int) -> list[Effect]:
-        """One turn. Overdue writes are returned first, since any turn may forget them before their timers fire."""
-        state = self.state
-        fired = event.name if type(event) is TimerFired else ""
-        oldest = now - request_timeout(state.settings.election_timeout_shortest)
-        is_due = fired.startswith(EXPIRY) or (state.held and state.held[0].arrived_at < oldest)
-        effects = self._return_writes(fired, oldest) if is_due else []
-        if effects and CancelTimer(fired) in effects:
-            return effects
-        return effects + super().handle(event, now)
 
     def _return_writes(self, fired: str, oldest: int) -> list[Effect]:
         """Give up the clients' held writes whose timer has fired, or that arrived before `oldest` (us)."""

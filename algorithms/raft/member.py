@@ -1,6 +1,7 @@
 """A member of etcd on TCP: what it does when connections begin and end, and how it shuts down.
 
-`etcd.py` has its rules for requests, and `rafthttp.py` its streams from and to the other members.
+`etcd.py` has its rules for requests, `reconfiguration.py` those for membership changes, and `rafthttp.py` its streams
+from and to the other members.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from msgspec.structs import replace
 from algorithms import kv
 from algorithms.connections import Disconnected
 from algorithms.machine import Effect, Event, Received, Record, Saved, Send, SetTimer, Terminate, handlers
-from algorithms.raft import publishing
+from algorithms.raft import publishing, reconfiguration
 from algorithms.raft.etcd import (
     EtcdServer,
     ForwardingMachine,
@@ -26,8 +27,9 @@ from algorithms.raft.messages import Configuration
 from algorithms.raft.publishing import Published, Publisher, take_publish
 from algorithms.raft.rafthttp import STREAMS, LinkHeartbeat, OpenStream, Streams
 from algorithms.raft.settings import RaftSettings
+from algorithms.raft.state import Change
 from algorithms.replicated import rules
-from algorithms.replicated.messages import ClientRequest, ClientResponse, Connect, GoAway, Publish
+from algorithms.replicated.messages import ChangeConfiguration, ClientRequest, ClientResponse, Connect, GoAway, Publish
 from algorithms.replicated.requests import hand_over
 from algorithms.replicated.server import NEVER, Caller, Status
 from algorithms.replicated.window import FixedWindow
@@ -49,17 +51,18 @@ class Shutdown:
 class Member(EtcdServer):
     """The state, with the connections."""
 
-    __slots__ = ("backlog", "deferred", "is_ready", "publisher", "shutdown", "streams", "woke_at")
+    __slots__ = ("backlog", "deferred", "founders", "is_ready", "publisher", "shutdown", "streams", "woke_at")
 
     heartbeats_overtake = True
     window_type = FixedWindow
 
     def __init__(self, name: str, configuration: Configuration, settings: RaftSettings) -> None:
         super().__init__(name, configuration, _in_whole_ticks(settings))
+        self.founders = configuration.voters
         self.streams = Streams(self)
         self.publisher = Publisher(self, self.streams)
         self.is_ready = False
-        """Whether it has published itself in this incarnation or, without `publish_before_serving`, had a leader."""
+        """Whether it has published itself in this incarnation."""
         self.backlog: dict[str, None] = {}
         """The clients that have connected before that."""
         self.woke_at = NEVER
@@ -91,6 +94,29 @@ class Member(EtcdServer):
     def successor(self) -> str | None:
         """The voter that has been connected longest, even if it has just fallen silent (`longestConnected`)."""
         return next((peer for peer, _ in self.streams.active if peer in self.configuration.voters), None)
+
+    def change_configuration(self, caller: Caller, request: ChangeConfiguration) -> None:
+        """A forced change skips etcd's checks."""
+        if request.force:
+            super().change_configuration(caller, request)
+        else:
+            reconfiguration.reconfigure(self, self._leadership, caller, request)
+
+    def complete_change(self, change: Change) -> None:
+        """Take the next step, if the request needs another."""
+        if isinstance(change, reconfiguration.Step) and change.voters != change.goal:
+            reconfiguration.begin_next_step(self, self._leadership, change)
+        else:
+            super().complete_change(change)
+
+    def connected(self, lasting: int = 0) -> list[str]:
+        """This member, and those that have been connected to it for at least that long (us)."""
+        peers = (peer for (peer, _), since in self.streams.active.items() if self.now - since >= lasting or not lasting)
+        return [self.name, *peers]
+
+    def has_started(self, name: str) -> bool:
+        """Whether a member is known to have run. etcd keeps that in its log, and so also knows it after a restart."""
+        return name == self.name or name in self.founders or name in self.peers
 
 
 def _in_whole_ticks(settings: RaftSettings) -> RaftSettings:
@@ -189,10 +215,6 @@ def take_deferred(state: Member) -> None:
 def published(state: Member, source: str, message: Published) -> None:
     """Start to serve, since this member has caught up."""
     state.explain(rules.PUBLISHED)
-    _begin_to_serve(state)
-
-
-def _begin_to_serve(state: Member) -> None:
     state.is_ready = True
     for client in state.backlog:
         connect(state, client, Connect())
@@ -245,7 +267,7 @@ def await_successor(state: Member) -> None:
 
 
 class MemberMachine(ForwardingMachine):
-    """A Raft server in a cluster with TCP."""
+    """A Raft server in the cluster `production`."""
 
     state_type = Member
     on_message = ForwardingMachine.on_message | handlers(
@@ -277,18 +299,15 @@ class MemberMachine(ForwardingMachine):
         if state.log.configuration != self._dialled:
             self._dialled = state.log.configuration
             state.streams.dial_members()
-        if not state.is_ready and state.settings.publish_before_serving:
+        if not state.is_ready:
             state.publisher.propose_if_possible()
-        elif not state.is_ready and state.leader is not None:
-            _begin_to_serve(state)
         return effects
 
     def boot(self, saved: Saved) -> None:
         """Restore what the last life saved."""
         super().boot(saved)
         self.state.streams.start()
-        if self.state.settings.publish_before_serving:
-            self.state.publisher.start_attempt()
+        self.state.publisher.start_attempt()
 
     def asked(self, request_id: int, command: Record) -> None:
         """Requests of an operator."""

@@ -15,6 +15,7 @@ from algorithms.raft.log import members
 from algorithms.raft.messages import Configuration, Entry, HardState, Snapshot
 from algorithms.raft.snapshots import discard_log_on_disk
 from algorithms.raft.state import State, become_follower
+from algorithms.wording import join_with_and
 
 SKIPPED_TERMS = 1_000
 """How many terms a forced recovery skips. The lost servers may have used terms that no survivor has heard of."""
@@ -95,7 +96,7 @@ def force_voters(state: State, request_id: int, voters: tuple[str, ...]) -> None
     """
     log = state.log
     lost = tuple(name for name in members(state.configuration) if name not in voters)
-    lost_names = " ".join(lost)
+    lost_names = join_with_and(lost)
     warning = f"whatever {lost_names} committed beyond the log of {state.name}, which ends at {log.last_index}, is lost"
 
     become_follower(state, state.current_term + SKIPPED_TERMS, rules.BEING_FORCED.words())

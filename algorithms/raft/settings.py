@@ -82,6 +82,3 @@ class RaftSettings(Record, frozen=True):
     --initial-election-tick-advance)."""
     kill_resets_connections: bool = False
     """Clients detect immediately that a server's process has exited, unless its node has lost power."""
-    publish_before_serving: bool = False
-    """Over TCP, a server that has started accepts clients only after it has committed and applied an entry of its own,
-    as in etcd. Always on from edition 7 of `production`."""

@@ -1,6 +1,6 @@
 """A member of etcd that imitates its connections with messages. Only clusters without TCP need it.
 
-Those are the first edition of `production`, and other clusters with one of etcd's settings. `member.py` has today's.
+It runs outside `production` if a cluster has one of etcd's settings. `member.py` has the member on TCP.
 """
 
 from __future__ import annotations

@@ -10,7 +10,7 @@ To follow a change of members, read `epochs`, `agreement` and `range_transfer`. 
 and `eviction` removes those that stay dead.
 
 In the production cluster, the server is `cassandra` with its `connections`, and the client `driver` with its `pool`.
-`edition` lists the rules that were added later, such as the failure of a `decommission`.
+Where a shared rule differs there, it reads `State.is_cassandra`.
 
 `state` has everything that a server knows, and `versions` what it knows of a key.
 

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import Literal
 
+from msgspec.structs import replace
+
 from algorithms.connections import Disconnected, close
 from algorithms.listing import ListKeys
 from algorithms.machine import (
@@ -29,7 +31,6 @@ from algorithms.placement.ring import Member
 from algorithms.ring import connections, decommission, epochs, eviction, rules, swim
 from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
 from algorithms.ring.connections import NATIVE, URGENT, Outbound
-from algorithms.ring.edition import EditionRules
 from algorithms.ring.machine import RingMachine, boot, on_timer, receive
 from algorithms.ring.membership import DEAD
 from algorithms.ring.messages import (
@@ -73,6 +74,8 @@ class CassandraState(State):
     """A server's state with Cassandra's policies."""
 
     __slots__ = ("boot_epoch", "dead_since", "outbound", "phase", "wall_clock")
+
+    is_cassandra = True
 
     def __init__(self, name: str, ring: Ring, settings: RingSettings) -> None:
         super().__init__(name, ring, settings)
@@ -122,7 +125,7 @@ class CassandraState(State):
         A new weight counts as a join. An operator can always cancel a change, or remove a dead node.
         """
         ring = self.ring
-        if not (self.edition.moves_one_at_a_time and ring.coming):
+        if not ring.coming:
             return ""
         if isinstance(change, RemoveNode):
             is_gaining = change.node in gains(ring.members, ring.coming, self.settings)
@@ -139,13 +142,11 @@ class CassandraState(State):
         if not self._is_decommission(node):
             return ""
         node_count = len(self.ring.goal)
-        if self.edition.keeps_replicas and node_count <= self.settings.n:
+        if node_count <= self.settings.n:
             return (
                 f"not enough live nodes to maintain the replication factor (RF = {self.settings.n}, "
                 f"N = {node_count}); add a node first, or use --force"
             )
-        if not self.edition.fails_decommissions:
-            return ""
         goal = tuple(member for member in self.ring.goal if member.name != node)
         for receiver in decommission.receivers(self, node, goal):
             if self.is_silent(receiver):
@@ -153,7 +154,7 @@ class CassandraState(State):
         return ""
 
     def needs_all_receivers(self, node: str) -> bool:
-        return self.edition.fails_decommissions and self._is_decommission(node)
+        return self._is_decommission(node)
 
     def failed_decommission(self) -> FailedDecommission | None:
         if not self.ring.decommissioning:
@@ -162,7 +163,7 @@ class CassandraState(State):
 
     def skipped_in_removal(self, node: str) -> tuple[str, ...]:
         """`StorageService.removeNode` looks once who is down. It still waits for a node that fails later."""
-        if not (self.edition.skips_dead_receivers and node in self.ring.names and self.is_silent(node)):
+        if node not in self.ring.names or not self.is_silent(node):
             return ()
         return tuple(name for name in self.ring.names if name != node and self.is_silent(name))
 
@@ -185,16 +186,12 @@ class CassandraMachine(RingMachine, WallClock):
     hands_over = True
     state: CassandraState
 
-    def __init__(
-        self,
-        name: str,
-        nodes: tuple[str, ...],
-        settings: RingSettings,
-        table: Ring | None = None,
-        edition: EditionRules | None = None,
-    ) -> None:
+    def __init__(self, name: str, nodes: tuple[str, ...], settings: RingSettings, table: Ring | None = None) -> None:
+        if not settings.measures_reads:
+            # The dynamic snitch is always on. But without a capacity, reads take no time on a server, so a percentile
+            # would only measure the network's jitter.
+            settings = replace(settings, measures_reads=True, speculative_percentile=0)
         self.state = CassandraState(name, table or first_ring(nodes, settings), settings)
-        self.state.edition = edition or EditionRules()
         self._unanswered: dict[str, None] = {}
         """The peers that have not answered since a restart."""
         self._terminations: list[int] = []

@@ -42,14 +42,17 @@ def _stays(state: State) -> bool:
 
 
 def _next_hints(state: State) -> list[Hint]:
-    """Return the hints that must be passed on next, which all have the same target."""
-    return state.hints.of_first_target() if state.edition.streams_hints else state.hints.counted()
+    """Return the hints that must be passed on next, which all have the same target.
+
+    Cassandra streams all its hints, although none has counted towards W.
+    """
+    return state.hints.of_first_target() if state.is_cassandra else state.hints.counted()
 
 
 def _finish(state: State) -> None:
     """Stop passing on hints, and let the members end the move."""
     state.hints.passing = None
-    if state.hints.delays_move and state.edition.streams_hints:
+    if state.hints.delays_move and state.is_cassandra:
         for name in state.ring.names:
             state.send_at_once(name, HintsKept(state.ring.epoch, is_over=True))
     state.hints.delays_move = False

@@ -9,7 +9,7 @@ stray and no older version of the key. It waits for a silent node, even for one 
 may hold such a copy. It does not wait for other homes: the grace time is the promise that none of them is down for
 longer.
 
-Cassandra has no such safeguard (`purges_locally`). Its compaction considers only the node's own data, and neither hints
+Cassandra has no such safeguard. Its compaction considers only the node's own data, and neither hints
 nor other replicas. A deleted key therefore returns as soon as a replica that missed the delete is read or repaired.
 
 Ages count from the boot, so a clock that is set forward does not end the grace time early.
@@ -43,7 +43,7 @@ def start(state: State) -> None:
 def collect(state: State) -> None:
     """Drop the tombstones that the last round has cleared, and ask about others whose grace time is over."""
     start(state)
-    if state.edition.purges_locally:
+    if state.is_cassandra:
         # No node is asked for its strays, which can arrive at any later time. So the purged keys stay on record.
         _drop(state, list(_expired(state)))
         return

@@ -1,7 +1,4 @@
-"""The driver of clusters without TCP, which imitates its connections.
-
-Recordings with `production_edition=1` depend on it.
-"""
+"""The driver of clusters without TCP, which imitates its connections."""
 
 from __future__ import annotations
 

@@ -39,7 +39,7 @@ from algorithms.keeper.recipes.queue import DequeueRecipe, EnqueueRecipe
 from algorithms.machine import Failed, Ok, Outcome, Record, Send, Unknown
 
 FENCED = "fenced"
-"""How the reason begins if a resource refuses an old token. It is part of digests."""
+"""How the reason begins if a resource refuses an old token."""
 
 SENDABLE = frozenset(get_args(Sendable))
 RECIPES = frozenset((Lock, Unlock, Elect, Resign, EnterBarrier, LeaveBarrier, Enqueue, Dequeue, Join, Leave, Members))

@@ -23,7 +23,7 @@ from algorithms.keeper.messages import (
 from algorithms.machine import Failed, Ok, Outcome, Record
 
 STAT_START = "version "
-"""A stat is answered as a text, which is part of digests."""
+"""How the text begins with which a stat is answered."""
 
 
 def outcome_of(operation: Record, reply: Reply) -> Outcome:

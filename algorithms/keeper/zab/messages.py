@@ -9,8 +9,6 @@ from __future__ import annotations
 
 from typing import Literal
 
-from msgspec import field
-
 from algorithms.channels.segment import Segment
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Record
@@ -208,7 +206,7 @@ class Durable(Record, frozen=True):
     `leadership` numbers its times as a leader within one life, so that a late message is not taken for a newer one's.
     """
 
-    leadership: int = field(name="reign")
+    leadership: int
     what: Literal["accepted epoch", "current epoch", "log"]
     zxid: Zxid
 

@@ -15,14 +15,12 @@ from playground.figures.record import ServiceFigures
 from playground.runs.commands.run_facts import ProductionRun
 from playground.runs.commands.step_warnings import ASSUMED, UNTESTED, StepWarning
 from playground.session.language import write_duration
-from playground.session.language.faults import LOSSY
 from playground.session.plugin.assumptions import CUTS, STARTS, STOPS, Assumption, Hit, ServiceFacts
 from playground.session.plugin.production import Production
 from playground.session.production import parts_of
 from playground.session.variation import as_options
 from playground.status.words import lasting, listed
 
-LOSING = (*CUTS, *LOSSY)
 COMPARED = ("kill", "pause", "shut down", "restart", "add consumer", "remove consumer", "lose", *CUTS)
 """The kinds of fault that `tests/bench/beside_real.py` has applied to the real systems."""
 MOST_NAMED = 3
@@ -181,9 +179,6 @@ def _is_restart_urgent(restart: Hit, start_time: int, run: ServiceFacts) -> bool
 def untested(played: ProductionRun) -> Iterator[StepWarning]:
     """The remarks on faults whose figures nobody should take for measured ones, whatever the system."""
     kinds = dict.fromkeys(hit.kind for hit in played.hits if hit.kind not in ("", "load", "start"))
-    if not played.spec.has_tcp and any(kind in LOSING for kind in kinds):
-        text = "production_edition=1 does not model TCP, so packet loss has more impact than in the real systems"
-        yield _remark(UNTESTED, "no-tcp", text)
     compared = [(*COMPARED, *part.also_compared) for _, part in parts_of(played.spec)]
     if unknown := [f'"{kind}"' for kind in kinds if any(kind not in kind_list for kind_list in compared)]:
         text = f"The simulation of {listed(unknown, MOST_NAMED)} has not been validated against the real systems"

@@ -34,7 +34,7 @@ class Delay(NamedTuple):
 
 def moving_service(session: Session, command: Command) -> str:
     """Return the service whose ranges the command moves, if that takes one change at a time; otherwise empty."""
-    if not (session.spec.rules.moves_one_at_a_time and isinstance(command, Ask)):
+    if not (session.spec.production and isinstance(command, Ask)):
         return ""
     for service in session.spec.services:
         is_addressed = command.service in (None, service.name)

@@ -55,7 +55,6 @@ class ProductionRun:
             client=service.client,
             service=service,
             clients=self.spec.clients,
-            rules=self.spec.rules,
             workload=self.spec.work(service.name),
             servers=self.spec.members(service.name),
             zones=zone_names(self.spec),

@@ -101,8 +101,7 @@ def restarting_halted(session: Session, where: str) -> Iterator[None]:
 
     This is for a fault that ends by itself. After a typed `disk ok`, a broker stays down, as Kafka does.
     """
-    nodes = session.world.nodes.values() if session.spec.rules.restarts_halted else ()
-    full = [node for node in nodes if node.disk.full]
+    full = [node for node in session.world.nodes.values() if node.disk.full]
     yield
     for node in full:
         if not (node.disk.full or node.is_shutting_down):

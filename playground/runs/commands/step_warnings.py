@@ -58,7 +58,7 @@ class NodeProblem(StrEnum):
 BY_DEGRADATION = {"disk full": NodeProblem.FULL_DISK, "slow": NodeProblem.SLOW, "slow disk": NodeProblem.SLOW_DISK}
 
 
-class StepWarning(Record, frozen=True, tag="Shortfall"):
+class StepWarning(Record, frozen=True):
     """What a step in this `line` has left undone `at` this instant (us). The line is 0 if no one step is concerned."""
 
     line: int

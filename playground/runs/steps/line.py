@@ -17,7 +17,7 @@ class Line(Record, frozen=True):
     is_followed: bool = False
     """Whether the report tells what its commands cause, step by step."""
     is_saved: bool = False
-    """Whether it is a timed step of a file that pins its editions as a saved run does; see `saved_steps`."""
+    """Whether it is a timed step of a file that was saved from a run; see `saved_steps`."""
 
 
 class Claim(Record, frozen=True):

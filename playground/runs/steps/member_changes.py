@@ -1,4 +1,4 @@
-"""Decides whether the membership changes of a script's steps have happened, under the rule `requires_changes`.
+"""Decides whether the membership changes of a script's steps have happened, in the cluster `production`.
 
 The response to such a request means only that its data starts to move. The change has not happened if it was rejected,
 never began, was rolled back, or is blocked by a fault at the last step. A move that is merely unfinished by then does
@@ -45,7 +45,7 @@ class MemberChanges:
     def add(self, session: Session, request_id: int) -> None:
         """Follow a step's request, if it is a membership change that must happen."""
         ask = session.answers.requests.get(request_id)
-        if not session.spec.rules.requires_changes or ask is None or ask.service is None:
+        if not session.spec.production or ask is None or ask.service is None:
             return
         if verb_of(ask.request) in state_of(session.system(ask.service)).moving_verbs:
             self._open[request_id] = ask

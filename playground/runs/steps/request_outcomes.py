@@ -13,7 +13,7 @@ from playground.checks.histories.history import NotDone
 from playground.session.requests import Answers
 
 
-class StepRequest(Record, frozen=True, tag="Asked"):
+class StepRequest(Record, frozen=True):
     """A request sent by the step in this `line`; `at` is true time, microseconds."""
 
     line: int

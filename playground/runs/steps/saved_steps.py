@@ -1,7 +1,7 @@
 """Recognizes the steps that were saved from a recording, which must repeat it and pass as it does.
 
-A saved file has no marker, so it is recognized by its form. It pins `fault_edition` or names the release that wrote it,
-each command has its own `at`, and a request names its service and its client.
+A saved file names the release that wrote it. A user may add steps to it, so the saved ones are recognized by their
+form: each command has its own `at`, and a request names its service and its client.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from playground.session.language.values import Ask
 
 
 def marked_as_saved(lines: Sequence[Line]) -> tuple[Line, ...]:
-    """Mark the timed steps of a file that pins its editions as a saved run does."""
+    """Mark the timed steps of a file that was saved from a run."""
     return tuple(replace(line, is_saved=True) if isinstance(line.step, At) else line for line in lines)
 
 

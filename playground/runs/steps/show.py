@@ -27,7 +27,7 @@ VALUE_PLACEHOLDER = "{}"
 """A label with this is a sentence, and the answer takes its place. It states the result of a run that passes."""
 
 
-class ReportBlock(Record, frozen=True, tag="Shown"):
+class ReportBlock(Record, frozen=True):
     """An optional table followed by lines, as of `at` (microseconds of the scenario)."""
 
     at: int
@@ -51,7 +51,7 @@ class ReportBlock(Record, frozen=True, tag="Shown"):
         return [line.removeprefix(f"{self.label}: ") for line in self.lines]
 
 
-class WalkBlock(ReportBlock, frozen=True, tag="Walk"):
+class WalkBlock(ReportBlock, frozen=True):
     """The numbered steps of a followed command, as its `lines`."""
 
 

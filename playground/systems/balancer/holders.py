@@ -69,18 +69,11 @@ def _pool(world: World, service: str) -> list[str]:
     return list(_ledger(world, service).asked_pool or first)
 
 
-def _is_alone(world: World, service: str) -> bool:
-    """Beside other services, `add node` and `remove node` leave the pool as it is: scripts' digests depend on that."""
-    return all(name == service for node in world.nodes.values() for name in node.factories)
-
-
 def _members(service: str, workers: Iterable[str]) -> str:
     return f"{service}: members {' '.join(workers)}"
 
 
-def welcome(world: World, service: str, node: str) -> Welcome | None:
-    if not _is_alone(world, service):
-        return None
+def welcome(world: World, service: str, node: str) -> Welcome:
     return Welcome(f"{node} joins the pool of workers.", (_members(service, (*_pool(world, service), node)),))
 
 
@@ -99,6 +92,4 @@ def farewell(world: World, service: str, node: str, removed: Collection[str]) ->
         return None
     if not (staying := [name for name in pool if name not in removed]):
         return Farewell(fixed_role=f"{node} is removed, but is the last worker")
-    if _is_alone(world, service):
-        return Farewell((_members(service, staying),))
-    return Farewell(remains=f"{node} is removed, but is still a worker", remedy=_members(service, staying))
+    return Farewell((_members(service, staying),))

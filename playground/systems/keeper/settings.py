@@ -71,7 +71,6 @@ REAL_TIMINGS = RealTimings(
         "notification_timeout_longest": 60 * SECOND,
         "finalize_wait": 200 * MS,
         "container_interval": 60 * SECOND,
-        "kill_resets_connections": True,
     },
     client={"session_timeout": 30 * SECOND, "connect_timeout": 2 * SECOND, "request_timeout": 40 * SECOND},
 )

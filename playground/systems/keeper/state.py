@@ -150,9 +150,7 @@ class KeeperState(ElectionState):
         return None
 
     def _not_following(self, present: Sequence[str]) -> list[str]:
-        """A server serves nobody until it is synchronised. Other clusters' rolling restarts must keep their digests."""
-        if not self._is_zookeeper:
-            return super()._not_following(present)
+        """Include the servers that are still electing or synchronizing, because they serve no clients."""
         return [name for name in present if self.everyone[name].leader != self.leader]
 
     @property

@@ -155,12 +155,12 @@ class KeeperMachines(Machines):
         return partial(KeeperClient, name, nodes, settings, settings.resource_node)
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-        """Return a factory for the machines that model ZooKeeper over TCP if the cluster uses them, else `factory`.
+        """Return a factory for the machines that model ZooKeeper over TCP in `production`, else `factory`.
 
         `factory` is the `partial` from `server` or `client`, whose first three arguments are reused here, so their
         order must match. The machines cannot draw random numbers, so their random parameters are drawn here.
         """
-        if not spec.rules.has_zookeeper or not isinstance(factory, partial):
+        if not spec.production or not isinstance(factory, partial):
             return factory
         name, nodes, settings, *_ = factory.args
         rng = RandomStream(seed, "zookeeper", name)

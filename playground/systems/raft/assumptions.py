@@ -26,15 +26,11 @@ def _returns_after_long_silence(run: ServiceFacts) -> bool:
 
 
 def _gains_member(run: ServiceFacts) -> bool:
-    if run.rules.changes_voters and run.of_kind("add node"):
-        return True
-    return bool(run.of_kind("members") and run.of_kind("add node", "disk wipe"))
+    return bool(run.of_kind("add node") or (run.of_kind("members") and run.of_kind("disk wipe")))
 
 
 def _changes_soon_after_a_start(run: ServiceFacts) -> bool:
     """Whether a change comes while a member may be too new to count."""
-    if not run.rules.checks_reconfiguration:
-        return False
     arrivals = [hit for hit in run.hits if hit.kind in ("add node", *STARTS) or (hit.length and not hit.is_open)]
     for change in run.of_kind("add node", "remove node", "members"):
         if any(hit is not change and 0 <= change.since - hit.until < HEALTH_INTERVAL for hit in arrivals):

@@ -1,6 +1,6 @@
 """`add node` and `remove node` as etcd's `member add` and `member remove`, which they are in `production`.
 
-In other clusters, and in earlier editions, they leave the voters alone.
+In other clusters, they leave the voters alone.
 """
 
 from __future__ import annotations
@@ -9,7 +9,8 @@ from collections.abc import Collection
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
-from algorithms.raft.reconfiguration import StrictMachine, StrictReturningMachine
+from algorithms.raft.expiry import ExpiringMachine
+from algorithms.raft.member import MemberMachine
 from algorithms.replicated.messages import ChangeConfiguration
 from nodes.world import World
 from playground.session.language.requests import nodes_of, verb_of
@@ -23,10 +24,10 @@ if TYPE_CHECKING:
     from playground.session.plugin.running import Running
 
 
-def is_strict(world: World, service: str) -> bool:
-    """Whether the servers change their members as etcd does. Their factories tell that even while all are down."""
+def is_etcd(world: World, service: str) -> bool:
+    """Return whether the servers are etcd's members. Their factories tell that even while all are down."""
     factories = (node.factories.get(service) for node in world.nodes.values())
-    return any(getattr(factory, "func", None) in (StrictMachine, StrictReturningMachine) for factory in factories)
+    return any(getattr(factory, "func", None) in (MemberMachine, ExpiringMachine) for factory in factories)
 
 
 class RaftRequests(LogRequests):
@@ -47,7 +48,7 @@ class MembersInspection(LogInspection):
     """If etcd refuses a change, the step says so. So nothing is left to remark on afterwards."""
 
     def welcome(self, world: World, service: str, node: str) -> Welcome:
-        if not is_strict(world, service):
+        if not is_etcd(world, service):
             return super().welcome(world, service, node)
         sentence = f"Requested that etcd add {node} as a voter, as `member add` does."
         return Welcome(sentence, (f"{service}: {ADD_NODE} {node}",), creates_node=True)
@@ -55,11 +56,11 @@ class MembersInspection(LogInspection):
     def left_outside(
         self, world: World, service: str, added: Collection[str], removed: Collection[str]
     ) -> tuple[str, str]:
-        if is_strict(world, service):
+        if is_etcd(world, service):
             return "", ""
         return super().left_outside(world, service, added, removed)
 
     def farewell(self, world: World, service: str, node: str, removed: Collection[str]) -> Farewell | None:
-        if is_strict(world, service):
+        if is_etcd(world, service):
             return Farewell((f"{service}: {REMOVE_NODE} {node}",))
         return super().farewell(world, service, node, removed)

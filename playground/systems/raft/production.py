@@ -8,15 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from msgspec.structs import replace
-
 from algorithms.raft.etcd import request_timeout
 from algorithms.raft.rafthttp import channel_of
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
-from playground.session.editions import ProductionRules
 from playground.session.language import read_duration, write_duration
 from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
@@ -51,11 +48,6 @@ def time_to_start(settings: RaftSettings) -> int:
     return settings.election_timeout_longest * 15 // 2
 
 
-def in_edition(settings: RaftSettings, rules: ProductionRules) -> RaftSettings:
-    """Turn on the rules that the edition has, whatever the settings say."""
-    return replace(settings, publish_before_serving=True) if rules.publishes_members else settings
-
-
 PRODUCTION = Production(
     product="etcd 3.6",
     longest_reaction=10 * SECOND,
@@ -83,7 +75,6 @@ PRODUCTION = Production(
         "request_timeout": Default(7 * SECOND, "ReqTimeout", "the server's limit; the client has none of its own"),
     },
     channel_of=channel_of,
-    in_edition=in_edition,
     spelling=SPELLING,
     assumptions=ASSUMPTIONS,
     differences=DIFFERENCES,

@@ -7,8 +7,8 @@ from `playground.systems.replicated.system`.
 
 A *machine* is a deterministic state machine that runs on a node. A `Factory` creates one at each boot; here it is a
 `partial` of the machine's class. A `Spec` describes the whole cluster, and a `ServiceSpec` one service in it.
-`spec.rules` lists the behaviours of etcd that the cluster's *edition* imitates, so that old recordings still replay.
-The *settle phase* ends a run: all faults are healed, and the service must recover.
+With `spec.production`, the servers imitate etcd instead of following the paper. The *settle phase* ends a run: all
+faults are healed, and the service must recover.
 
 A string such as "playground.systems.raft.capacity" names a module that is imported on first use. Times are
 microseconds.
@@ -16,14 +16,14 @@ microseconds.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple, get_args
 
 from algorithms.connections import Disconnected
-from algorithms.machine import Append, Machine, Record, Save, Saved, Trim
+from algorithms.machine import Append, Record, Save, Saved, Trim
 from algorithms.raft.etcd import request_timeout
-from algorithms.raft.expiry import AnswerSent, ExpiringMachine, ReturningMachine
+from algorithms.raft.expiry import AnswerSent, ExpiringMachine
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.member import MemberMachine
 from algorithms.raft.messages import (
@@ -36,13 +36,11 @@ from algorithms.raft.messages import (
 )
 from algorithms.raft.publishing import Published
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
-from algorithms.raft.reconfiguration import StrictMachine, StrictReturningMachine
 from algorithms.raft.settings import RaftSettings
 from algorithms.raft.without_tcp import EtcdMachine, imitates_etcd
 from algorithms.replicated.client import LogClient
 from algorithms.replicated.etcdctl import OperatorsClient
 from algorithms.replicated.messages import Connect, Connected, GoAway, NotProposed, Publish, RequestTimedOut
-from algorithms.replicated.round_robin import GrpcClient
 from algorithms.replicated.without_tcp import RoundRobinClient
 from algorithms.without_tcp import ConnectionReset
 from nodes.node import Factory
@@ -131,35 +129,6 @@ def _has_later_client_deadline(service: ServiceSpec, spec: Spec) -> bool:
     return max(client_timeouts, default=0) > request_timeout(settings.election_timeout_shortest)
 
 
-def _choose_tcp_server(service: ServiceSpec, spec: Spec) -> Callable[..., Machine]:
-    """Return the server class for a cluster with TCP.
-
-    Each class adds behaviours of etcd to `MemberMachine`:
-
-    - `ExpiringMachine` responds with an error when a request times out. Only a client that waits longer than the
-      server would see that error, so other clusters are spared its timers.
-    - `ReturningMachine` also lets the client repeat a write that timed out without ever having a leader.
-    - The `Strict` variants reject a membership change that endangers the quorum.
-    """
-    rules = spec.rules
-    expires_requests = rules.answers_expired and _has_later_client_deadline(service, spec)
-    if rules.checks_reconfiguration:
-        return StrictReturningMachine if expires_requests else StrictMachine
-    if not expires_requests:
-        return MemberMachine
-    return ReturningMachine if rules.repeats_unproposed else ExpiringMachine
-
-
-def _choose_round_robin_client(spec: Spec) -> Callable[..., Machine]:
-    """Return the class of a client that sends its requests to the servers in turn.
-
-    `OperatorsClient` is a `GrpcClient` that also keeps membership changes in their order.
-    """
-    if not spec.has_tcp:
-        return RoundRobinClient
-    return OperatorsClient if spec.rules.changes_voters else GrpcClient
-
-
 class RaftMachines(LogMachines):
     """Raft's settings, and the factories for its servers and clients.
 
@@ -195,14 +164,16 @@ class RaftMachines(LogMachines):
         """Replace a server or client with the variant that this cluster needs, such as one for TCP."""
         if not isinstance(factory, partial):
             return factory
-        if spec.has_tcp and factory.func in (RaftMachine, EtcdMachine):
-            return partial(_choose_tcp_server(service, spec), *factory.args)
+        if spec.production and factory.func in (RaftMachine, EtcdMachine):
+            member = ExpiringMachine if _has_later_client_deadline(service, spec) else MemberMachine
+            return partial(member, *factory.args)
 
         if factory.func is LogClient:
             client_settings = factory.args[-1]  # The arguments are (name, nodes, settings).
             # A client can use the servers in turn only if they forward its requests to the leader.
             if client_settings.round_robin and getattr(service.settings, "forward_requests", False):
-                return partial(_choose_round_robin_client(spec), *factory.args)
+                client = OperatorsClient if spec.production else RoundRobinClient
+                return partial(client, *factory.args)
         return factory
 
     def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:

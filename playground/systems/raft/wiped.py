@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from algorithms.raft.state import State
 from nodes.world import World
 from playground.systems.raft.checks.removals import is_being_removed
-from playground.systems.raft.members import is_strict
 from playground.systems.replicated.lookup import log_states, log_views
 
 BOOTSTRAPPED = 'its disk was wiped, so etcd exits with "member has already been bootstrapped"'
@@ -46,7 +45,7 @@ def was_removed_since_wipe(world: World, service: str, node: str) -> bool:
     check = world.start_checks.get((node, service))
     if not isinstance(check, _StartCheck):
         return False
-    return is_strict(world, service) and _was_outside(world, service, node, check.wiped_at)
+    return _was_outside(world, service, node, check.wiped_at)
 
 
 def _why_no_start(world: World, service: str, node: str) -> str:

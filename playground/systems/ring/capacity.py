@@ -11,7 +11,6 @@ from algorithms.ring.messages import Fetch, FetchKeys, KeysFetched, ReplicaBusy,
 from algorithms.ring.versions import join
 from algorithms.units import SECOND
 from nodes.work import FREE, ONE_COPY, PASSING_ON, Context, Cost, Prices
-from playground.session.editions import LOAD_1
 from playground.session.plugin.capacity import Capacity, busy_client_values
 from playground.session.spec import ServiceSpec, Spec
 from playground.systems.ring.real_setting_names import PERCENTILE_99
@@ -23,17 +22,11 @@ FIRST_SPECULATION = 10
 
 
 def _copy(message: Store | Fetch, machine: RingMachine) -> Cost:
-    if type(message) is Store and message.gives_way:
-        return Cost(bulk=PASSING_ON)
     settings = machine.state.settings
     if not settings.tells_busy_from_dead:
         return ONE_COPY
     # Jobs can take longer than their mean, and the answer has yet to travel.
     return Cost(copies=1, waits=True, if_late=ReplicaBusy(message.operation), late_after=settings.replica_timeout // 2)
-
-
-def _streamed(message: FetchKeys | KeysFetched, _: object) -> Cost:
-    return Cost(bulk=PASSING_ON * len(message.keys))
 
 
 def _storing(message: Store, context: Context) -> Cost:
@@ -82,8 +75,8 @@ class RingCapacity(Capacity):
     """A busy replica gets no stand-in, and its requests no retry. Both would multiply the work of a full ring."""
 
     prices = Prices(
-        receiving={Store: _copy, Fetch: _copy, FetchKeys: _streamed, KeysFetched: _streamed},
-        sending={FetchKeys: _streamed, KeysFetched: _streamed},
+        receiving={},
+        sending={},
         receiving_in_context={
             Store: _storing,
             Fetch: _reading,
@@ -100,11 +93,11 @@ class RingCapacity(Capacity):
         return int(settings.operation_timeout)
 
     def server_values(self, service: ServiceSpec, spec: Spec) -> Mapping[str, Any]:
-        values: dict[str, Any] = {"hints_give_way": True, "tells_busy_from_dead": not _has_driver(service.client)}
-        if spec.load_edition == LOAD_1:
-            return values
-
-        values["transfers_queue"] = True
+        values: dict[str, Any] = {
+            "hints_give_way": True,
+            "transfers_queue": True,
+            "tells_busy_from_dead": not _has_driver(service.client),
+        }
         settings: Any = service.settings
         if settings.speculative_retry:
             values["measures_reads"] = True

@@ -6,13 +6,10 @@ driver's `reference.conf`.
 
 from __future__ import annotations
 
-from msgspec.structs import replace
-
 from algorithms.machine import counted
 from algorithms.ring.connections import channel_of
 from algorithms.ring.settings import RingSettings
 from algorithms.units import MS, SECOND
-from playground.session.editions import ProductionRules
 from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
 from playground.systems.ring.assumptions import ASSUMPTIONS
@@ -25,16 +22,6 @@ HOUR = 3_600 * SECOND
 
 def design(settings: RingSettings, nodes: tuple[str, ...]) -> str:
     return f"{counted(settings.n, 'replica')}, R={settings.r}, W={settings.w}"
-
-
-def in_edition(settings: RingSettings, rules: ProductionRules) -> RingSettings:
-    """Apply the edition's rules for tokens and for the dynamic snitch, whatever the settings say."""
-    if not rules.allocates_tokens:
-        settings = replace(settings, allocate_tokens_for=0)
-    if rules.speculates_once and not settings.measures_reads:
-        # Without a capacity, reads take no time on a server, so a percentile would only measure the network's jitter.
-        settings = replace(settings, measures_reads=True, speculative_percentile=0)
-    return settings
 
 
 PRODUCTION = Production(
@@ -83,7 +70,6 @@ PRODUCTION = Production(
     },
     channel_of=channel_of,
     design=design,
-    in_edition=in_edition,
     spelling=SPELLING,
     assumptions=ASSUMPTIONS,
     measured_start=5300 * MS,

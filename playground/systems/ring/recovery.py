@@ -235,7 +235,7 @@ class RingSettling:
 
     def _correct_clocks(self) -> None:
         """Correct clocks that are so far off that servers would keep dropping each other's writes as expired."""
-        if not self._session.spec.has_tcp:
+        if not self._session.spec.production:
             return
         world = self._session.world
         for name, state in servers(world, self._service).items():

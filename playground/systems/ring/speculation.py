@@ -17,7 +17,7 @@ def why_reads_miss_quorum(
 
     This only explains a measured outage. Whether a read does fail depends on the order of its coordinator's snitch.
     """
-    coordinators = [state for name, state in states.items() if servers.runs(name) and state.edition.speculates_once]
+    coordinators = [state for name, state in states.items() if servers.runs(name) and state.is_cassandra]
     if not coordinators or settings.sloppy_quorum:
         return None
     read_timeout = settings.read_timeout or settings.operation_timeout

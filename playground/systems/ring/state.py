@@ -597,15 +597,6 @@ class RingState(ServiceState):
     def _in_cluster_order(self, names: set[str]) -> list[str]:
         return [name for name in self.world.nodes if name in names]
 
-    def writes_in(self, hints: Iterable[tuple[str, str]]) -> int:
-        """Count the distinct writes in the hints of these (holder, target) pairs. One write can be in many hints."""
-        writes = set()
-        for holder, target in hints:
-            for hint in self.states[holder].hints.of(target):
-                for version in hint.versions.siblings:
-                    writes.add((hint.key, version.dot))
-        return len(writes)
-
     def _handoff_status(self) -> Status:
         """Return the status while hints are waiting to be replayed to reachable nodes."""
         timers = (self.world.timer(name, self.service, "hints") for name in self.holders(self.deliverable_hints))

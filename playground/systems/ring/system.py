@@ -7,9 +7,8 @@ Most of them delegate to the other modules of this package.
 
 A *machine* is a deterministic state machine that runs on a node. A `Factory` creates one at each boot; here it is a
 `partial` of the machine's class. A `Spec` describes the whole cluster, and a `ServiceSpec` one service in it.
-`spec.rules` lists the behaviours of Cassandra that the cluster's *edition* imitates, so that old recordings still
-replay. The *driver* is the client that imitates Cassandra's. A *ring table* (`Ring`) lists the members in one epoch.
-`GLOSSARY` defines the other terms.
+With `spec.production`, the servers imitate Cassandra instead of Dynamo. The *driver* is the client that imitates
+Cassandra's. A *ring table* (`Ring`) lists the members in one epoch. `GLOSSARY` defines the other terms.
 
 A string such as "playground.systems.ring.capacity" names a module that is imported on first use. Times are
 microseconds.
@@ -26,11 +25,10 @@ from typing import TYPE_CHECKING, Any, get_args
 from msgspec.structs import replace
 
 from algorithms.connections import Disconnected
-from algorithms.machine import Record, Save
+from algorithms.machine import Save
 from algorithms.ring.client import RingClient
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import FILES
-from algorithms.ring.edition import EditionRules
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import CassandraMessage, ClientAck, Message, RingResponse
 from algorithms.ring.preload import preloaded
@@ -59,7 +57,7 @@ from playground.session.plugin.system import (
     System,
     Welcome,
 )
-from playground.session.production import server_settings
+from playground.session.zones import settings_in_zones
 from playground.status.unavailability import Work
 from playground.systems.ring import checks
 from playground.systems.ring.checks.acknowledged import count_lost
@@ -111,7 +109,7 @@ def configure_client(factory: Factory, service: ServiceSpec, spec: Spec, seed: s
     if not isinstance(factory, partial):
         return factory
     if factory.func is Driver:
-        return partial(factory, store=_settings_for_driver(service, spec))
+        return partial(factory, store=settings_in_zones(spec, service))
     if factory.func is RingClient and settings.preloaded_keys:
         # A client must know the preloaded values, so that its first write replaces one instead of adding a sibling.
         return partial(factory, preloaded_keys=settings.preloaded_keys)
@@ -124,30 +122,17 @@ def _ring_settings(service: ServiceSpec) -> RingSettings:
     return service.settings
 
 
-def _settings_for_driver(service: ServiceSpec, spec: Spec) -> Record:
-    """Return the settings from which the driver computes each key's replicas.
-
-    In the editions without token allocation, the driver ignores the cluster's `zones`.
-    """
-    settings = server_settings(spec, service)
-    assert isinstance(settings, RingSettings), f"A ring is set by RingSettings, not by {settings}."
-    if spec.rules.allocates_tokens or settings.allocate_tokens_for:
-        return settings
-    return replace(service.settings, allocate_tokens_for=0)
-
-
 def in_cluster(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-    """Complete a factory with `configure_client`, and switch to the machine's TCP variant if the cluster has TCP."""
+    """Complete a factory with `configure_client`, and switch to the machine's TCP variant in `production`."""
     factory = configure_client(factory, service, spec, seed)
-    if not spec.has_tcp or not isinstance(factory, partial):
+    if not spec.production or not isinstance(factory, partial):
         return factory
 
     # Imported here because the dashboard's first screen does not need them.
     from algorithms.ring.cassandra import CassandraMachine
     from algorithms.ring.pool import PooledDriver
 
-    edition = EditionRules(*(getattr(spec.rules, name) for name in EditionRules._fields))
-    tcp_variants: dict[Any, Any] = {RingMachine: partial(CassandraMachine, edition=edition), Driver: PooledDriver}
+    tcp_variants: dict[Any, Any] = {RingMachine: CassandraMachine, Driver: PooledDriver}
     machine = tcp_variants.get(factory.func, factory.func)
     return partial(machine, *factory.args, **factory.keywords)
 
@@ -304,13 +289,13 @@ class RingInspection(Inspection):
         return f"has no effect on which write wins in {service.name}: clients assign the write timestamps"
 
     def welcome(self, world: World, service: str, node: str) -> Welcome:
-        """Return the command that adds a new node to the ring. The dashboard's version may also set a weight."""
+        """Return the command that adds a new node to the ring, with a weight if it needs one for a fair share."""
         sentence = f"{node} joins the ring and fetches its share of the keys from their current owners."
         command = f"{service}: add node {node}"
         weight = weight_for(world, service, node)
-        # `key_commands` are for the dashboard's key. Scripts keep the plain command, on which their digests depend.
-        key_commands = (f"{command} --weight {weight:g}",) if weight != 1 else ()
-        return Welcome(sentence, (command,), creates_node=True, key_commands=key_commands)
+        if weight != 1:
+            command += f" --weight {weight:g}"
+        return Welcome(sentence, (command,), creates_node=True)
 
 
 class RingChecking(Checking):

@@ -42,7 +42,7 @@ class RingOperations(Operations):
     def __init__(self, workload: RingWorkload) -> None:
         self._reads = Quorum(workload.n, workload.r, 0)
         self._writes = Quorum(workload.n, 0, workload.w)
-        self._deletes_new_keys = getattr(workload, "delete_new_keys", False)  # A flat workload lacks it.
+        self._deletes_new_keys = workload.delete_new_keys
 
     def operation(self, f: str, key: str, value: str) -> Record:
         match f:

@@ -294,7 +294,6 @@ FORMS = Forms(
             "zab-epoch(keeper) == 2",
             gives=NUMBER,
         ),
-        Question("reign", 1, 1, "reign(SERVICE | NODE)", "the older name of zab-epoch", "reign(n1) == 2", gives=NUMBER),
         Question(
             "sessions",
             1,

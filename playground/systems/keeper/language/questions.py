@@ -124,7 +124,7 @@ ANSWERS: dict[str, Answer] = {
     "resource": _resource,
     "zxid": partial(_of_servers, max, lambda state: state.tree.last_zxid.number),
     "logged": partial(_of_servers, max, lambda state: state.zab.state.last_logged.number),
-    **dict.fromkeys(("zab-epoch", "reign"), partial(_of_servers, max, lambda state: state.zab.state.current_epoch)),
+    "zab-epoch": partial(_of_servers, max, lambda state: state.zab.state.current_epoch),
     "sessions": partial(_of_servers, max, lambda state: len(state.tree.sessions)),
     "watches": partial(_of_servers, sum, lambda state: len(state.watches.listed())),
     "expired": partial(_of_ledger, lambda ledger: ledger.expired),

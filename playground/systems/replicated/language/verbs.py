@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import re
-
 from lark import Token
 
 from algorithms.machine import Ok, Record
-from playground.io.wording import join_with_and
 from playground.session.language.requests import Request
 from playground.session.language.resolve import Resolution
 from playground.session.language.values import Group, Who
@@ -63,8 +60,7 @@ def _risk(request: Members, outcome: Record, session: object) -> str:
     """Only a forced recovery answers with a text: what it may have lost."""
     if not (isinstance(outcome, Ok) and outcome.value):
         return ""
-    names = r"(?<=^whatever ).+?(?= \w+ beyond)"  # The text is part of digests, so it is reworded only here.
-    return f"forced recovery: {re.sub(names, lambda found: join_with_and(found[0].split()), str(outcome.value))}"
+    return f"forced recovery: {outcome.value}"
 
 
 REQUESTS = {

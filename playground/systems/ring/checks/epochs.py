@@ -161,7 +161,7 @@ class Epochs(Part):
         """A node is switched off once it has left. Until then it holds up the move and offers its hints."""
         if _stays(state.ring, turn.node):
             return
-        hints = state.hints.of_first_target() if state.edition.streams_hints else state.hints.counted()
+        hints = state.hints.of_first_target() if state.is_cassandra else state.hints.counted()
         if not hints:
             return
         has_heir = any(member.name != hints[0].target and state.is_alive(member.name) for member in state.ring.goal)

@@ -75,7 +75,7 @@ class Forgetting(Part):
             self.broken(state.name, f"garbage-collects {key}, which is not deleted", SOURCE)
         elif age <= state.settings.tombstone_grace:
             self.broken(state.name, f"drops the tombstone of {key} before the grace period is over", SOURCE)
-        elif state.edition.purges_locally:
+        elif state.is_cassandra:
             return  # Cassandra relies on the grace period alone.
         elif not self.amnesia.happened and (other := self._objector(state, key, held)):
             self.broken(state.name, f"drops the tombstone of {key}, though {other} may have an older value", SOURCE)

@@ -41,7 +41,7 @@ def _stores(turn: Turn, state: State, disk: Held, stored: Stored) -> str | None:
         return f"that it has stored {store.key} for a write from the outdated epoch {store.epoch}"
     if store.hint_for in ("", turn.node):
         return _has_stored(state, disk, store.key, store.versions)
-    is_passed_on = state.edition.streams_hints and _may_be_leaving(state, source_of(turn), store.epoch)
+    is_passed_on = state.is_cassandra and _may_be_leaving(state, source_of(turn), store.epoch)
     if not (state.settings.sloppy_quorum or is_passed_on):
         return f"that it has stored {store.key} in place of {store.hint_for}, though quorums are strict"
     hint = disk.cell(f"{HINT}{store.hint_for}/{store.key}")

@@ -47,7 +47,7 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         yield Weakness(checks, explanation, name=SKIPPED_NODE, real_remedy=remedy)
     if settings.sloppy_quorum:
         explanation = "a sloppy quorum read can miss an acknowledged write"
-        is_accepted = getattr(workload, "accepts_stale_reads", False)  # A flat workload lacks it.
+        is_accepted = workload is not None and workload.accepts_stale_reads
         yield Weakness(("fresh-reads",), explanation, "sloppy_quorum=false", is_accepted=is_accepted)
     if settings.conflicts == "last_write_wins" and not settings.blind_writes:
         explanation = "last-write-wins drops one of two concurrent writes"

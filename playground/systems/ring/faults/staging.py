@@ -87,7 +87,7 @@ class RingStage:
         def is_agreed() -> bool:
             return any(member.name == node for member in self.table().goal) == joins
 
-        if self.picker.session.spec.rules.moves_one_at_a_time:
+        if self.picker.session.spec.production:
             yield from self.until(self.is_steady, 2 * STEP_TIMEOUT)
         if not is_agreed():
             yield from self.ask(request)
