@@ -8,20 +8,16 @@ from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, Insta
 from algorithms.raft.publishing import Published
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.work import AFTER_ALL_WORK, FREE, ONE_COPY, PASSING_ON, Context, Cost, Prices
-from playground.systems.replicated.capacity import LogCapacity, LogGauges, acknowledgement, request_cost
+from playground.systems.replicated.capacity import LogCapacity, LogGauges, request_cost
 
 
-def _request(message: ClientRequest, machine: RaftMachine) -> Cost:
-    return request_cost(message, machine.state, followers=len(machine.state.configuration.voters) - 1)
-
-
-def _request_in_context(message: ClientRequest, context: Context) -> Cost:
+def _request(message: ClientRequest, context: Context) -> Cost:
     """An etcd member serves its own clients' reads, and the leader only confirms the read index (`Range`)."""
     state = context.machine.state
     is_read = type(message.request.command) is kv.Get
     is_read_by_member = is_read and state.settings.forward_requests and state.settings.reads not in ("log", "local")
     if not is_read_by_member:
-        return _request(message, context.machine)
+        return request_cost(message, state, followers=len(state.configuration.voters) - 1)
     if context.is_peer_a_server:
         return Cost(passing_on=PASSING_ON)
     if state.leading is not None:
@@ -84,9 +80,9 @@ class RaftGauges(LogGauges):
 CAPACITY = LogCapacity(
     RaftGauges,
     Prices(
-        receiving={ClientRequest: _request, AppendEntries: _storing},
-        sending={AppendEntries: _passing_on, AppendEntriesResponse: acknowledgement},
-        receiving_in_context={ClientRequest: _request_in_context, Published: _published},
+        receiving={AppendEntries: _storing},
+        sending={AppendEntries: _passing_on},
+        receiving_in_context={ClientRequest: _request, Published: _published},
         sending_in_context={
             ClientResponse: _responding,
             AppendEntriesResponse: _acknowledging,
