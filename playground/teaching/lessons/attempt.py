@@ -14,6 +14,7 @@ from msgspec import UNSET, Meta, Struct, UnsetType, field
 from nodes.world import World
 from playground.io.errors import BadInput
 from playground.io.release import RELEASE_0BE8155, Release, this_release
+from playground.session.migrations import migrate_step
 from playground.teaching.lessons.lesson import Goal, Lesson
 from playground.teaching.lessons.prediction import NO_IDEA
 
@@ -161,4 +162,7 @@ def read_attempt(text: str, where: str) -> Attempt:
     if version < 2:
         attempt.version = VERSION
         attempt.releases = [RELEASE_0BE8155]
+    for place, move in enumerate(attempt.moves):
+        if move.verb == "step":
+            attempt.moves[place] = msgspec.structs.replace(move, text=migrate_step(move.text))
     return attempt

@@ -83,7 +83,7 @@ def prove(lesson: Lesson, seeds: int = SEEDS) -> Proof:
     for number in range(max(seeds, options) if seeds == SEEDS else seeds):
         checker.play(lesson.seeds[number % SEEDS], number)
     for doubt in lesson.doubts:
-        checker.object_to(doubt.line, f"readers see this as text, because of a mistake ({doubt.mistake})")
+        checker.object_to(doubt.line, doubt.sentence)
     for index, page in enumerate(lesson.pages):
         checker.refuse_constants(page)
         if flaw := flaw_of_walk(lesson, index):

@@ -17,6 +17,7 @@ from playground.io.errors import BadInput
 from playground.runs.scenarios.chaos_script import names_after
 from playground.session.language import Names, names_of, parse_step, write
 from playground.session.language.steps import Step, commands_in, requests
+from playground.session.migrations import migrate_step
 from playground.teaching.lessons.blocks import Written
 from playground.teaching.lessons.hand_in_text import without_formatting
 from playground.teaching.lessons.lesson import Goal, Lesson, Page
@@ -54,7 +55,8 @@ def read_hand_in(text: str, lesson: Lesson, where: str) -> HandIn:
     hand_in = HandIn({}, {}, {})
     goal_page = None
     awaiting_answer = None
-    for number, line in enumerate(map(str.strip, text.splitlines()), 1):
+    for number, written in enumerate(text.splitlines(), 1):
+        line = migrate_step(written.strip())
         if not line or line.startswith("#"):
             continue
         if heading := _heading_in(line):

@@ -22,6 +22,7 @@ from playground.session.file_access import require_files
 from playground.session.language import names_of
 from playground.session.language.steps import commands_in
 from playground.session.load import reject_excess_traffic
+from playground.session.migrations import migrate_scenario, migrate_settings
 from playground.session.own_code import is_hosted
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.plugin.catalogue import OWN_CODE
@@ -48,8 +49,10 @@ def read_lesson(text: str, name: str, where: str) -> Lesson:
     seeds = _seeds(front)
     replaces = front.texts("replaces", ())
     former = front.table("formerly")
+    note = migrate_scenario(front.values)
     with consent.collecting() as accesses:
         assembly = _Assembly(blocks(text, where), _setup(front, seeds[0]), where)
+        assembly.note_migration(1, note)
         pages = assembly.assemble()
         if not pages:
             raise BadInput(f"{where}: there is no text after the front matter")
@@ -77,12 +80,12 @@ def _steps_of(page: Page) -> Iterator[Line]:
 def _formerly(table: Table, pages: tuple[Page, ...]) -> Formerly:
     """A setting of a service applies to the clusters that have this service."""
     editions = table.texts("editions")
-    settings = table.texts("set")
-    table.finish()
     specs = [page.setup.spec for page in pages if page.setup is not None]
-    services = {service.name for spec in specs for service in spec.services}
+    kinds = {service.name: service.kind for spec in specs for service in spec.services}
+    settings, _ = migrate_settings(table.texts("set"), kinds)  # Grading reports the records that this affects.
+    table.finish()
     for number, spec in enumerate(specs):
-        absent = services - {service.name for service in spec.services}
+        absent = kinds.keys() - {service.name for service in spec.services}
         try:
             specs[number] = varied(
                 spec, [setting for setting in settings if setting.partition(".")[0] not in absent], '"set"'
@@ -164,6 +167,11 @@ class _Assembly:
         addresses = addresses_in("\n\n".join(page.text for page in self.pages))
         return tuple(replace(page, text=with_addresses(page.text, addresses)) for page in self.pages)
 
+    def note_migration(self, line: int, note: str) -> None:
+        """Keep a migration's note, if there is one, for `learn --check` to report."""
+        if note:
+            self.doubts.append(Doubt(line, note))
+
     def _add(self, block: Block) -> None:
         if block.kind not in ("claim", "show", "predict", "run", *FOLLOWS):
             self._refuse_open_predicts()
@@ -194,6 +202,7 @@ class _Assembly:
 
     def _cluster(self, block: Block) -> None:
         table = read_toml("\n" * block.line + block.source, self.place.where)
+        self.note_migration(block.line, migrate_scenario(table.values))
         if self.page.premises or self.page.preparation or self.page.focus != Page(0).focus:
             self._end()
         self._start(_setup(table, self.setup.seed), block.line)
@@ -229,7 +238,9 @@ class _Assembly:
         while following := self._take("counter"):
             if not self.predicts:
                 raise self.place.wrong(following.line, "a counter belongs to a run that answers a predict")
-            counters.append(tasks.counter(following, self.setup, lines, self.place))
+            counter, note = tasks.counter(following, self.setup, lines, self.place)
+            counters.append(counter)
+            self.note_migration(following.line, note)
         self.place = after
         self._end(task=Demonstration(lines, tuple(counters)))
         for index, asked in self.predicts.items():
@@ -249,7 +260,7 @@ class _Assembly:
             except BadInput as error:
                 if following.as_prose is None:
                     raise
-                self.doubts.append(Doubt(following.line, str(error)))
+                self.doubts.append(tasks.shown_as_text(following.line, error))
                 break
             self.parts.popleft()
         return replace(goal, wrong_solutions=tuple(wrong))

@@ -20,6 +20,7 @@ from playground.runs.steps.line import Line
 from playground.session.language import Names, Term, introduced, parse_condition, parse_step, read_duration, read_share
 from playground.session.language.conditions import Both, Call, Condition, Constant, Negation
 from playground.session.language.names import no_such
+from playground.session.migrations import migrate_settings, migrate_step
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.recording import Recording
 from playground.teaching.lessons.blocks import Block, Written
@@ -78,7 +79,7 @@ class Place(Record, frozen=True):
             raise self.wrong(line, str(error)) from None
 
     def condition(self, text: str, line: int) -> Condition:
-        return parse_condition(text, self.where, line, self.names)
+        return parse_condition(migrate_step(text), self.where, line, self.names)
 
     def braces(self, entry: Entry) -> tuple[str, str]:
         """The text before the braces that end a line, and the text in them."""
@@ -127,7 +128,7 @@ def read_steps(written: Iterable[Written], place: Place) -> tuple[tuple[Line, ..
     """The steps, and a `Place` with the names that they give to nodes."""
     lines = []
     for line in _meant(written):
-        step = parse_step(line.text, place.where, line.number, place.names)
+        step = parse_step(migrate_step(line.text), place.where, line.number, place.names)
         place = Place(place.where, place.names.and_nodes(introduced(step)))
         lines.append(Line(line.number, step))
     return tuple(lines), place
@@ -140,8 +141,11 @@ def read_lines(block: Block, place: Place) -> tuple[tuple[Line, ...], Place]:
     return read_steps(block.lines, place)
 
 
-def counter(block: Block, setup: Setup, usual: tuple[Line, ...], place: Place) -> CounterRun:
-    """Parse `if TEXT`, `set KEY=VALUE`, `plant BUG`, `seed NUMBER`, and steps that replace the `usual` ones."""
+def counter(block: Block, setup: Setup, usual: tuple[Line, ...], place: Place) -> tuple[CounterRun, str]:
+    """Parse `if TEXT`, `set KEY=VALUE`, `plant BUG`, `seed NUMBER`, and steps that replace the `usual` ones.
+
+    Also return the note about retired settings, if there is one.
+    """
     text = ""
     steps = []
     settings = []
@@ -158,13 +162,14 @@ def counter(block: Block, setup: Setup, usual: tuple[Line, ...], place: Place) -
                 settings.append(rest)
             else:
                 steps.append(line)
+    settings, note = migrate_settings(settings, {service.name: service.kind for service in setup.spec.services})
     if settings:
         from playground.debug.travel.comparison import with_settings  # It loads all checkers.
 
         with place.at(block.line):
             setup = replace(setup, spec=with_settings(Recording(setup.spec, setup.seed, (), 0), settings).spec)
         place = Place(place.where, place.names.and_nodes((*setup.spec.nodes, *setup.spec.clients)))
-    return CounterRun(block.line, text, setup, read_steps(steps, place)[0] or usual)
+    return CounterRun(block.line, text, setup, read_steps(steps, place)[0] or usual), note
 
 
 # ---------------------------------------------------------------- claim
@@ -253,9 +258,14 @@ def goal(block: Block, solution: tuple[Line, ...], place: Place) -> tuple[Goal, 
         except BadInput as error:
             others.append(_as_text(entry))
             if "{" in entry.text:
-                doubts.append(Doubt(entry.number, str(error)))
+                doubts.append(shown_as_text(entry.number, error))
     found = Goal("", (), SOLUTION_TIME_LIMIT, (), solution, dead_ends=tuple(dead_ends), obstacles=tuple(obstacles))
     return _filled(found, others, block, place), doubts
+
+
+def shown_as_text(line: int, error: BadInput) -> Doubt:
+    """Return the doubt about something that looks like a part of a goal, but has this `error`."""
+    return Doubt(line, f"readers see this as text, because of a mistake ({error})")
 
 
 def _as_text(entry: Entry) -> Entry:

@@ -7,12 +7,13 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from helpers.lesson_texts import AIM, source
+from helpers.lesson_texts import AIM, ASK, COUNTER, lesson, source
 
 from playground.io.release import this_release
-from playground.teaching.lessons import LessonPlayer, library
-from playground.teaching.lessons.attempt import Attempt, read_attempt
+from playground.teaching.lessons import Lesson, LessonPlayer, library
+from playground.teaching.lessons.attempt import Attempt, Move, read_attempt
 from playground.teaching.lessons.grading import grade
+from playground.teaching.lessons.hand_in import read_hand_in
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.plain import converse
 from playground.teaching.lessons.progress import LessonSession, ProgressStore
@@ -88,3 +89,27 @@ def test_a_record_that_went_on_under_a_later_release_is_graded_under_that_text_t
 def test_a_teachers_lesson_with_a_built_in_name_gets_no_released_edition() -> None:
     own = msgspec.structs.replace(library.load(NAME), edition="new", replaces=(), is_trusted=False)
     assert library.continued(own, finished("6c4476b2").edition) is None
+
+
+def test_a_teachers_lesson_with_retired_settings_runs_under_todays_rules_and_its_check_says_so() -> None:
+    def written(setting: str) -> Lesson:
+        front = f'[formerly]\neditions = ["old"]\nset = ["{setting or "nodes=5"}"]\n[cluster]\n{setting}\n'
+        counter = COUNTER.replace("kill n2", f"set {setting}\nkill n2") if setting else COUNTER
+        return lesson(f"{ASK}{counter}Again.\n```cluster\n[cluster]\n{setting}\n```\nThe end.\n", front)
+
+    old = written("fault_edition=1")
+    today = written("")
+    assert [page.setup for page in old.as_of("old").pages] == [page.setup for page in today.pages]
+    assert old.pages[0].task.counters[0].setup == today.setup_of(0)
+    assert ["fault_edition=1" in doubt.sentence for doubt in old.doubts] == [True] * 3
+
+
+def test_a_renamed_question_still_works_in_lessons_hand_ins_and_records() -> None:
+    def parts(question: str) -> tuple[object, ...]:
+        step = f"wait until {question}(keeper) > 0 within 1s"
+        body = f"```goal\nElect.\n{{{question}(keeper) > 1}}\n```\n```solution\n{step}\n```\n"
+        taught = lesson(body, '[cluster]\nservices = ["keeper"]\n')
+        record = msgspec.json.encode(Attempt("test", "", moves=[Move(0, 0, "step", step)])).decode()
+        return taught.pages, read_hand_in(step, taught, "hand-in"), read_attempt(record, "record")
+
+    assert parts("reign") == parts("zab-epoch")
