@@ -283,7 +283,7 @@ def settings_named() -> list[tuple[str, str, str]]:
 
 def test_every_setting_that_a_chapter_names_exists_and_takes_the_value() -> None:
     for system, setting, value in settings_named():
-        servers, clients = system_of(system).settings, system_of(system).client_settings
+        servers, clients = system_of(system).machines.settings, system_of(system).machines.client_settings
         known = (*servers.__struct_fields__, *clients.__struct_fields__, *system_of(system).machines.shorthands)
         assert setting in (*known, system), f"{system}: {setting}"
         if value:

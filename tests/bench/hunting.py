@@ -26,11 +26,10 @@ from typing import Any
 
 from figures import Figure
 
-# These are the released paths, which both trees have.
-from playground.chaos.museum import exhibits
-from playground.chaos.mutation import Mutation, planted
-from playground.scenario import load
-from playground.sweeps import batch
+from playground.runs.scenarios.what_if import load_edited
+from playground.search.sweeps import batch
+from playground.session.planted_bugs.catalogue import planted_bugs
+from playground.session.planted_bugs.mutation import Mutation, planted
 
 TREE = Path(__file__).resolve().parents[2]
 
@@ -74,7 +73,7 @@ def bugs_of(file: str) -> dict[str, tuple[str, Mutation]]:
     if not file:
         return {
             name: (each.chaos_scenario, each.mutation)
-            for name, each in exhibits().items()
+            for name, each in planted_bugs().items()
             if not each.mutation.equivalent
         }
     found = {}
@@ -86,7 +85,7 @@ def bugs_of(file: str) -> dict[str, tuple[str, Mutation]]:
 
 def catches(where: str, bug: Mutation, first: int, profile: str = "") -> Iterator[tuple[float, Any, Any]]:
     """The runs of a sweep with the bug, each with the processor seconds so far."""
-    runs, took = swept(load(where), first, profile), 0.0
+    runs, took = swept(load_edited(where), first, profile), 0.0
     while True:
         with planted(bug):
             began = process_time()

@@ -35,7 +35,7 @@ def hosted(seconds: int) -> float:
     it = in_world(servers(heartbeat_interval=50_000), SEED)
 
     async def run() -> None:
-        async with open_host(it, patience=2 * seconds * SECOND) as host:
+        async with open_host(it, idle_timeout=2 * seconds * SECOND) as host:
             await host.sleep(seconds * SECOND)
 
     began = process_time()

@@ -46,7 +46,7 @@ def loaded(name: str) -> Spec:
     """Five servers of this system, and three clients."""
     if name in SYSTEMS:
         return cluster((name,), 5, RATE // 3)
-    workload = replace(system_of(name).usual_workload, rate=RATE // 3)
+    workload = replace(system_of(name).workloads.default, rate=RATE // 3)
     return Spec(clients=("c1", "c2", "c3"), services=(service_of(name),), workload=workload)
 
 
@@ -70,7 +70,7 @@ def in_logs(world: World, service: str) -> float:
 def measure(name: str, seconds: int, where: bool) -> bool:
     """Run one system and report its growth. Returns whether that meets the target."""
     session = Session(loaded(name), 1)
-    watcher = session.system(name).watcher(session.world, name)
+    watcher = session.system(name).checking.watcher(session.world, name)
     session.world.add_observer(Watch(watcher.observe, name))
     session.run_until(SETTLED * SECOND)
     before = resident()

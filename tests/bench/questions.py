@@ -103,7 +103,7 @@ def costs(seconds: float, rounds: int) -> dict[str, float]:
     for at in reversed(range(round((seconds - WATCHED) * SECOND), run.now, -STRIDE)):
         run.session.run_until(at)
         run.catch_up()
-        run.keep()
+        run.save_keyframe()
     watch(run, seconds - run.now / SECOND)
     found = defaultdict(list)
     found["w, a role from the start"].append(cost(run, "why", run.session.leader("raft")))

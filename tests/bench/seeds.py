@@ -17,12 +17,8 @@ from pathlib import Path
 from figures import Figure
 from turns import SECOND, SYSTEMS, TREE, Side, Slice, keep_to_one_core, slices
 
-try:
-    from playground.runs.playing.run import Run
-    from playground.runs.scenarios.scenario import load
-except ImportError:  # Where older trees have them.
-    from playground.runs.run import Run
-    from playground.runs.scenario import load
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import load
 
 WANTED = 0.6
 """The most that a seed may cost, as a share of its time in the other tree."""

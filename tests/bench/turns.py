@@ -59,7 +59,7 @@ def run_hosted(world: World) -> None:
     """The world on its Trio host, at unlimited speed."""
 
     async def run() -> None:
-        async with open_host(world, patience=1 << 60) as host:
+        async with open_host(world, idle_timeout=1 << 60) as host:
             for until in slices(lambda: world.turns):
                 await host.sleep(until - world.now)
 

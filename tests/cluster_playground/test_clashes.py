@@ -11,8 +11,8 @@ import pytest
 from helpers.own_nodes import failures
 
 import nodes
-from playground.runs.run import played
-from playground.scenario import load
+from playground.runs.playing.run import played
+from playground.runs.scenarios.scenario import load
 
 ROOT = Path(__file__).parents[2]
 PYTEST = ("-m", "pytest", "-q", "-p", "cluster_playground.pytest_plugin", "-p", "no:cacheprovider")
@@ -56,7 +56,7 @@ def test_the_plugin_names_a_package_that_ours_hides(tmp_path, importer):
 
 
 def test_a_program_is_told_which_file_is_in_the_way(tmp_path):
-    said = python(tmp_path, {"nodes.py": "", "mine.py": "from playground.cluster import run"}, "mine.py")
+    said = python(tmp_path, {"nodes.py": "", "mine.py": "from playground.testing.cluster import run"}, "mine.py")
     assert f'ImportError: {tmp_path / "nodes.py"} hides the package "nodes"' in said
 
 

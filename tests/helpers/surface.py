@@ -93,7 +93,7 @@ def reports():
 def settings():
     records = {"cluster": Spec, "workload": type(WorkloadSpec()), "chaos": Chaos, "expect": Expectations}
     for name in (*BUILT_IN, *HOSTS):
-        records |= {name: system_of(name).settings, f"{name}.client": system_of(name).client_settings}
+        records |= {name: system_of(name).machines.settings, f"{name}.client": system_of(name).machines.client_settings}
     yield from (f"{table}.{each.name}" for table, record in records.items() for each in msgspec.structs.fields(record))
     yield from (f"screen.{name}" for name in DEFAULTS)
 
@@ -113,7 +113,7 @@ PARTS = {
 """Each of these lists may only grow."""
 
 OTHERS = {
-    "checks": lambda: (f"{name} {check}" for name in (*BUILT_IN, *HOSTS) for check in system_of(name).checks),
+    "checks": lambda: (f"{name} {check}" for name in (*BUILT_IN, *HOSTS) for check in system_of(name).checking.names),
     "lines": lambda: (each.example for each in (*COMMANDS, *STEPS)),
 }
 """The entries of these lists must stay usable, perhaps under another name."""

@@ -195,7 +195,7 @@ def test_an_unanswered_request_is_a_hang() -> None:
         await host._room.wait(-77, "for the last bus")
 
     with pytest.raises(Stuck, match=r"(?s)Nobody was woken for too long at 4.99.*waits for the last bus"):
-        hosted(toys(), body, patience=5 * SECOND)
+        hosted(toys(), body, idle_timeout=5 * SECOND)
 
 
 def test_a_cluster_without_virtual_time_is_refused() -> None:

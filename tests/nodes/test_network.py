@@ -32,14 +32,14 @@ def disturbed(**disorder: float) -> Link:
 @given(st.integers(0, 1_000), st.integers(0, 1_000), st.integers())
 def test_a_uniform_latency_stays_in_its_range(shortest: int, span: int, seed: int) -> None:
     made = Link("a", "b", Uniform(shortest, shortest + span), seed)
-    assert shortest <= made.passes("s", 0) <= shortest + span
+    assert shortest <= made.plain_arrival_time("s", 0) <= shortest + span
 
 
 def test_an_exponential_latency_has_its_floor_and_about_its_mean() -> None:
     made = Link("a", "b", Exponential(mean=1_000, floor=500), 1)
     times = []
     for _ in range(10_000):
-        made.empty()
+        made.forget_packets()
         times += made.carry("s", 0, PACKET)
     assert min(times) >= 500
     assert 1_450 < sum(times) / len(times) < 1_550
@@ -48,25 +48,25 @@ def test_an_exponential_latency_has_its_floor_and_about_its_mean() -> None:
 @given(st.integers())
 def test_a_link_keeps_order(seed: int) -> None:
     made = Link("a", "b", Uniform(0, 5_000), seed)
-    dues = [made.passes("s", at) for at in range(0, 3_000, 100)]
+    dues = [made.plain_arrival_time("s", at) for at in range(0, 3_000, 100)]
     assert dues == sorted(dues)
 
 
 def test_services_do_not_delay_each_other_on_a_link() -> None:
     made = disturbed(extra=9_000)
     made.carry("slow", 0, PACKET)
-    made.mend()
-    assert made.passes("quick", 0) == 1_000
+    made.clear_faults()
+    assert made.plain_arrival_time("quick", 0) == 1_000
 
 
 @given(st.integers(), st.lists(st.booleans(), max_size=20))
 def test_a_packets_latency_does_not_depend_on_what_happened_to_earlier_ones(seed: int, lossy: list[bool]) -> None:
     usual, troubled = (Link("a", "b", Uniform(0, 5_000), seed) for _ in range(2))
     for loses in lossy:
-        usual.passes("s", 0)
+        usual.plain_arrival_time("s", 0)
         troubled.loss = troubled.duplicate = 0.5 * loses
         troubled.carry("s", 0, PACKET)
-    assert usual.passes("s", 10_000) == troubled.passes("s", 10_000)
+    assert usual.plain_arrival_time("s", 10_000) == troubled.plain_arrival_time("s", 10_000)
 
 
 def test_a_reordering_link_lets_packets_overtake() -> None:
@@ -153,9 +153,9 @@ def test_a_new_limit_starts_with_an_empty_queue() -> None:
 def test_a_packet_does_not_wait_for_lost_ones() -> None:
     made = disturbed(extra=9_000)
     made.carry("s", 0, PACKET)
-    made.empty()
-    made.mend()
-    assert made.passes("s", 0) == 1_000
+    made.forget_packets()
+    made.clear_faults()
+    assert made.plain_arrival_time("s", 0) == 1_000
 
 
 def test_a_cut_link_gives_a_reason() -> None:
@@ -166,7 +166,7 @@ def test_a_cut_link_gives_a_reason() -> None:
 def test_a_mended_link_is_plain_again() -> None:
     made = disturbed(loss=0.1, cut=True, extra=5)
     assert not made.plain
-    made.mend()
+    made.clear_faults()
     assert made.plain
 
 

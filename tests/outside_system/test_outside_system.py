@@ -10,15 +10,12 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import closing
-from importlib import import_module
 from pathlib import Path
 
 import pytest
 from helpers.screen.boards import Watched
-from msgspec.structs import replace
 
 from playground.runs.conditions.evaluation import evaluate
-from playground.runs.narration.story.monitor import Monitor
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import RunResult
 from playground.runs.scenarios.scenario import read_scenario
@@ -27,12 +24,11 @@ from playground.session.plugin import catalogue as systems
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session
 from tui.live.pace import Pace
-from tui.live.runs import fresh
+from tui.live.runs import new_cluster_run
 from tui.systems import registry as panes
 
 HERE = Path(__file__).parent
 PACKAGE, STORY = HERE / "package", HERE / "token-ring.toml"
-REPORTER = HERE / "token_ring_status.py"
 QUIET = "title = 'A token goes round'\nsteps = 'wait 3s'\n[cluster]\nservices = ['token_ring']\nnodes = 3\n"
 MS = 1_000
 
@@ -58,7 +54,7 @@ def verdicts(result: RunResult) -> dict[str, str]:
 
 def test_it_is_found_by_its_entry_point() -> None:
     assert systems.names()[-1] == "token_ring"
-    assert system_of("token_ring").roles == ("holder", "waiting")
+    assert system_of("token_ring").inspection.roles == ("holder", "waiting")
 
 
 def test_it_runs_and_its_own_check_is_applied() -> None:
@@ -97,7 +93,7 @@ def test_conditions_selectors_and_completion_know_it() -> None:
 
 
 def test_it_is_drawn_in_a_tile() -> None:
-    with closing(Watched(run=fresh(read_scenario(QUIET, "quiet", "quiet").spec, 1, Pace(1.0)))) as watched:
+    with closing(Watched(run=new_cluster_run(read_scenario(QUIET, "quiet", "quiet").spec, 1, Pace(1.0)))) as watched:
         watched.do(then=831 * MS)
         assert "passed" in watched.text("token_ring", (100, 30))
 
@@ -105,17 +101,3 @@ def test_it_is_drawn_in_a_tile() -> None:
 def test_it_is_small() -> None:
     lines = sum(len(path.read_text(encoding="utf-8").splitlines()) for path in PACKAGE.glob("*.py"))
     assert lines < 150
-
-
-def test_a_reporter_gives_it_a_health_and_a_story(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.syspath_prepend(HERE)
-    module = import_module("token_ring")
-    monkeypatch.setattr(module, "SYSTEM", replace(module.SYSTEM, reporter=REPORTER.stem))
-    session = Session(read_scenario(QUIET, "t", "t.toml").spec, 1)
-    monitor = Monitor(session.world, session.spec)
-    session.run_until(75 * MS)
-    assert monitor.status("token_ring").sentence == "The token goes round."
-    session.do("pause n2")
-    assert monitor.status("token_ring").sentence == "n2 is paused, so the token cannot go round."
-    session.run_until(1_500 * MS)
-    assert [line.text for line in monitor.story] == ["Paused n2.", "n1 and n2 each have a token."]

@@ -28,7 +28,7 @@ from playground.session.plugin import catalogue
 from playground.session.session import Session
 from tui.input.completion import console_forms
 from tui.live.pace import Pace
-from tui.live.runs import fresh
+from tui.live.runs import new_cluster_run
 from tui.systems import registry as panes
 
 PACKAGE = Path(__file__).with_name("counters")
@@ -180,7 +180,7 @@ def test_it_has_a_health():
 
 @pytest.mark.parametrize("size", [(40, 20), (120, 24)])
 def test_it_has_a_picture_at_any_size(size):
-    with closing(Watched(run=fresh(spec_with(), 1, Pace(1.0)))) as watched:
+    with closing(Watched(run=new_cluster_run(spec_with(), 1, Pace(1.0)))) as watched:
         watched.do("increment hits by 3", then=100 * MS)
         assert "hits=3" in watched.text("counters", size)
 

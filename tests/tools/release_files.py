@@ -35,7 +35,7 @@ def solved(lesson, pages=None):
         while player.stage is not Stage.OVER and player.number != pages:
             if player.asked is not None:
                 player.answer("1")
-            if player.is_stuck:
+            if player.has_open_goal:
                 solve(player, player.goal)
             player.advance()
             player.run_on()
@@ -52,7 +52,7 @@ def solve(player, goal):
             (player.step if is_step(text) else player.command)(text)
             player.run_on()
     player.run_until(player.scene.now + goal.within)
-    if player.is_stuck:
+    if player.has_open_goal:
         player.give_up()
         player.run_on()
 
@@ -64,7 +64,7 @@ def right_answers(lesson):
         while player.stage is not Stage.OVER:
             if player.asked is not None:
                 player.answer("?")
-            if player.is_stuck:
+            if player.has_open_goal:
                 player.give_up()
             else:
                 player.advance()

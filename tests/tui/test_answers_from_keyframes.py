@@ -45,7 +45,7 @@ def play(run, seconds):
     only_forwards(run)
     for _ in range(round(2 * seconds)):
         run.run_to(run.now + SECOND // 2)
-        assert run.keep()
+        assert run.save_keyframe()
 
 
 def disturbed(spec, seed):

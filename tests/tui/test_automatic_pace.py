@@ -286,7 +286,7 @@ def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back(is_alone
         run_until_ready(run)
         run.do("kill leader(raft)")
         frames(run, 4, frame=0.05)
-        run.keep()
+        run.save_keyframe()
         frames(run, 12, frame=0.071)
         end, first, served = run.now, account(run.monitor), run.monitor.served("raft", 20, 100_000)
         plain = Session(run.session.spec, 3)

@@ -110,7 +110,7 @@ async def test_the_diagrams_filter_can_name_another_service() -> None:
     main = main_screen(new_cluster_run(side_by_side(), 1, Pace(1.0), paused=True), Config())
     async with PlaygroundApp(main).run_test() as pilot:
         typed(main, "go 400ms")
-        main.selection.look_at("raft")
+        main.selection.select_service("raft")
         await pilot.press("d")
         sheet = pilot.app.screen
         for key in (*"/ring", "enter"):
@@ -271,7 +271,7 @@ async def test_keys_trace_further_back_and_run_all_checks(monkeypatch: pytest.Mo
     main = screen()
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
         typed(main, "go 500ms")
-        main.run.keep()
+        main.run.save_keyframe()
         typed(main, *CRASH)
         main.selection.select_leader()
         await pilot.press("w")
@@ -362,7 +362,7 @@ async def test_why_skips_a_deposed_controllers_changes_and_names_partitions_as_t
         typed(main, "go 500ms")
         old = main.run.session.timelines["broker"].leader
         typed(main, f"pause {old}", "go 1500ms", f"resume {old}", "go 1800ms")
-        main.selection.look_at("broker")
+        main.selection.select_service("broker")
         main.selection.select(old)
         await pilot.press("w")
         assert f"Controller {old} changes" not in pilot.app.screen.answer.heading

@@ -159,7 +159,7 @@ def test_a_message_to_a_paused_node_is_drawn_before_the_node_resumes():
 def test_the_console_gives_a_token_as_epoch_and_counter():
     with running(KEEPER, QUEUE) as run:
         caption_after(run, "lock /l on Ada")
-        ((number, _, outcome),) = run.answers()
+        ((number, _, outcome),) = run.requests.pop_completed()
         epoch, counter = divmod(outcome.value, 2**32)
         assert answer_line(run, number, outcome)[0].endswith(f"token {epoch:x}_{counter:x}")
 

@@ -115,7 +115,7 @@ async def test_enter_leads_from_a_stray_command_in_any_scene_to_the_scripted_one
                 for line in (*typed_solution(player), *["wait 5s"] * player.has_manual_time):
                     await reader.type(line)
                 assert player.attempt.marks[player.number].reached
-            elif player.asked is not None and not lesson.view.later:
+            elif player.asked is not None and not lesson.view.slides_left:
                 lesson.action_answer("?")
             place = player.visits, lesson.view.index
             wanted = player.page.focus.press if lesson.wanted_action else ""

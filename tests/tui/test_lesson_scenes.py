@@ -73,7 +73,7 @@ def test_the_progress_counts_the_slides_that_a_reader_sees():
     with closing(LessonPlayer(taught)) as player:
         while player.stage is not Stage.OVER:
             seen.setdefault(player.number, len(slides_of(player)))
-            player.give_up() if player.is_stuck else player.advance()
+            player.give_up() if player.has_open_goal else player.advance()
             player.run_on()
     assert list(seen.values()) == slide_counts(taught)
 

@@ -80,8 +80,8 @@ async def test_clicks_answer_go_on_go_back_and_ask_for_a_hint(size) -> None:
             await click_on(reader.pilot, words)
             await reader.settle()
 
-        while player.goal is None or view.later:
-            if player.asked is not None and not view.later:
+        while player.goal is None or view.slides_left:
+            if player.asked is not None and not view.slides_left:
                 await click(player.asked.options[1].text[:20])
                 assert player.bets[player.number] == "2"
             await click("x Kill" if reader.screen.lesson.wanted_action else "enter Next")
@@ -141,7 +141,7 @@ async def test_a_lesson_follows_its_write_until_the_page_turns() -> None:
 def assert_the_text_comes_first(reader, seen):
     """The steps and the question are in sight, and a bet is offered, only after all of the page's text."""
     player, view = reader.screen.lesson.player, reader.screen.lesson.view
-    is_open = player.asked is not None and not view.later
+    is_open = player.asked is not None and not view.slides_left
     if is_open or any(player.say(label) in reader.sees for label in ("runs-next", "predict", "quiz")):
         assert [word for word in words_of(player.page.text) if word not in seen] == []
 
@@ -255,7 +255,7 @@ async def test_the_panes_follow_the_commands_and_show_what_the_page_names() -> N
         await reader.press("n")
         assert (screen.selection.service, "┤ c1 put x 1" in reader.sees) == ("ring", True)
         await reader.press("n")
-        assert (screen.selection.service, screen.selection.node, screen.view.past.now) == ("raft", "n4", 10_000)
+        assert (screen.selection.service, screen.selection.node, screen.view.camera.past.now) == ("raft", "n4", 10_000)
         assert "n4 in Raft" in screen.query_one("#board-node").plain
         await reader.press("question_mark")
         assert "more than half" in reader.pilot.app.screen.entries("")[0].line.plain

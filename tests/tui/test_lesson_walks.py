@@ -168,7 +168,7 @@ async def test_a_step_back_shows_the_cluster_of_that_step_and_escape_leaves_the_
             await walker.press(key)
             assert (reader.sees, tile.plain) == pictures[number] != pictures[number - 1]
         await reader.press("escape")
-        assert (walker.scene, reader.screen.view.past) == (3, None)
+        assert (walker.scene, reader.screen.view.camera.past) == (3, None)
 
 
 async def test_a_small_screen_has_the_bet_above_the_first_step():

@@ -166,7 +166,7 @@ SCENES = [
 @pytest.mark.parametrize(("name", "words", "patterns"), SCENES)
 async def test_a_plain_picture_shows_what_its_caption_says(name, words, patterns):
     async with reading(sitting_at(name, words), SIZES[0]) as reader:
-        while words not in reader.sees and reader.screen.lesson.view.later:
+        while words not in reader.sees and reader.screen.lesson.view.slides_left:
             await reader.press("enter")
         assert [each for each in patterns if not re.search(each, reader.picture)] == []
 

@@ -4,7 +4,6 @@ only."""
 from __future__ import annotations
 
 from collections.abc import Iterator
-from operator import attrgetter
 from pathlib import Path
 
 import msgspec
@@ -12,7 +11,6 @@ import pytest
 
 from algorithms.machine import Ok, Save, TimerFired
 from algorithms.ring.machine import RingMachine
-from cluster_playground.compat.renamed_members import MEMBERS, new_names
 from nodes.observation import Turn
 from playground.io.errors import BadInput
 from playground.session.default_cluster import side_by_side
@@ -96,10 +94,10 @@ def test_what_is_done_between_slices_replays_the_same(run: LiveRun) -> None:
 def test_results_come_when_they_arrive(run: LiveRun) -> None:
     run.run_to(2 * SECOND)
     run.do("put x 41")
-    assert run.answers() == []
+    assert run.requests.pop_completed() == []
     run.run_to(3 * SECOND)
-    assert [outcome for _, _, outcome in run.answers()] == [Ok(None)]
-    assert run.answers() == []
+    assert [outcome for _, _, outcome in run.requests.pop_completed()] == [Ok(None)]
+    assert run.requests.pop_completed() == []
 
 
 def test_a_mistake_changes_nothing(run: LiveRun) -> None:
@@ -131,8 +129,8 @@ def test_a_long_way_back_goes_on_from_frame_to_frame_and_ends_there(
     monkeypatch.setattr(live.LiveRun, "max_blocking_time", 0.0)
     past = run_at_moment(run, 8 * SECOND)
     assert past.now < 8 * SECOND
-    assert not past.standing
-    while not past.standing:
+    assert not past.is_time_stopped
+    while not past.is_time_stopped:
         past.advance(0.033)
         past.work(0.001)
     assert past.now == 8 * SECOND
@@ -200,15 +198,3 @@ def test_every_service_is_watched(both: LiveRun) -> None:
     tell = both.watchers[1].observe
     tell(Turn(both.now, "n1", "ring", TimerFired("settle"), (Save("ring", forged),)))
     assert both.verdict.violation.startswith("one-owner: epoch 1 has two tables")
-
-
-def test_the_released_members_of_a_run_reach_its_parts(run: LiveRun) -> None:
-    for old, new in new_names(MEMBERS["tui.live.live:LiveRun"]).items():
-        assert getattr(run, old) == attrgetter(new)(run)
-
-    request_id = run.do("put x 1").request_id
-    run.run_to(3 * SECOND)
-    assert [completed[0] for completed in LiveRun.answers(run)] == [request_id]
-
-    run.allows_slow_motion = False
-    assert not run.pacing.allows_slow_motion

@@ -116,7 +116,7 @@ def digests_of(recording):
                 run = board.run
                 walks = walks or [ActionFollower(run.session, name, monitor=run.monitor) for name in run.log.services]
                 if chance.random() < 0.4:
-                    run.keep()
+                    run.save_keyframe()
                 run.do(command.text)
             watch_until(board, recording.until, chance, walks)
             found["drawn"] = history.digest(board.run)

@@ -117,7 +117,7 @@ async def test_enter_on_a_selected_node_tells_its_role_its_peers_and_its_trouble
         other = next(name for name in ("n1", "n2") if name != leader)
         app.main.playback.act(f"cut {leader} -- {other}")
         await press(pilot, leader[1])
-        assert (f"{leader} in Raft" in shown(app), app.main.view.zoom_subject) == (False, leader)
+        assert (f"{leader} in Raft" in shown(app), app.main.view.navigation.zoom_subject) == (False, leader)
         await press(pilot, "enter")
         panel = " ".join(app.main.view.parts[layout.NODE].plain.split())
         assert all(words in panel for words in ("role leader", "current term 1", f"{other} cut"))

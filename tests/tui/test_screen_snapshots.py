@@ -20,7 +20,7 @@ from playground.extras.serving.cluster import served_scenario
 from playground.extras.serving.ports import Binding
 from playground.runs.scenarios.scenario import load
 from playground.session.spec import Spec
-from playground.session.workload import WorkloadSpec
+from playground.session.workload import KvWorkload
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.progress import LessonSession
 from tui.app import PlaygroundApp, lesson_screen
@@ -42,7 +42,7 @@ VOTING = 1_500
 
 def paused() -> PlaygroundApp:
     """The default cluster with some load, paused in the middle of its scenario."""
-    spec = msgspec.structs.replace(Spec(), workload=WorkloadSpec(rate=10, keys=3))
+    spec = msgspec.structs.replace(Spec(), workload=KvWorkload(rate=10, keys=3))
     run = new_cluster_run(spec, SEED, Pace(0.003), paused=True)
     for at, line in STORY:
         run.run_to(at)

@@ -53,7 +53,7 @@ def test_only_a_second_step_back_waits_for_a_keyframe(monkeypatch):
     run = new_cluster_run(Spec(), 1, Pace(1.0))
     run.keyframe_saver.postpone(600)
     run.run_to(100_000)
-    run.keep()
+    run.save_keyframe()
     run.run_to(400_000)
     keyframes = run.branches.keyframes
     with closing(run_at_moment(run, run.now - 1)) as first:

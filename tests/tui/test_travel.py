@@ -67,7 +67,7 @@ def test_any_order_of_moments_shows_what_straight_play_shows(name: str) -> None:
     rng = Random(name)
     instants = [at + rng.randrange(SECOND // 4) for at in range(0, 3 * SECOND, 600_000)]
     run, straight = scenario_run(load(name), 1, Pace(1.0)), {}
-    run.keep = lambda: True  # Straight play needs no keyframes.
+    run.save_keyframe = lambda: True  # Straight play needs no keyframes.
     try:
         for at in instants:
             run.run_to(at)
@@ -139,7 +139,7 @@ def test_the_previous_fault_is_found_however_many_keyframes_ago_it_was() -> None
     for at, line in ((SECOND // 2, "kill n1"), (3 * SECOND, "kill n2")):
         run.run_to(at)
         run.do(line)
-        run.keep()
+        run.save_keyframe()
     run.run_to(9 * SECOND)
     run.update_branch()
     run.close()
@@ -237,5 +237,5 @@ def test_a_request_gets_its_answer_after_a_jump_forwards() -> None:
     asked = first.do("put x 1").text
     run = run_at_moment(first, SECOND)
     run.arrive()
-    assert [text for _, text, _ in run.answers()] == [asked]
+    assert [text for _, text, _ in run.requests.pop_completed()] == [asked]
     run.close()

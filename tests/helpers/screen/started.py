@@ -20,7 +20,7 @@ def at_work(spec: Spec, seed: int = 1, pace: Pace = AUTOMATIC, paused: bool = Tr
         with closing(new_cluster_run(spec, seed, pace, defers_host=True)) as first:
             run_until_ready(first)
             first.run_to(first.now + then)
-            assert first.keep()
+            assert first.save_keyframe()
             _KEYFRAMES[key] = first.branches.keyframes.kept[-1]
     session, (log, watchers, monitor) = _KEYFRAMES[key].restore()
     session.kept = {}

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from typing import ClassVar
 
 from algorithms.machine import (
     Answer,
@@ -26,7 +27,7 @@ from nodes.observation import Observation
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
-from playground.systems.system import System
+from playground.session.plugin.system import Checking, Inspection, Machines, Requests, System
 
 HOLD, PATIENCE = 50_000, 1_000_000  # Microseconds.
 
@@ -124,13 +125,41 @@ class OneToken:
         return (self.findings.result("one-token", "there was never more than one token"),)
 
 
+class TokenMachines(Machines):
+    def server(self, name, nodes, settings):
+        return partial(Server, name, nodes)
+
+    def client(self, name, nodes, settings):
+        return Client
+
+
+class TokenRequests(Requests):
+    commands: ClassVar = {"acquire": Acquire}
+
+
+def passed(world: World, service: str) -> int:
+    """Count the servers that have had the token."""
+    return max(getattr(world.view(name, service), "passed", 0) for name in world.names)
+
+
+class TokenInspection(Inspection):
+    """It declares no `state`, so the playground reads the roles from the views."""
+
+    roles = ("holder", "waiting")
+    questions: ClassVar = {"passed": passed}
+
+
+class TokenChecking(Checking):
+    names = OneToken.names
+
+    def checkers(self, world, service, clients, history):
+        return (OneToken(world, service.name),)
+
+
 SYSTEM = System(
     name="token_ring",
-    server=lambda name, nodes, settings: partial(Server, name, nodes),
-    client=lambda name, nodes, settings: Client,
-    commands={"acquire": Acquire},
-    roles=("holder", "waiting"),
-    questions={"passed": lambda world, service: max(getattr(world.view(n, service), "passed", 0) for n in world.names)},
-    checks=OneToken.names,
-    judges=lambda world, service, clients, history: (OneToken(world, service.name),),
+    machines=TokenMachines(),
+    requests=TokenRequests(),
+    inspection=TokenInspection(),
+    checking=TokenChecking(),
 )

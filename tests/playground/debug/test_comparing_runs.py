@@ -9,7 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from playground.debug.travel.comparison import divergence, figures, median_interval, with_settings
+from playground.debug.travel.comparison import divergence, median_interval, with_settings
+from playground.debug.travel.differences import recorded_and_measured
 from playground.debug.travel.keyframes import VALUE, Draft, Keyframe, Keyframes, parts_of
 from playground.debug.travel.sharing import as_line, as_scenario, from_line, named, played
 from playground.io.errors import BadInput
@@ -71,8 +72,8 @@ def test_a_workload_without_a_service_is_that_of_the_first() -> None:
 @pytest.mark.slow
 def test_a_setting_mends_what_a_scenario_shows() -> None:
     broken = load("raft-lease-on-the-wall-clock")
-    assert "linearizable fails" in figures(broken)
-    assert "linearizable fails" not in figures(with_settings(broken, ["raft.lease_clock=monotonic"]))
+    assert "linearizable" in recorded_and_measured(broken)[1].broken
+    assert "linearizable" not in recorded_and_measured(with_settings(broken, ["raft.lease_clock=monotonic"]))[1].broken
 
 
 @pytest.mark.parametrize(

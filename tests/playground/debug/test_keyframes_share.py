@@ -16,7 +16,7 @@ def copied_after(writes):
     for number in range(writes):
         stale.begin(number, "put", "x", number)
         stale.end(number, "ok")
-        quorums.answered("n1", "n2", SimpleNamespace(operation=number))
+        quorums.on_replica_response("n1", "n2", SimpleNamespace(operation=number))
         quorums.hinted("n1", "n3", SimpleNamespace(operation=number, hint_for="n4"))
     return len(zlib.decompress(Draft().finish((stale, quorums))[0]))
 

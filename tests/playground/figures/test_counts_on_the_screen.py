@@ -23,7 +23,9 @@ from playground.session.timelines import state_of
 @pytest.mark.slow
 def test_the_counts_agree_with_the_history_in_every_system() -> None:
     spec = working()
-    recorders = [HistoryRecorder(each.name, spec.clients, system_of(each.kind).reading) for each in spec.services]
+    recorders = [
+        HistoryRecorder(each.name, spec.clients, system_of(each.kind).requests.reading) for each in spec.services
+    ]
     session = Session(spec, 3, tuple(each.observe for each in recorders))
     monitor = Monitor(session.world, spec)
     for at, line in ((2_000_000, "kill n1 n2 n3"), (3_000_000, "kill c1"), (4_000_000, "calm"), (8_000_000, "heal")):

@@ -8,7 +8,7 @@ import time
 import pytest
 from helpers.tiers import cases
 
-from playground.io.processes import end_workers, processes
+from playground.io.processes import processes
 
 HALF_A_RESULT = '''
 import sys
@@ -132,13 +132,11 @@ def test_a_worker_that_is_killed_while_it_sends_its_result_is_reported(use, star
 
 
 @pytest.mark.slow
-def test_a_pool_leaves_other_child_processes_alone_and_the_released_function_ends_them():
-    others = multiprocessing.active_children()
+def test_a_pool_leaves_other_child_processes_alone():
     with processes(2):
         child = multiprocessing.get_context("spawn").Process(target=time.sleep, args=(600,), daemon=True)
         child.start()
     child.join(0.1)
     assert child.is_alive()
-    end_workers(others)
+    child.terminate()
     child.join()
-    assert child.exitcode != 0

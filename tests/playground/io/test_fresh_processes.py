@@ -94,7 +94,7 @@ def test_a_child_follows_the_thread_that_asks_it_and_leaves_it_free(start, monke
 
 def test_a_child_that_spins_is_ended_with_its_stack(start):
     with pytest.raises(fresh.Stuck) as caught:
-        start(patience=0.05).ask("spin()")
+        start(cpu_time_limit=0.05).ask("spin()")
     file, _, function = caught.value.stack[-1]
     assert (os.path.basename(file), function) == ("fresh_child.py", "spin")
 
@@ -138,7 +138,7 @@ def test_only_known_libraries_are_imported_ahead_of_a_script(tmp_path):
 def test_a_busy_child_ends_when_its_caller_is_gone(start, tmp_path):
     fresh.end_all()
     os.mkfifo(tmp_path / "pipe")
-    pipe, child = os.open(tmp_path / "pipe", os.O_RDONLY | os.O_NONBLOCK), start(patience=100)
+    pipe, child = os.open(tmp_path / "pipe", os.O_RDONLY | os.O_NONBLOCK), start(cpu_time_limit=100)
     child.ask(f"os.open({str(tmp_path / 'pipe')!r}, os.O_WRONLY)")
     child._line.send("spin()")
     fresh.end_all(wait=False)  # This only closes the pipes and sockets, as the death of this process would.

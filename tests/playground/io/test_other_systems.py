@@ -233,7 +233,7 @@ def test_a_sandbox_without_fork_confines_and_ends_a_submission(monkeypatch):
         init = {"type": "init", "node_id": "n0", "node_ids": ["n0"], "attempt": attempt}
         return box.guest().react(Input(json.dumps({"src": "c0", "body": init}), 0, 0)).end
 
-    with closing(Sandbox(Code("echo.py", source), patience=300)) as box:
+    with closing(Sandbox(Code("echo.py", source), timeout=300)) as box:
         assert "may not open" in end_of("open('results.json', 'w')")
         assert "ended its process" in end_of("os._exit(0)")
         box.timeout = 0.1

@@ -95,7 +95,7 @@ def test_a_scenario_whose_verdict_depends_on_its_own_faults_is_not_mixed(text):
 def test_a_mix_keeps_the_cluster_that_the_file_states_and_adds_no_other_faults():
     uniform = f'{SMALL}profile = "uniform"\n'
     assert mixed(uniform) == ("", "rounds", "swarm,fixed=nodes", "recovery", "retries", "outages")
-    drawn = (read_scenario(uniform, "t", "t").with_profile(each).under(1) for each in mixed(uniform)[1:])
+    drawn = (read_scenario(uniform, "t", "t").with_profile(each).drawn_for_seed(1) for each in mixed(uniform)[1:])
     assert {each.spec.nodes for each in drawn} == {("n1",)}
     assert mixed(f'{uniform}only = ["duplicate"]') == ("", "recovery", "outages")
 

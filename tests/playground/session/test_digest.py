@@ -20,11 +20,11 @@ from nodes.observation import Booted, Injected, Observation, Turn
 from playground.session.digest import BATCH, Digest
 from playground.session.session import Session
 from playground.session.spec import Spec
-from playground.session.workload import WorkloadSpec
+from playground.session.workload import KvWorkload
 
 ROOT = Path(__file__).parents[3]
 SECOND = 1_000_000
-BUSY = Spec(clients=("c1", "c2"), workload=WorkloadSpec(rate=30))
+BUSY = Spec(clients=("c1", "c2"), workload=KvWorkload(rate=30))
 CHAOS = ((400_000, "kill leader(raft)"), (700_000, "lose n1 -- n2 50%"), (900_000, "pause c1"), (1_200_000, "calm"))
 END = 2 * SECOND
 

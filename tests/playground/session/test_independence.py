@@ -14,7 +14,6 @@ from playground.session.default_cluster import side_by_side
 from playground.session.plugin.catalogue import BUILT_IN, SIDE_BY_SIDE
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session
-from playground.session.workload import WorkloadSpec
 
 SECOND = 1_000_000
 
@@ -62,7 +61,7 @@ def test_a_command_to_one_system_changes_no_turn_of_another(service: str, undist
 def test_an_operation_of_one_client_changes_nothing_that_another_client_draws(service: str) -> None:
     """The requests meet at the servers, so the answers may be delayed; but their content and times do not depend on
     other clients."""
-    work = WorkloadSpec(service=service, rate=50, cas=0, append=0, clients=("c1", "c2"))
+    work = replace(system_of(service).workloads.default, service=service, rate=50, clients=("c1", "c2"))
     spec = replace(SPEC, workloads=(work,))
 
     def asked(*commands: str) -> list[tuple[int, object]]:
@@ -83,4 +82,4 @@ def test_an_operation_of_one_client_changes_nothing_that_another_client_draws(se
 
 
 def test_the_registry_knows_which_systems_run_side_by_side() -> None:
-    assert tuple(each for each in BUILT_IN if system_of(each).demo_workload is not None) == SIDE_BY_SIDE
+    assert tuple(each for each in BUILT_IN if system_of(each).demo.workload is not None) == SIDE_BY_SIDE

@@ -155,7 +155,7 @@ def test_the_history_of_a_sweep_names_its_edition_even_if_its_release_did_not():
 
 
 def times_of(scenario):
-    drawn = scenario.under(1).swarm_draw
+    drawn = scenario.drawn_for_seed(1).swarm_draw
     return drawn.duration, drawn.gap, drawn.longest
 
 
@@ -164,7 +164,7 @@ def test_a_chaos_table_has_the_scale_of_a_profile(settings):
     table = scenario_of(in_toml("broker", chaos=""), *settings)
     assert times_of(table) == times_of(scenario_of(in_toml("broker"), *settings, profile="swarm"))
     assert table.chaos.gap == table.spec.services[0].settings.broker_session_timeout
-    assert table.under(1).spec == table.spec
+    assert table.drawn_for_seed(1).spec == table.spec
 
 
 def test_a_chaos_table_keeps_the_times_that_it_states():
@@ -203,7 +203,7 @@ def test_the_end_of_a_timed_fault_starts_only_what_that_fault_has_halted(steps, 
 @pytest.mark.slow
 def test_a_random_full_disk_leaves_no_broker_halted():
     scenario = scenario_of(in_toml("broker", chaos='duration="8s"\ngap="1s"'))
-    drawn = replace(scenario.under(1).swarm_draw, kinds=("full-disk",))
+    drawn = replace(scenario.drawn_for_seed(1).swarm_draw, kinds=("full-disk",))
     run = Run.of(replace(scenario, swarm_draw=drawn)).play()
     commands = [each.text for each in run.recording_before_settling.interventions]
     victim = commands[0].split()[1]

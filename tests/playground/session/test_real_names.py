@@ -243,9 +243,9 @@ def test_stop_is_offered_as_a_shutdown_and_as_a_crash():
 
 @pytest.mark.parametrize("seed", range(4))
 def test_a_profile_keeps_what_a_script_states_and_suits_real_timeouts(seed):
-    assert len(script("set nodes=4\nwait 1s").with_profile("leaders").under(seed).spec.nodes) == 4
+    assert len(script("set nodes=4\nwait 1s").with_profile("leaders").drawn_for_seed(seed).spec.nodes) == 4
     stated = edited(script(f"{KAFKA}wait 10min").with_profile("leaders"), ["broker.session.timeout.ms=40000"])
-    drawn = stated.under(seed)
+    drawn = stated.drawn_for_seed(seed)
     assert drawn.spec == stated.spec
     assert drawn.swarm_draw.longest > 2 * 40 * SECOND
     assert drawn.chaos.start + drawn.swarm_draw.duration == 600 * SECOND

@@ -18,11 +18,11 @@ from playground.session.digest import Digest
 from playground.session.recording import Intervention, load, save
 from playground.session.session import Session, replay
 from playground.session.spec import Spec
-from playground.session.workload import WorkloadSpec
+from playground.session.workload import KvWorkload
 from playground.testing.cluster import run
 
 SECOND = 1_000_000
-WORKING = Spec(clients=("c1", "c2"), workload=WorkloadSpec(rate=20))
+WORKING = Spec(clients=("c1", "c2"), workload=KvWorkload(rate=20))
 STORY = ((0.5, "kill leader(raft)"), (0.9, "cut n1 -> n2"), (1.1, "put x 1"), (1.4, "heal"), (1.6, "restart all"))
 
 

@@ -34,7 +34,7 @@ from playground.session.plugin.registry import system_of
 from playground.session.recording import Recording, load, save
 from playground.session.session import Session, replay
 from playground.session.spec import ServiceSpec, Spec, service_of
-from playground.session.workload import WorkloadSpec
+from playground.session.workload import KvWorkload
 from playground.systems.ring.checks import NAMES
 from playground.systems.ring.system import SYSTEM
 from playground.testing.cluster import run as run_cluster
@@ -149,8 +149,8 @@ def test_a_mistake_about_services_is_reported_with_its_place(cluster: str, sente
 
 def test_each_service_may_have_a_workload() -> None:
     spec = scenario(BOTH, WORK).spec
-    assert spec.workload == WorkloadSpec(rate=20, until=3 * SECOND)
-    usual = SYSTEM.usual_workload
+    assert spec.workload == KvWorkload(rate=20, until=3 * SECOND)
+    usual = SYSTEM.workloads.default
     assert spec.workloads == (msgspec.structs.replace(usual, service="ring", rate=30, keys=9, until=3 * SECOND),)
     assert (spec.work("raft"), spec.work("ring")) == (spec.workload, spec.workloads[0])
 

@@ -68,7 +68,7 @@ def shares(session):
 
 
 def lag(session):
-    return brokers.lag(session.world, "broker", billing(session))
+    return sum((session.state("broker").committed_lags(billing(session).name) or {}).values())
 
 
 def names(session):

@@ -17,7 +17,7 @@ from algorithms.replicated.client_settings import LogClientSettings
 from playground.checks.histories.history import HistoryRecorder
 from playground.session.session import Session
 from playground.session.spec import Spec
-from playground.session.workload import LOOP_TIMER, KvOperations, Life, Workload, WorkloadSpec
+from playground.session.workload import LOOP_TIMER, KvOperations, KvWorkload, Life, Workload
 
 SECOND = 1_000_000
 
@@ -31,13 +31,13 @@ class Leaving(KvOperations):
         return BYE
 
 
-def workload(spec: WorkloadSpec, seed: int | str = 1, lives: int = 0) -> Workload:
+def workload(spec: KvWorkload, seed: int | str = 1, lives: int = 0) -> Workload:
     made = Workload(LogClient("c1", ("n1",), LogClientSettings()), spec, "c1", seed)
     made.handle(Started(Saved((Cell(LOOP_TIMER, Life(lives)),) if lives else ())), 0)
     return made
 
 
-def commands(spec: WorkloadSpec, count: int, seed: int | str = 1, lives: int = 0) -> list[kv.Command]:
+def commands(spec: KvWorkload, count: int, seed: int | str = 1, lives: int = 0) -> list[kv.Command]:
     made = workload(spec, seed, lives)
     found = []
     for _ in range(count):
@@ -48,7 +48,7 @@ def commands(spec: WorkloadSpec, count: int, seed: int | str = 1, lives: int = 0
     return found
 
 
-def history(spec: WorkloadSpec, seconds: int = 5) -> HistoryRecorder:
+def history(spec: KvWorkload, seconds: int = 5) -> HistoryRecorder:
     recorder = HistoryRecorder("raft", ("c1",))
     session = Session(msgspec.structs.replace(Spec(), workload=spec), 1, (recorder.observe,))
     session.run_until(seconds * SECOND)
@@ -56,24 +56,24 @@ def history(spec: WorkloadSpec, seconds: int = 5) -> HistoryRecorder:
 
 
 def test_an_open_loop_asks_so_many_times_a_second_whatever_comes_back() -> None:
-    assert 90 <= len(history(WorkloadSpec(rate=20)).operations) <= 110
+    assert 90 <= len(history(KvWorkload(rate=20)).operations) <= 110
 
 
 def test_a_closed_loop_waits_for_its_answer() -> None:
-    operations = history(WorkloadSpec(kind="closed", concurrency=2, think=10_000)).operations
+    operations = history(KvWorkload(kind="closed", concurrency=2, think=10_000)).operations
     assert len(operations) > 50
     assert {each.process for each in operations} <= {"c1/0", "c1/1"}
 
 
 def test_a_workload_ends_at_its_time() -> None:
-    operations = history(WorkloadSpec(rate=50, until=2 * SECOND)).operations
+    operations = history(KvWorkload(rate=50, until=2 * SECOND)).operations
     assert max(each.invoked_at or 0 for each in operations) < 2 * SECOND
 
 
 @pytest.mark.slow
 @given(st.text(max_size=5), st.integers(1, 9))
 def test_every_value_is_written_once(seed: str, keys: int) -> None:
-    written = values(commands(WorkloadSpec(keys=keys), 60, seed))
+    written = values(commands(KvWorkload(keys=keys), 60, seed))
     assert len(written) == len(set(written))
 
 
@@ -83,13 +83,13 @@ def values(commands: list[kv.Command]) -> list[kv.Value]:
 
 
 def test_no_life_of_a_client_writes_the_values_of_another() -> None:
-    written = [value for lives in range(12) for value in values(commands(WorkloadSpec(get=0), 60, 1, lives))]
+    written = [value for lives in range(12) for value in values(commands(KvWorkload(get=0), 60, 1, lives))]
     assert len(written) == 12 * 60 == len({str(value).strip() for value in written})
 
 
 def test_a_client_that_lost_its_power_goes_on_with_new_values() -> None:
     recorder = HistoryRecorder("raft", ("c1",))
-    session = Session(msgspec.structs.replace(Spec(), workload=WorkloadSpec(rate=50)), 1, (recorder.observe,))
+    session = Session(msgspec.structs.replace(Spec(), workload=KvWorkload(rate=50)), 1, (recorder.observe,))
     for second in (1, 2, 3):
         session.run_until(second * SECOND)
         session.do("power-loss c1")
@@ -101,18 +101,18 @@ def test_a_client_that_lost_its_power_goes_on_with_new_values() -> None:
 
 
 def test_a_share_of_nothing_leaves_an_operation_out() -> None:
-    kinds = Counter(type(each) for each in commands(WorkloadSpec(get=0, cas=0, append=0), 50))
+    kinds = Counter(type(each) for each in commands(KvWorkload(get=0, cas=0, append=0), 50))
     assert kinds == {kv.Put: 50}
 
 
 def test_skew_makes_the_first_key_hot() -> None:
-    even = Counter(each.key for each in commands(WorkloadSpec(append=0, keys=10), 500))
-    skewed = Counter(each.key for each in commands(WorkloadSpec(append=0, keys=10, skew=1.0), 500))
+    even = Counter(each.key for each in commands(KvWorkload(append=0, keys=10), 500))
+    skewed = Counter(each.key for each in commands(KvWorkload(append=0, keys=10, skew=1.0), 500))
     assert even["k1"] < 80 < 130 < skewed["k1"]
 
 
 def test_a_question_from_outside_goes_to_the_client_as_it_is() -> None:
-    session = Session(msgspec.structs.replace(Spec(), workload=WorkloadSpec(rate=5)), 1)
+    session = Session(msgspec.structs.replace(Spec(), workload=KvWorkload(rate=5)), 1)
     session.run_until(SECOND)
     done = session.do("put mine 1")
     session.run_until(2 * SECOND)
@@ -121,20 +121,20 @@ def test_a_question_from_outside_goes_to_the_client_as_it_is() -> None:
 
 
 def test_its_own_requests_cannot_be_mistaken_for_somebody_elses() -> None:
-    made = workload(WorkloadSpec())
+    made = workload(KvWorkload())
     ids = [each.request_id for each in made.handle(TimerFired(LOOP_TIMER), 0) if isinstance(each, Invoke | Answer)]
     assert ids == [-1]
 
 
 def test_a_workload_can_be_pickled_in_the_middle() -> None:
-    made = workload(WorkloadSpec())
+    made = workload(KvWorkload())
     made.handle(TimerFired(LOOP_TIMER), 0)
     copy = pickle.loads(pickle.dumps(made))
     assert made.handle(TimerFired(LOOP_TIMER), 0) == copy.handle(TimerFired(LOOP_TIMER), 0)
 
 
 def test_the_first_loop_that_ends_does_what_must_be_done_last_and_no_other_does() -> None:
-    made = Workload(LogClient("c1", ("n1",), LogClientSettings()), WorkloadSpec(until=SECOND), "c1", 1, Leaving())
+    made = Workload(LogClient("c1", ("n1",), LogClientSettings()), KvWorkload(until=SECOND), "c1", 1, Leaving())
     made.handle(Started(), 0)
     ends = [made.handle(TimerFired(LOOP_TIMER), SECOND) for _ in range(2)]
     assert [[each.command for each in effects if isinstance(each, Invoke)] for effects in ends] == [[BYE], []]

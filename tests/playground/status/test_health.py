@@ -52,7 +52,7 @@ class Watched:
         )
         self.kind, self.session = kind, Session(read_scenario(text, "t", "t.toml").spec, seed)
         self.system, world = self.session.system(kind), self.session.world
-        self.history = HistoryRecorder(kind, self.session.spec.clients, self.system.reading)
+        self.history = HistoryRecorder(kind, self.session.spec.clients, self.system.requests.reading)
         world.add_observer(self.history.observe)
         self.monitor = Monitor(world, self.session.spec)
         self.session.run_until(600 * MS)
@@ -64,8 +64,10 @@ class Watched:
 
     def strike(self, fault):
         """Aim the fault at the server that matters most."""
-        roles = [role for role in ("leader", "primary", "controller", "balancer") if role in self.system.roles]
-        key = self.system.in_role(self.session.world, self.kind, roles[0])[0] if roles else "n1"
+        roles = [
+            role for role in ("leader", "primary", "controller", "balancer") if role in self.system.inspection.roles
+        ]
+        key = self.system.inspection.in_role(self.session.world, self.kind, roles[0])[0] if roles else "n1"
         others = " ".join(name for name in self.session.spec.nodes if name != key)
         self.session.do(fault.format(key=key, others=others))
 
@@ -156,7 +158,7 @@ def test_one_client_that_is_cut_off_is_no_outage():
 @pytest.mark.parametrize("kind", ["raft", "paxos", "keeper"])
 def test_a_bare_majority_has_nothing_to_spare(kind):
     watched = Watched(kind)
-    followers = watched.system.in_role(watched.session.world, kind, "follower")
+    followers = watched.system.inspection.in_role(watched.session.world, kind, "follower")
     watched.session.do(f"kill {followers[0]} {followers[1]}")
     assert watched.status.health is Health.DEGRADED
     assert watched.status.headline.startswith("just enough")

@@ -1,24 +1,16 @@
-"""The timeline has each leadership and each time without a leader, for built-in systems and for earlier plug-ins."""
-
-import sys
-from types import SimpleNamespace
+"""The timeline has each leadership and each time without a leader, for built-in systems and for plug-ins."""
 
 import pytest
 from msgspec.structs import replace
 
-from algorithms.raft import rules
 from algorithms.raft.messages import AppendEntries
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.plugin.catalogue import forget_plugins
 from playground.session.plugin.inspection import Inspection, Messaging
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
-from playground.status.values import Health
 from playground.systems.raft import system as raft
 from playground.systems.raft.state import RaftState
-
-from playground.runs.status.elections import ElectionReporter  # isort: skip (the paths of 0.2.0)
-from playground.session.events.service_log import ServiceLog  # isort: skip
 
 MS, SECOND = 1_000, 1_000_000
 
@@ -86,7 +78,7 @@ def test_a_follower_that_lacks_committed_entries_is_behind():
     assert monitor.status("raft").sentence.endswith(f"{slow} is behind.")
 
 
-# ---------------------------------------------------------------- plug-ins of 0.2.0
+# ---------------------------------------------------------------- plug-ins without a state
 
 
 @pytest.fixture
@@ -101,19 +93,6 @@ def with_raft(monkeypatch):
     forget_plugins()
 
 
-class CrowningLog(ServiceLog):
-    def __init__(self):
-        super().__init__()
-        self.on_send[AppendEntries] = self.leads
-
-    def leads(self, turn, _, message):
-        self.crown(turn, (message.term, ""))
-
-
-class Crowning(Messaging):
-    log = CrowningLog
-
-
 class OfLeaders(Messaging):
     of_leaders = (AppendEntries,)
 
@@ -125,17 +104,9 @@ class Roles(Inspection):
         return getattr(world.view(node, service), "term", None)
 
 
-class OldReporter(ElectionReporter):
-    cues = (rules.PRE_VOTE, rules.WIN)
-    term_noun = "round"
-    voter = RaftState.voter
-
-
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("inspection", "messaging"), [(Inspection(), Crowning()), (Inspection(), OfLeaders()), (Roles(), Messaging())]
-)
-def test_each_earlier_way_to_name_leaders_gives_the_same_timeline(with_raft, inspection, messaging):
+@pytest.mark.parametrize(("inspection", "messaging"), [(Inspection(), OfLeaders()), (Roles(), Messaging())])
+def test_each_way_to_name_leaders_gives_the_same_timeline(with_raft, inspection, messaging):
     def leaderships():
         session = started("raft").fork()
         after(session, f"kill {session.timelines['raft'].leader}", SECOND)
@@ -145,16 +116,3 @@ def test_each_earlier_way_to_name_leaders_gives_the_same_timeline(with_raft, ins
     with_raft(inspection=inspection, messaging=messaging)
     assert leaderships() == expected
     assert type(started("raft").state("raft")) is not RaftState
-
-
-def test_an_election_reporter_still_gives_the_health_and_the_story(monkeypatch, with_raft):
-    monkeypatch.setitem(sys.modules, "old_reporter", SimpleNamespace(REPORTER=OldReporter))
-    with_raft(reporter="old_reporter")
-    session = started("raft")
-    monitor, old = Monitor(session.world, session.spec), session.leader("raft")
-    session.run_until(SECOND + 200 * MS)
-    session.do(f"kill {old}")
-    assert monitor.status("raft").sentence.startswith(f"The old leader {old} is down")
-    session.run_until(3 * SECOND)
-    assert monitor.status("raft").health is Health.DEGRADED
-    assert monitor.story[-1].text == f"{session.leader('raft')} wins round 2 with 3 of 5 votes."

@@ -22,7 +22,7 @@ MODULE = """
 from functools import partial
 
 from algorithms.machine import Received, Record, Save, Send, SetTimer, Started, TimerFired
-from playground.session.plugin.system import System
+from playground.session.plugin.system import Machines, System
 
 
 class Seal(Record, frozen=True):
@@ -47,15 +47,17 @@ class Bearer:
         return self.seal
 
 
-def server(name, nodes, settings):
-    return partial(Bearer, nodes[nodes.index(name) - 1], settings)
+class SealMachines(Machines):
+    settings = Seal
+
+    def server(self, name, nodes, settings):
+        return partial(Bearer, nodes[nodes.index(name) - 1], settings)
+
+    def client(self, name, nodes, settings):
+        return partial(Bearer, nodes[0], Seal())
 
 
-def client(name, nodes, settings):
-    return partial(Bearer, nodes[0], Seal())
-
-
-SYSTEM = System(name="seal", server=server, client=client, settings=Seal)
+SYSTEM = System(name="seal", machines=SealMachines())
 """
 
 

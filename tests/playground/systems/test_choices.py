@@ -28,8 +28,8 @@ CASES = [
     pytest.param(system, table, name, values, id=f"{system}-{table.rpartition('.')[2]}-{name}")
     for system in systems()
     for table, settings in (
-        (f"cluster.{system}", system_of(system).settings),
-        (f"cluster.{system}.client", system_of(system).client_settings),
+        (f"cluster.{system}", system_of(system).machines.settings),
+        (f"cluster.{system}.client", system_of(system).machines.client_settings),
         *([("workload", type(system_of(system).workloads.default))] if system != "synod" else []),
     )
     for name, values in choices(settings)

@@ -30,7 +30,7 @@ def test_checkers_cope_with_clients_and_servers_that_come_and_go(name: str) -> N
 @pytest.mark.parametrize("name", systems())
 def test_watchers_cope_with_them_too(name: str) -> None:
     session = Session(scenario(name).spec, 1)
-    watcher = system_of(name).watcher(session.world, name)
+    watcher = system_of(name).checking.watcher(session.world, name)
     session.world.add_observer(watcher.observe)
     for each in STEPS:
         session.run_until(session.world.now + 200_000)

@@ -33,8 +33,8 @@ def numbers(settings: type, ranges: Ranges) -> Iterator[tuple[str, bool, Range]]
 def places(system: str) -> Iterator[tuple[str, type, Ranges]]:
     """The tables that contain a system's settings, each with its record and its ranges."""
     kind = system_of(system)
-    yield f"cluster.{system}", kind.settings, kind.ranges
-    yield f"cluster.{system}.client", kind.client_settings, kind.client_ranges
+    yield f"cluster.{system}", kind.machines.settings, kind.machines.ranges
+    yield f"cluster.{system}.client", kind.machines.client_settings, kind.machines.client_ranges
     if kind.demo_workload is not None:  # Clients of the other services send no requests by themselves.
         yield "workload", type(kind.workloads.default), {**WORKLOAD, **kind.workloads.default.RANGES}
 

@@ -47,7 +47,7 @@ def watched(system: str, steps: str, more: str = "") -> tuple[Any, Run]:
     """The watcher and the run, after these steps under a workload."""
     cluster = f'[cluster]\nnodes = 3\nclients = 2\nservices = ["{system}"]\n[workload]\nrate = 20\nkeys = 2\n{more}'
     run = Run(read_scenario(f'title = "T"\nsteps = """\n{steps}\n"""\n{cluster}', "t", "t.toml"), 1)
-    watcher = run.session.system(system).watcher(run.session.world, system)
+    watcher = run.session.system(system).checking.watcher(run.session.world, system)
     run.session.world.add_observer(Watch(watcher.observe, system))
     for _ in run.go_on():
         pass
@@ -81,7 +81,7 @@ def test_a_primary_backup_watcher_keeps_few_writes() -> None:
 def test_a_broker_watcher_forgets_what_retention_has_deleted_and_the_ledger_still_answers() -> None:
     watcher, run = watched("broker", f"wait 2s\n{LAGGARD}", SHORT_RETENTION)
     ledger: Any = run.session.ledgers["broker"]
-    assert (broken(watcher), ledger.lost("orders"), ledger.doubled("orders")) == (set(), (), 0)
+    assert (broken(watcher), ledger.lost("orders"), ledger.count_duplicates("orders")) == (set(), (), 0)
     for indexes in (watcher._replication._batches, watcher._replication._held._committed):
         assert 0 < sum(len(each.batches) for each in indexes.values()) < len(ledger.acknowledged) / 3
 

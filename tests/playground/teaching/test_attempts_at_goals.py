@@ -58,7 +58,7 @@ def at_goal(name: str, goal: int) -> closing[LessonPlayer]:
 
 def type_in(player: LessonPlayer, commands: str) -> None:
     for command in commands.split("; "):
-        assert player.is_stuck, f"It was accepted before `{command}`."
+        assert player.has_open_goal, f"It was accepted before `{command}`."
         (player.step if is_step(command) else player.command)(command)
         player.run_on()
 
@@ -96,7 +96,7 @@ def test_a_hunt_accepts_its_solution_from_when_all_hunts_had_manual_time(name):
     with at_goal(name, 0) as player:
         assert player.has_manual_time == (name in RACES)
         for line in (*code(released.solution).splitlines(), "wait 3s"):
-            if player.is_stuck:
+            if player.has_open_goal:
                 type_in(player, line)
         assert player.attempt.mark(player.number).reached
 

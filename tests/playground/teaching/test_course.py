@@ -54,4 +54,4 @@ def test_a_reader_who_types_each_solution_slowly_never_upsets_the_lesson(name: s
                 assert player.scene.is_reached, goal.text
             player.advance()
             player.run_on()
-            assert player.changes == [], f"line {player.page.line}"
+            assert player.broken_claims == [], f"line {player.page.line}"

@@ -39,9 +39,9 @@ async def test_the_tour_speaks_of_raft_although_paxos_was_selected():
         await pilot.pause()
         controls, run = app.main.controls, app.main.run
         run.do(f"stop paxos on {run.session.leader('paxos')}")
-        controls.selection.look_at("paxos")
+        controls.selection.select_service("paxos")
         assert controls.touring.begin()
-        assert controls.touring.tour.subject(run) == run.session.state("raft").leader != ""
+        assert controls.touring.tour.node_to_select(run) == run.session.state("raft").leader != ""
 
 
 @pytest.mark.slow
@@ -162,7 +162,7 @@ async def test_the_console_takes_what_people_type_first():
     async with app.run_test(size=(120, 36)) as pilot:
         await pilot.pause()
         session = app.main.run.session
-        app.main.selection.look_at("paxos")
+        app.main.selection.select_service("paxos")
         leader = session.leader("paxos")
         assert leader != session.leader("raft")
         for line in ("kill leader", "cut n1 n2", "add node"):

@@ -16,7 +16,7 @@ from tui.dashboard.layout import TILE
 def to_next_step(run):
     """What the frames do after Space."""
     for _ in range(1_000):
-        if run.standing:
+        if run.is_time_stopped:
             return
         run.advance(0.05)
         run.work(5.0)
@@ -169,7 +169,7 @@ async def test_a_followed_change_of_nodes_is_told_for_the_selected_system_under_
     app = without_frames(newcomer())
     async with app.run_test(size=(120, 36)):
         for service, line in (("broker", "remove node n3"), ("raft", "add node n6")):
-            app.main.selection.look_at(service)
+            app.main.selection.select_service(service)
             assert answer(app, f"follow {line}").endswith(f"following {line}")
             followed = app.main.run.following.followed
             assert (followed.service, followed.title) == (service, line)

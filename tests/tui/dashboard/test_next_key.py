@@ -90,6 +90,6 @@ async def test_the_selected_tile_follows_the_tour():
         await press(pilot, "f2")
         assert app.main.selection.service == "raft", "Typed requests keep going to one service."
         await press(pilot, "escape", "f2")
-        assert ("┏ Hash ring" in shown(app), app.main.view.zoom_subject) == (True, "ring")
+        assert ("┏ Hash ring" in shown(app), app.main.view.navigation.zoom_subject) == (True, "ring")
         await press(pilot, "v")
         assert "┏ Raft" in shown(app), "The user's own choice lasts until the tour speaks of another tile."

@@ -74,7 +74,7 @@ def test_a_jump_that_takes_several_frames_stops_on_the_result_too():
     with closing(scenario_run_for_viewer(SCENARIO, 1, Pace(1.0))) as run:
         run.max_blocking_time = 0.0
         run.rush_to(2 * END)
-        while not run.standing:
+        while not run.is_time_stopped:
             run.advance(0.03)
             run.work(5.0)
         assert (run.is_at_the_end, run.rushing_to) == (True, None)

@@ -119,7 +119,7 @@ def test_the_overview_goes_on_from_a_keyframe_and_gives_no_count_of_requests_tha
     scenario = scenario_of('set services=["ring"]\nwait 1s\ndisk n1 fail\nwait 2s')
     first = Replay(scenario.spec, scenario.seed)
     first.session.run_until(SECOND)
-    first.keep()
+    first.save_keyframe()
     run = Replay(scenario.spec, scenario.seed, start=first.branches.keyframes.kept[0])
     run.session.do("disk n1 fail")
     run.session.run_until(3 * SECOND)

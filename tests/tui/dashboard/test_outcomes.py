@@ -54,18 +54,6 @@ def test_the_line_forgets_an_outage_that_is_over(board):
     assert strip.count(ACTION) == 1
 
 
-def test_the_released_names_for_the_latest_action_still_answer(board):
-    from playground.runs.narration.story.outcome import Got, SinceAction
-    from tui.dashboard.narrative import last_action
-
-    watched = board.run.monitor.services["raft"]
-    counted = SinceAction(watched.meter, board.run.now)
-    board.do("kill n1 n2 n3", then=400 * MS)
-    assert counted.clients(board.run.now, watched.outcome().response.stage).got is Got.SUFFERING
-    assert watched.outcome().needs_help
-    assert last_action(board.run).text == "Killed n1, n2 and n3."
-
-
 def test_a_request_that_waits_for_its_client_dates_from_when_it_was_given(board):
     asked_at = board.run.now
     board.do("slow-node app1 5ms", "put x 1 on app1", "transfer n1 on app1", then=50 * MS)

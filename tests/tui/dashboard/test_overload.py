@@ -163,7 +163,7 @@ def test_raft_serves_fewer_requests_with_more_nodes_and_more_without_retries():
 def test_keyframes_share_the_samples_of_the_load():
     with board_of("raft", may_go_back=True) as board:
         run = board.run
-        run.keep()
+        run.save_keyframe()
         _, (_, _, restored) = run.branches.keyframes.kept[-1].restore()
         now, then = (monitor.services["raft"].meter.load_log(run.now) for monitor in (run.monitor, restored))
         assert then.samples[0] is now.samples[0]

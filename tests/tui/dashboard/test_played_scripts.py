@@ -45,7 +45,7 @@ def test_the_screen_and_the_report_give_one_verdict(text_or_seed):
     scenario = script_scenario(text, "a.chaos", "a.chaos")
     with closing(scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED))) as run:
         run.paused = False
-        while not run.standing:
+        while not run.is_time_stopped:
             run.advance(0.03)
             run.work(5.0)
     outcome = played(scenario).result().outcome

@@ -24,11 +24,11 @@ async def to_the_next_stop(app, pilot):
     """What the frames do. Returns the instant."""
     run = app.main.run
     for _ in range(5_000):
-        if run.standing:
+        if run.is_time_stopped:
             break
         run.advance(0.1)
         run.work(5.0)
-    assert run.standing
+    assert run.is_time_stopped
     app.main.playback.update_frame_timer()
     await pilot.pause()
     return run.now
@@ -83,11 +83,11 @@ async def test_time_stands_while_a_dialog_is_open_and_then_is_as_before():
     async with app.run_test(size=(80, 24)) as pilot:
         await press(pilot, "p", "escape", "space")
         for key in ("p", "l", "question_mark", "L"):
-            assert not app.main.run.standing
+            assert not app.main.run.is_time_stopped
             await press(pilot, key)
-            assert app.main.run.standing
+            assert app.main.run.is_time_stopped
             await press(pilot, "escape")
-        assert not app.main.run.standing
+        assert not app.main.run.is_time_stopped
 
 
 @pytest.mark.slow

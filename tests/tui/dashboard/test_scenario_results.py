@@ -50,7 +50,7 @@ IN_CI = ("two-designs-raft-and-primary-backup", "file-on-three-nodes", "raft-lea
 
 def play(run):
     run.paused = False
-    while not run.standing:
+    while not run.is_time_stopped:
         run.advance(0.03)
         run.work(5.0)
 

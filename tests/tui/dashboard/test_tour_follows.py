@@ -38,7 +38,7 @@ class Toured(Watched):
         while self.tour.phase is Phase.WATCHING:
             check(self.said)
             self.do(then=40 * MS)
-            self.tour.look(self.run)
+            self.tour.advance_on_result(self.run)
         return self.said
 
     def use_panel(self, key):
@@ -63,7 +63,7 @@ class Toured(Watched):
 
     @property
     def way_on(self):
-        return self.tour.way_on(self.run, self.tour.subject(self.run))
+        return self.tour.next_key_prompt(self.run, self.tour.node_to_select(self.run))
 
     def raft(self, name):
         return self.session.world.machine(name, "raft").state
@@ -98,7 +98,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         said = board.result(while_electing)
         assert f"{board.leading} {'still leads' if victim else 'has won'}" in said
         assert ("not found it yet" in said) == board.run.monitor.services["raft"].outcome().is_unserved
-        assert "d: sequence diagram" in board.tour.way_on(board.run, dead)
+        assert "d: sequence diagram" in board.tour.next_key_prompt(board.run, dead)
 
         def while_failing_over(said):
             records = board.session.state("broker").partitions

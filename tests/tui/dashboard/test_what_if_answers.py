@@ -230,7 +230,7 @@ def test_the_figures_are_those_of_the_present_run_and_of_the_one_that_the_user_c
     run = Replay(recording.spec, seed)
     for at in (*range(SECOND, recording.until, 2 * SECOND), recording.until):
         play_again(run.session, recording, at)
-        run.keep()
+        run.save_keyframe()
     run.update_branch()
     found = asked(run, random.Random(seed).choice(offered(run)))
     assert_true_of_both_runs(found, seed)
@@ -252,7 +252,7 @@ def test_a_fault_of_a_scenario_is_measured_from_when_its_step_comes_in_each_run(
 @pytest.mark.slow
 def test_the_present_run_is_not_played_from_its_start_and_the_progress_rises_to_its_end(monkeypatch):
     run = after("raft", at=8 * SECOND)
-    run.keep()
+    run.save_keyframe()
     run.session.run_until(9 * SECOND)
     run.update_branch()
     seen = []

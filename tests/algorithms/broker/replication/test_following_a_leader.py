@@ -147,7 +147,7 @@ D = FetchedPartition(ORDERS, Error.NONE, 4, 4, 0, (batch("d", base=3, epoch=0),)
 def late(talk: Talk) -> int:
     """The open fetch exceeds its timeout and is sent again. Returns its number."""
     number = talk.state.fetchers["n2"].outstanding
-    talk.at(talk.now + talk.state.fetchers["n2"].patience).fire("fetcher n2")
+    talk.at(talk.now + talk.state.fetchers["n2"].timeout).fire("fetcher n2")
     assert talk.state.fetchers["n2"].outstanding > number
     return number
 

@@ -101,7 +101,7 @@ def test_progress_is_listed_as_it_was():
 def test_a_lesson_goes_on_where_its_reader_left_it():
     sitting = LessonSession(Course(), "raft-election", ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
-        assert (player.number + 1, player.attempt.score(sitting.lesson).points, player.changes) == (5, 2, [])
+        assert (player.number + 1, player.attempt.score(sitting.lesson).points, player.broken_claims) == (5, 2, [])
 
 
 @pytest.mark.slow

@@ -75,7 +75,7 @@ def test_progress_is_listed_as_it_was():
 def test_a_lesson_that_was_left_in_a_walk_goes_on_at_its_page_with_its_bet():
     sitting = LessonSession(Course(), "raft-election", ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
-        assert (player.number + 1, player.attempt.score(sitting.lesson).points, player.changes) == (3, 1, [])
+        assert (player.number + 1, player.attempt.score(sitting.lesson).points, player.broken_claims) == (3, 1, [])
         player.advance()
         player.run_on()
         assert (player.number + 1, player.attempt.marks[2].right) == (4, True)

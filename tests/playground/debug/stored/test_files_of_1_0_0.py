@@ -144,7 +144,7 @@ def test_a_lesson_that_was_left_half_way_goes_on_at_its_page_with_its_points(nam
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert (player.number + 1, len(sitting.lesson.pages)) == (int(then["page"]), int(then["pages"]))
         assert player.attempt.score(sitting.lesson).points == int(then["points"])
-        assert player.changes == []
+        assert player.broken_claims == []
 
 
 @pytest.mark.parametrize("name", LESSONS)

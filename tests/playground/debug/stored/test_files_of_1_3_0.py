@@ -207,4 +207,4 @@ def test_a_lesson_that_was_left_half_way_continues_at_its_page_with_its_points(n
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert (player.number + 1, len(sitting.lesson.pages)) == (int(then["page"]), int(then["pages"]))
         assert player.attempt.score(sitting.lesson).points == int(then["points"])
-        assert player.changes == []
+        assert player.broken_claims == []

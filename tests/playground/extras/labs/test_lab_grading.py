@@ -172,7 +172,7 @@ def test_a_submission_cannot_reach_out(monkeypatch) -> None:
         init = {"type": "init", "node_id": "n0", "node_ids": ["n0"], "attempt": attempt}
         return sandbox.guest().react(Input(json.dumps({"src": "c0", "body": init}), 0, 0)).end
 
-    with closing(Sandbox(Code("echo.py", source), patience=300)) as sandbox:
+    with closing(Sandbox(Code("echo.py", source), timeout=300)) as sandbox:
         sandbox.seconds_left = float("inf")
         assert end_of("import dataclasses, decimal, heapq, json, logging, statistics, uuid") == ""
         assert {each: end for each, words in ATTEMPTS.items() if words not in (end := end_of(each))} == {}

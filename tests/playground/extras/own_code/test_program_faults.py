@@ -44,7 +44,7 @@ def faults_of(setup, seeds):
 
 def drawn(scenario):
     """The names of the settings that some seed changes."""
-    draws = (scenario.under(seed).swarm_draw for seed in range(60))
+    draws = (scenario.drawn_for_seed(seed).swarm_draw for seed in range(60))
     return {each.partition("=")[0] for draw in draws if draw for each in draw.settings}
 
 

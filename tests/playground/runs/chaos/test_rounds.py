@@ -66,9 +66,9 @@ def test_clients_read_what_they_have_appended():
 
 
 def test_the_load_is_light_unless_the_scenario_states_one():
-    drawn = load("raft-random-chaos").with_profile("rounds").under(1).spec.work("raft")
+    drawn = load("raft-random-chaos").with_profile("rounds").drawn_for_seed(1).spec.work("raft")
     assert (drawn.kind, drawn.concurrency <= 3, drawn.keys <= 4) == ("closed", True, True)
-    assert scenario().under(1).spec.work("raft") == scenario().spec.work("raft")
+    assert scenario().drawn_for_seed(1).spec.work("raft") == scenario().spec.work("raft")
 
 
 @pytest.mark.slow
@@ -91,6 +91,6 @@ def test_a_healthy_majority_must_serve_although_the_leader_hears_nothing(monkeyp
 def test_no_majority_is_put_to_the_test_beside_the_faults_of_steps():
     def core(steps):
         text = f'title = "t"\nsteps = "{steps}"\n[workload]\n[chaos]\nonly = ["kill"]\nfixed = ["settings"]'
-        return read_scenario(text, "t", "t").with_profile("rounds").under(1).swarm_draw.core
+        return read_scenario(text, "t", "t").with_profile("rounds").drawn_for_seed(1).swarm_draw.core
 
     assert (core(""), core("kill n1")) == (6 * SECOND, 0)

@@ -51,7 +51,7 @@ def test_correct_code_survives_and_the_recording_replays_without_the_fault_sched
 @pytest.mark.slow
 def test_seeds_draw_different_clusters_and_keep_what_is_fixed_named_or_set() -> None:
     def specs(scenario: Scenario) -> set:
-        return {scenario.under(seed).spec for seed in range(15)}
+        return {scenario.drawn_for_seed(seed).spec for seed in range(15)}
 
     assert {len(each.nodes) for each in specs(chaotic())} == {3, 5, 7}
     assert {len(each.nodes) for each in specs(chaotic(steps="kill n5"))} == {5}
@@ -61,7 +61,7 @@ def test_seeds_draw_different_clusters_and_keep_what_is_fixed_named_or_set() -> 
 
 def test_a_profile_stays_within_the_kinds_of_the_scenario() -> None:
     scenario = chaotic('only = ["bounce", "lose"]')
-    assert {kind for seed in range(9) for kind in scenario.under(seed).swarm_draw.kinds} == {
+    assert {kind for seed in range(9) for kind in scenario.drawn_for_seed(seed).swarm_draw.kinds} == {
         "bounce",
         "lose",
         "lose-kind",
@@ -141,7 +141,7 @@ def test_a_fair_fault_schedule_uses_its_budget_and_stays_within_it() -> None:
     running = Run(of("kill", budget=2))
     down = {sum(not each.up for each in running.session.world.nodes.values()) for _ in running.go_on()}
     assert (max(down), running.result().sometimes) == (2, ((AT_THE_BUDGET, True),))
-    assert chaotic().with_profile("swarm,unfair").under(1).swarm_draw.budget == 0
+    assert chaotic().with_profile("swarm,unfair").drawn_for_seed(1).swarm_draw.budget == 0
 
 
 @pytest.mark.parametrize(("used", "complaints"), [(1, 1), (2, 0)])
@@ -156,9 +156,9 @@ def test_a_sweep_is_vacuous_unless_one_run_in_ten_uses_the_budget(used: int, com
 def test_a_seed_that_is_like_another_keeps_most_of_its_draws() -> None:
     def alike(profile: str) -> int:
         scenario = chaotic().with_profile(profile)
-        return sum(scenario.under(seed).swarm_draw.kinds == kinds for seed in range(10, 30))
+        return sum(scenario.drawn_for_seed(seed).swarm_draw.kinds == kinds for seed in range(10, 30))
 
-    kinds = chaotic().under(7).swarm_draw.kinds
+    kinds = chaotic().drawn_for_seed(7).swarm_draw.kinds
     assert alike("swarm") == 0
     assert 10 <= alike("swarm,like=7") < 20
 
@@ -195,7 +195,7 @@ def test_a_step_is_not_to_blame_when_the_keepers_own_fault_schedule_has_killed_i
 
 def test_without_a_profile_a_swarm_draws_only_what_the_file_leaves_open() -> None:
     text = 'title = "t"\n[cluster]\nnodes = 4\n[chaos]\nduration = "30s"\nonly = ["cut", "lose"]'
-    drawn = [read_scenario(text, "t", "t").under(seed) for seed in range(9)]
+    drawn = [read_scenario(text, "t", "t").drawn_for_seed(seed) for seed in range(9)]
     stated = {(len(each.spec.nodes), each.swarm_draw.duration, each.swarm_draw.kinds) for each in drawn}
     assert stated == {(4, 30 * SECOND, ("cut", "lose"))}
     assert len({each.swarm_draw.gap for each in drawn}) > 1
@@ -205,13 +205,16 @@ def test_without_a_profile_a_swarm_draws_only_what_the_file_leaves_open() -> Non
 @pytest.mark.parametrize(("profile", "is_drawn"), [("recovery", True), ("outages", False)])
 def test_outages_do_not_outlast_the_tombstones_of_a_ring(profile: str, is_drawn: bool) -> None:
     scenario = load("ring-random-chaos").with_profile(profile)
-    assert any("ring.tombstone_grace=5s" in scenario.under(seed).swarm_draw.settings for seed in range(20)) == is_drawn
+    assert (
+        any("ring.tombstone_grace=5s" in scenario.drawn_for_seed(seed).swarm_draw.settings for seed in range(20))
+        == is_drawn
+    )
 
 
 @pytest.mark.slow
 def test_raft_keeps_its_defence_against_removed_servers_while_its_members_change() -> None:
     scenario = chaotic()
-    drawn = [scenario.under(seed).swarm_draw for seed in range(60)]
+    drawn = [scenario.drawn_for_seed(seed).swarm_draw for seed in range(60)]
     assert {"members" in each.kinds for each in drawn if "raft.pre_vote=false" in each.settings} == {False, True}
     assert {"members" in each.kinds for each in drawn if "raft.leader_stickiness=false" in each.settings} == {False}
 

@@ -12,7 +12,7 @@ from playground.runs.conditions import history_questions
 from playground.runs.conditions.evaluation import evaluate
 from playground.runs.conditions.inquiry import ANSWERS, EXTREMES
 from playground.session.language import QUESTIONS, parse_condition
-from playground.session.language.table import OF_SYSTEMS
+from playground.session.language.table import BUILT_IN
 from playground.session.plugin.catalogue import forms
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
@@ -25,7 +25,7 @@ def test_a_package_answers_the_questions_of_its_forms_and_no_others(package: str
 
 
 def test_the_other_questions_are_answered_for_any_cluster() -> None:
-    general = {each.name for each in QUESTIONS if each not in OF_SYSTEMS}
+    general = {each.name for each in QUESTIONS if each not in BUILT_IN.of_systems}
     assert {*ANSWERS, *history_questions.ANSWERS, *EXTREMES, "count"} == general
 
 

@@ -7,7 +7,6 @@ import pytest
 from helpers.tiers import cases
 
 from algorithms.machine import Ok
-from cluster_playground.compat.earlier_console import answered
 from playground.io.errors import BadInput
 from playground.runs.advice.for_the_console import advise
 from playground.runs.advice.help_command import explain
@@ -111,12 +110,6 @@ def test_a_request_goes_to_the_selected_service_and_means_the_same_in_a_file(sel
     assert kept.text == other.do(kept.typed or kept.text).text == f"{selected}: put x 5 on app1"
 
 
-def test_a_result_says_where_it_came_from():
-    situation = console()
-    said(situation, "get /a")
-    assert answered(situation.session, "keeper: get /a on app1: 5", True) == 'The keeper answers "get /a": 5'
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "words", "suggested"),
@@ -201,13 +194,6 @@ def test_a_request_with_the_right_words_is_refused_with_its_real_reason():
     assert "n1 is already a member" in said(console(), "add node n1")
 
 
-def test_no_broker_answers_a_write_with_acks_0():
-    situation = console()
-    said(situation, "produce orders x 5 --acks 0")
-    text = f"{recorded(situation)[0]}: orders/4 offset unknown (acks 0)"
-    assert answered(situation.session, text, True).endswith(" in the broker: orders/4 offset unknown (acks 0)")
-
-
 def test_a_timer_that_the_selected_service_lacks_on_one_machine_is_not_taken_from_another_service():
     situation = console()
     leader = situation.session.leader("raft")
@@ -232,11 +218,6 @@ def test_a_service_that_cannot_start_says_that_its_machine_crashes():
     situation = console()
     *_, answer = (said(situation, each) for each in ("stop raft on n2", "disk n2 unreadable", "start raft on n2"))
     assert "n2 crashed immediately" in answer
-
-
-def test_the_tries_of_a_client_are_not_put_down_to_the_silent_server():
-    text = (session := console().session).do("raft: put x 1").text
-    assert answered(session, f"{text}: failed, no answer from n3 in 9 tries", False).endswith("n3 (9 tries in all)")
 
 
 @pytest.mark.parametrize(("line", "idle"), [("kill raft", "stop raft on n1"), ("elect n1", "raft: transfer n1")])

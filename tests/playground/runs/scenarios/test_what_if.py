@@ -53,8 +53,8 @@ def test_a_step_that_names_a_node_that_is_gone_is_refused_before_the_run(tmp_pat
 
 def test_a_profile_does_not_draw_what_was_set():
     scenario = load("raft-leader-crash").with_profile("swarm")
-    assert len({scenario.under(seed).spec.disk.sync for seed in range(8)}) > 1
-    assert {edited(scenario, ["disk.sync=7ms"]).under(seed).spec.disk.sync for seed in range(8)} == {7_000}
+    assert len({scenario.drawn_for_seed(seed).spec.disk.sync for seed in range(8)}) > 1
+    assert {edited(scenario, ["disk.sync=7ms"]).drawn_for_seed(seed).spec.disk.sync for seed in range(8)} == {7_000}
 
 
 @pytest.mark.slow

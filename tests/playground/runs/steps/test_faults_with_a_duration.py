@@ -14,7 +14,7 @@ from playground.session.language.steps import Now
 from playground.session.load import load_of
 from playground.session.session import Session
 from playground.session.spec import LoadSpec, Spec
-from playground.session.workload import WorkloadSpec
+from playground.session.workload import KvWorkload
 
 SECOND = 1_000_000
 LASTING = [
@@ -108,7 +108,7 @@ def test_the_coming_step_is_known_while_a_node_shuts_down():
 
 
 def test_a_load_returns_to_what_it_was():
-    script = begun("load 2\nload 5 for 100ms", Spec(workload=WorkloadSpec()))
+    script = begun("load 2\nload 5 for 100ms", Spec(workload=KvWorkload()))
     assert [load_of(world_at(script, at), script.session.spec) for at in (0.05, 0.15)] == [5, 2]
 
 

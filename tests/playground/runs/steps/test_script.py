@@ -78,10 +78,10 @@ def test_every_goes_on_beside_the_steps_that_follow() -> None:
 def test_a_point_that_is_never_reached_makes_the_story_untrue() -> None:
     script = played("when n3 syncs hard_stat kill n3", "whenever n3 sends TimeoutNow kill n3", "fire election on n3")
     script.session.run_until(SECOND)
-    script.miss()
+    script.fail_unfired_triggers()
     assert untrue(script) == [(1, "the trigger never fired")]
     script = played("when n3 syncs hard_state kill n3", "fire election on n3", "wait until not up(n3) within 1s")
-    script.miss()
+    script.fail_unfired_triggers()
     assert untrue(script) == []
 
 

@@ -1,4 +1,4 @@
-"""Every event is shown as a sentence, and programs still get its short text."""
+"""Every event is shown as a sentence, and programs get the same text without its subject."""
 
 import ast
 import pickle
@@ -21,7 +21,6 @@ from algorithms.raft import rules as raft
 from algorithms.replicated import rules as replicated
 from algorithms.ring import rules as ring
 from algorithms.wording import value_names
-from cluster_playground.compat.short_texts import SYSTEMS, texts_of
 from nodes import faults
 from nodes.observation import Injected, Lost, Turn
 from playground.runs.playing.run import Run
@@ -36,7 +35,6 @@ from playground.session.events.selection import Selection
 from playground.session.events.sentences import (
     fault_sentence,
     is_routine,
-    log_of,
     note_clause,
     reason_for_all_attempts,
     sentence,
@@ -45,6 +43,7 @@ from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.spec import Spec
 
 ALGORITHMS = Path(algorithms.__file__).parent
+SYSTEMS = sorted(path.parent.name for path in ALGORITHMS.glob("*/rules.py"))
 VOTE = raft.VOTE.words(candidate="n3", term=1)
 
 
@@ -85,7 +84,7 @@ def test_a_reason_agrees_too():
     lost = keeper.DISCONNECTED.words(server="n1", reason=keeper.SERVER_WITHOUT_QUORUM.words(server="n1"))
     assert (lost.sentence("c1"), str(lost)) == (
         "c1 loses its connection to n1: n1 has no quorum.",
-        "has lost n1: n1 says quorum",
+        "loses its connection to n1: n1 has no quorum",
     )
 
 
@@ -134,7 +133,7 @@ def test_a_huge_value_is_cut():
 def test_signs_in_a_key_stay_text():
     words = ring.WRITE.words(key="a@[b|c]{key}(s)", owners=("n2", "n3"))
     assert words.sentence("n1") == "n1 completes a write of a@[b|c]{key}(s), acknowledged by n2 and n3."
-    assert str(words) == "wrote a@[b|c]{key}(s) on n2 n3"
+    assert str(words) == "completes a write of a@[b|c]{key}(s), acknowledged by n2 and n3"
 
 
 @pytest.mark.parametrize("text", ["got 3 votes", "killed", "is leader in term 2", "x: " * 5_000])
@@ -147,12 +146,12 @@ def test_a_lost_message_names_the_node_that_is_down():
     assert sentence(lost) == "The Calm message from c1 to n3 is lost: n3 is down."
 
 
-def test_json_and_filters_keep_the_short_text():
+def test_what_is_the_sentence_without_its_subject():
     won = line("n3", raft.WIN.words(term=1, votes=raft.TALLY.words(count=3, voter_count=5)))
-    assert event(won).what == "wins term 1 with 3 of 5 votes"
+    assert event(won).what == "wins the election for term 1 with 3 of 5 votes"
     assert event(won).sentence == "n3 wins the election for term 1 with 3 of 5 votes."
     assert next(text_lines([won])).endswith(f"  {event(won).sentence}")
-    assert all(Selection([words], (), ())(won) for words in ("wins term", "wins the election"))
+    assert Selection(["wins the election"], (), ())(won)
 
 
 def test_a_note_is_worded_only_when_it_is_read():
@@ -177,21 +176,10 @@ def test_notes_and_rules_still_work_as_plug_ins_use_them():
     assert len({note, pickle.loads(pickle.dumps(note))}) == 1
 
 
-def test_a_plug_ins_rule_needs_no_short_text_and_no_examples():
+def test_a_plug_ins_rule_needs_no_examples():
     passes = Rule("tokens.pass", "", "@ pass[es] the token to {successor}.")
     assert passes.note(successor="n2").text == "passes the token to n2"
     assert list(chapter_lines(Chapter("tokens", [passes]))) == ["", "tokens", "  n5 passes the token to <successor>."]
-
-
-def test_the_templates_of_a_plug_in_for_0_2_0_still_reword_its_plain_notes(monkeypatch):
-    table = import_module("playground.session.events.templates").Sentences
-    own = table([("passes to {n2}", "@ pass[es] the token to {n2}.")], [("no token", "the token is lost")])
-    monkeypatch.setattr(log_of("synod"), "sentences", own)
-    assert sentence(line("n1 n3", "passes to n4", "synod")) == "n1 and n3 pass the token to n4."
-    assert list(system_lines(["synod"]))[-2:] == [
-        "  n5 passes the token to n2.",
-        "  (part of a sentence) the token is lost",
-    ]
 
 
 def test_routine_is_hidden_unless_words_ask_for_it():
@@ -270,7 +258,7 @@ def test_each_heading_occurs_once_and_shared_events_have_their_own():
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
-def test_every_rule_has_a_sentence_and_no_two_share_a_short_text_by_accident(system):
+def test_every_rule_has_a_sentence_of_its_own(system):
     module = import_module(f"algorithms.{system}.rules")
     rules = [each for each in vars(module).values() if isinstance(each, Rule)]
     assert list(rules_in(module)) == rules
@@ -278,7 +266,7 @@ def test_every_rule_has_a_sentence_and_no_two_share_a_short_text_by_accident(sys
 
 
 def missing_values(source, rules):
-    """The rules that a function cites without passing the values that their sentences or short texts name."""
+    """The rules that a function cites without passing the values that their sentences name."""
     for function in (each for each in ast.walk(ast.parse(source)) if isinstance(each, ast.FunctionDef)):
         calls = [each for each in ast.walk(function) if isinstance(each, ast.Call)]
         calls = [each for each in calls if re.search(r"(explain|\.words|\.note)$", ast.unparse(each.func))]
@@ -286,7 +274,7 @@ def missing_values(source, rules):
             rule = getattr(rules, name)
             if not isinstance(rule, Rule) or re.search(rf"\b_append\(.*rules\.{name}\)", ast.unparse(function)):
                 continue  # The function that gets the rule has the values.
-            needed = {*value_names(rule.sentence), *value_names(texts_of(rule.id.partition(".")[0]).get(rule, ""))}
+            needed = set(value_names(rule.sentence))
             direct = [each for each in calls if re.search(rf"rules\.{name}\b", ast.unparse([each.func, *each.args]))]
             given = [needed <= {keyword.arg for keyword in each.keywords} for each in direct or calls]
             if not (all(given) if direct else any(given)):

@@ -50,7 +50,7 @@ from playground.session.language.steps import (
     WaitUntil,
     introduced,
 )
-from playground.session.language.table import ROLES
+from playground.session.language.table import BUILT_IN
 from playground.session.language.values import (
     Ask,
     Calm,
@@ -80,7 +80,12 @@ kinds = st.sampled_from([each for each in Choice if each is not Choice.EVERYONE]
 places = st.builds(PlaceSelector, st.sampled_from(("owner", "outsider")), st.text()) | st.builds(
     PlaceSelector, st.just("replica"), st.text(), st.integers(1, 9)
 )
-who = st.builds(Named, names) | st.builds(InRole, st.sampled_from(ROLES), services) | st.builds(Some, kinds) | places
+who = (
+    st.builds(Named, names)
+    | st.builds(InRole, st.sampled_from(BUILT_IN.roles), services)
+    | st.builds(Some, kinds)
+    | places
+)
 groups = st.lists(who, min_size=1, max_size=4).map(tuple)
 ends = groups | st.just((Some(Choice.EVERYONE),))
 times = st.integers(0, 10**12)
@@ -189,9 +194,9 @@ commands: st.SearchStrategy[Command] = (
     | reaching
 )
 constants = st.builds(Constant, st.booleans() | whole | st.floats(0, 10**6) | st.text())
-calls = st.builds(Call, st.sampled_from(ROLES), st.builds(Word, services).map(lambda word: (word,))) | st.sampled_from(
-    (Call("answer", ()), Call("file", (Word("report"),)), Call("holds", (Word("n1"), Constant("a b"))))
-)
+calls = st.builds(
+    Call, st.sampled_from(BUILT_IN.roles), st.builds(Word, services).map(lambda word: (word,))
+) | st.sampled_from((Call("answer", ()), Call("file", (Word("report"),)), Call("holds", (Word("n1"), Constant("a b")))))
 terms = st.builds(Word, names) | constants | calls
 conditions: st.SearchStrategy[Condition] = st.recursive(
     terms | st.builds(ValueComparison, st.sampled_from(("==", "!=", "<", "<=", ">", ">=")), terms, terms),

@@ -303,7 +303,7 @@ def test_each_request_comes_to_what_a_client_is_asked(stage: Any, text: str, com
     assert isinstance(request, Ask)
     assert request.client == "c1"
     assert request.service == "raft"
-    assert SYSTEM.request(request, no_file) == command
+    assert SYSTEM.requests.request(request, no_file) == command
 
 
 @pytest.mark.parametrize("text", ["members n1 n2 c1", "transfer c1"])

@@ -27,10 +27,9 @@ from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.checks.histories.history import Compound
 from playground.runs.scenarios.scenario import read_scenario
 from playground.session.session import Session
-from playground.session.workload import WorkloadSpec
 from playground.systems.broker.checks.translator import BrokerTranslator
 from playground.systems.broker.system import SYSTEM
-from playground.systems.broker.workload import BrokerOperations
+from playground.systems.broker.workload import BrokerOperations, BrokerWorkload
 
 SECOND = 1_000_000
 FIRST = TopicPartition("orders", 0)
@@ -78,37 +77,37 @@ def test_how_an_outcome_appears_in_a_history(command: Record, result: Record, ou
 
 
 def test_a_workload_produces_to_its_topic_with_its_acks() -> None:
-    operations = BrokerOperations(WorkloadSpec(topic="a", acks="1"))
+    operations = BrokerOperations(BrokerWorkload(topic="a", acks="1"))
     assert operations.operation("produce", "k", "v") == ProduceRecord("a", "k", "v", None, "1")
 
 
 def test_every_record_of_a_transaction_has_its_own_value() -> None:
-    made = BrokerOperations(WorkloadSpec(records=3, poll=True)).operation("transact", "k", "v")
+    made = BrokerOperations(BrokerWorkload(records=3, poll=True)).operation("transact", "k", "v")
     assert isinstance(made, Transact)
     assert [each.value for each in made.records] == ["v/1", "v/2", "v/3"]
     assert (made.poll, made.abort) == (True, False)
 
 
 def test_a_workload_that_ends_lets_its_consumer_poll_alone() -> None:
-    assert BrokerOperations(WorkloadSpec(poll=True)).last() == PollAlone()
-    assert BrokerOperations(WorkloadSpec()).last() is None
+    assert BrokerOperations(BrokerWorkload(poll=True)).last() == PollAlone()
+    assert BrokerOperations(BrokerWorkload()).last() is None
 
 
 def test_a_workload_may_produce_several_records_at_once() -> None:
-    made = BrokerOperations(WorkloadSpec(batch=2, acks="1")).operation("produce", "k", "v")
+    made = BrokerOperations(BrokerWorkload(batch=2, acks="1")).operation("produce", "k", "v")
     assert made == ProduceRecords(
         (ProduceRecord("orders", "k", "v/1", None, "1"), ProduceRecord("orders", "k.1", "v/2", None, "1"))
     )
 
 
 def test_aborted_is_the_percentage_of_transactions_that_abort() -> None:
-    operations = BrokerOperations(WorkloadSpec(aborted=30))
+    operations = BrokerOperations(BrokerWorkload(aborted=30))
     made = [operations.operation("transact", "k", "v") for _ in range(100)]
     assert sum(isinstance(each, Transact) and each.abort for each in made) == 30
 
 
 def test_the_usual_workload_only_produces() -> None:
-    assert (SYSTEM.usual_workload.produce, SYSTEM.usual_workload.get) == (1, 0)
+    assert (SYSTEM.workloads.default.produce, SYSTEM.workloads.default.get) == (1, 0)
 
 
 @pytest.mark.slow

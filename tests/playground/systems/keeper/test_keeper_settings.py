@@ -12,9 +12,8 @@ from playground.runs.scenarios.scenario import read_scenario
 from playground.session.default_cluster import working
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
-from playground.session.workload import WorkloadSpec
 from playground.systems.keeper.lookup import clients
-from playground.systems.keeper.workload import LOCK, KeeperOperations
+from playground.systems.keeper.workload import LOCK, KeeperOperations, KeeperWorkload
 
 HEAD = 'title = "a"\nstory = "b"\nsteps = "wait 1ms"\n[cluster]\nservices = ["keeper"]\n'
 
@@ -64,39 +63,39 @@ def test_there_may_be_more_clients_than_nodes() -> None:
 
 
 def test_ephemeral_is_the_percentage_of_ephemeral_znodes() -> None:
-    operations = KeeperOperations(WorkloadSpec(ephemeral=30))
+    operations = KeeperOperations(KeeperWorkload(ephemeral=30))
     made = [operations.operation("create", "k1", str(number)) for number in range(100)]
     assert sum(isinstance(each, commands.Create) and each.mode is Mode.EPHEMERAL for each in made) == 30
 
 
 def test_watched_is_the_percentage_of_reads_that_set_a_watch() -> None:
-    operations = KeeperOperations(WorkloadSpec(watched=25))
+    operations = KeeperOperations(KeeperWorkload(watched=25))
     made = [operations.operation(f, "k1", "") for f in ("get", "exists", "children", "get") for _ in range(25)]
     assert sum(bool(getattr(each, "watch", False)) for each in made) == 25
 
 
 def test_every_fourth_write_expects_a_version() -> None:
-    operations = KeeperOperations(WorkloadSpec())
+    operations = KeeperOperations(KeeperWorkload())
     made = [operations.operation("set", "k1", str(number)) for number in range(12)]
     versions = [each.version for each in made if isinstance(each, commands.SetData)]
     assert versions == [-1, -1, -1, 1, -1, -1, -1, 2, -1, -1, -1, 0]
 
 
 def test_a_workload_acquires_a_lock_writes_and_releases_it() -> None:
-    operations = KeeperOperations(WorkloadSpec())
+    operations = KeeperOperations(KeeperWorkload())
     made = [operations.operation("lock", "k1", value) for value in "abcd"]
     assert [type(each) for each in made] == [commands.Lock, commands.Guarded, commands.Unlock, commands.Lock]
 
 
 def test_lockers_only_use_the_lock_and_run_one_operation_at_a_time() -> None:
-    work = WorkloadSpec(create=3, set=2, rate=50, concurrency=4, lockers=("c2",))
+    work = KeeperWorkload(create=3, set=2, rate=50, concurrency=4, lockers=("c2",))
     assert work.of("c1") is work
     mine = work.of("c2")
     assert (mine.kind, mine.concurrency, mine.lock, mine.create, mine.set, mine.get) == ("closed", 1, 1, 0, 0, 0)
 
 
 def test_a_workload_releases_its_lock_at_the_end() -> None:
-    operations = KeeperOperations(WorkloadSpec(lock=1))
+    operations = KeeperOperations(KeeperWorkload(lock=1))
     lasts = []
     for _ in range(3):
         operations.operation("lock", "k1", "v")
@@ -105,7 +104,7 @@ def test_a_workload_releases_its_lock_at_the_end() -> None:
 
 
 def test_a_careful_client_avoids_operations_that_would_fail() -> None:
-    operations = KeeperOperations(WorkloadSpec(careful=True))
+    operations = KeeperOperations(KeeperWorkload(careful=True))
     assert operations.operation("set", "k1", "v") == commands.Exists("/k1", False)
     operations.learn(commands.Exists("/k1"), Ok(False))
     assert operations.operation("get", "k1", "v") == commands.Create("/k1", "v")

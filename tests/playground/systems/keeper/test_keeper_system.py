@@ -97,7 +97,7 @@ def test_a_node_that_is_added_becomes_an_observer_and_serves_clients() -> None:
     session.run_until(SECOND)
     done(session, "add node n6", "create /a 1", "reconnect n6", "get /a", seconds=1)
     assert holds(session, 'role(n6, keeper) == observing and server-of(c1) == n6 and answer() == "1"')
-    assert SYSTEM.names(session.world, "keeper", "PATH")
+    assert SYSTEM.inspection.completions(session.world, "keeper", "PATH")
     assert unrest(session.world, "keeper") == ""
 
 
@@ -175,12 +175,12 @@ def test_a_report_counts_leaders_sessions_and_guarded_writes(keeper: Session) ->
 def test_a_keeper_without_servers_has_no_section(keeper: Session) -> None:
     done(keeper, "kill n1 n2 n3 n4 n5")
     ledger = keeper.ledgers["keeper"]
-    assert SYSTEM.section(keeper.world, "keeper", ledger) is None
+    assert SYSTEM.inspection.section(keeper.world, "keeper", ledger) is None
 
 
 def test_the_status_lists_each_running_server(keeper: Session) -> None:
     done(keeper, "kill n1")
-    lines = SYSTEM.status(keeper.world, "keeper")
+    lines = SYSTEM.inspection.status(keeper.world, "keeper")
     assert len(lines) == 4
     assert any("leading, epoch 1, applied 0x1_" in line for line in lines)
 

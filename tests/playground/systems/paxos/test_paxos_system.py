@@ -103,7 +103,7 @@ def test_the_leader_and_the_voters_can_be_changed() -> None:
 
 
 def test_a_standing_is_a_line_a_server() -> None:
-    lines = system_of("paxos").status(session("put x 1").world, "paxos")
+    lines = system_of("paxos").inspection.status(session("put x 1").world, "paxos")
     assert len(lines) == 5
     assert any(": leader, promised 1.n" in each for each in lines)
 
@@ -143,4 +143,6 @@ def test_a_report_tells_leaders_and_slots(story) -> None:
 def test_a_run_is_the_same_run_again() -> None:
     made = session("put x 1", "kill leader(paxos)", "put x 2")
     again = replay(made.recording())
-    assert system_of("paxos").status(again.world, "paxos") == system_of("paxos").status(made.world, "paxos")
+    assert system_of("paxos").inspection.status(again.world, "paxos") == system_of("paxos").inspection.status(
+        made.world, "paxos"
+    )

@@ -16,10 +16,10 @@ from algorithms.ring.commands import AddNode, Delete, FileFound, Found, GetFile,
 from algorithms.ring.versions import Chunk, Manifest
 from playground.checks.histories.history import Compound, HistoryRecorder
 from playground.session.session import Session
-from playground.session.workload import LOOP_TIMER, Workload, WorkloadSpec
+from playground.session.workload import LOOP_TIMER, Workload
 from playground.systems.ring.checks.translator import RingTranslator
 from playground.systems.ring.system import SYSTEM
-from playground.systems.ring.workload import RingOperations
+from playground.systems.ring.workload import RingOperations, RingWorkload
 
 SECOND = 1_000_000
 CHUNK = Chunk("ab" * 32, 5)
@@ -75,19 +75,19 @@ def test_what_clients_do_with_a_ring_is_recorded(ring: Session) -> None:
 # ---------------------------------------------------------------- workloads
 
 
-def working(spec: WorkloadSpec) -> Workload:
+def working(spec: RingWorkload) -> Workload:
     made = Workload(RingClient("c1", ("n1",), RingClientSettings()), spec, "c1", 1, RingOperations(spec))
     made.handle(Started(), 0)
     return made
 
 
-def commands(spec: WorkloadSpec, count: int = 200) -> list[Record]:
+def commands(spec: RingWorkload, count: int = 200) -> list[Record]:
     made = working(spec)
     effects = [effect for _ in range(count) for effect in made.handle(TimerFired(LOOP_TIMER), 0)]
     return [effect.command for effect in effects if isinstance(effect, Invoke)]
 
 
-USUAL = SYSTEM.usual_workload
+USUAL = SYSTEM.workloads.default
 
 
 def test_clients_get_put_and_delete_in_the_shares_that_were_set() -> None:
@@ -128,5 +128,5 @@ def test_a_workload_can_be_pickled_in_the_middle() -> None:
 
 
 def test_the_factory_of_a_workload_can_be_pickled() -> None:
-    factory = partial(SYSTEM.operations, USUAL)
+    factory = partial(SYSTEM.workloads.operations, USUAL)
     assert isinstance(pickle.loads(pickle.dumps(factory))(), RingOperations)

@@ -98,5 +98,5 @@ def test_a_short_grace_is_drawn_only_if_the_workload_makes_all_deletes_and_the_g
         f'[workload]\ndelete = 1\n[chaos]\nprofile = "rounds"\n{chaos_line}'
     )
     scenario = read_scenario(text, "t", "t")
-    graces = [scenario.under(seed).spec.services[0].settings.tombstone_grace for seed in range(12)]
+    graces = [scenario.drawn_for_seed(seed).spec.services[0].settings.tombstone_grace for seed in range(12)]
     assert (200_000 in graces) == is_drawn

@@ -84,7 +84,7 @@ def test_a_program_that_writes_by_itself_leaves_lockstep(program) -> None:
     # As a timer of the program would, but at a moment that the test knows.
     Path(f"/proc/{session.outcome(request).value}/fd/1").write_text('{"dest": "status", "body": {}}\n')
     session.run_until(200_000)
-    section = session.system("maelstrom").section(session.world, "maelstrom", session.ledgers["maelstrom"])
+    section = session.system("maelstrom").inspection.section(session.world, "maelstrom", session.ledgers["maelstrom"])
     assert "has timers of its own, so it ran in real time: not reproducible" in section.lines[0]
 
 
@@ -142,7 +142,7 @@ def test_a_program_that_dies_or_writes_nonsense_is_named(program, body: str, che
 
 
 def test_a_program_that_never_answers_is_given_up() -> None:
-    output = Program(Command("sleep 999", lockstep=False, patience=0.1)).react(Input("{}", 0, 0))
+    output = Program(Command("sleep 999", lockstep=False, timeout=0.1)).react(Input("{}", 0, 0))
     assert output.end.startswith("did not answer init")
 
 

@@ -167,7 +167,7 @@ def test_without_idempotence_a_lost_response_ends_the_connection_and_the_retry_i
     talk = lose_a_response(brokers, batch(b"v"))
     assert (talk.read(40_000_000), talk.hung_up.why) == (b"", "")
     assert brokers.dial().produce(batch(b"v", b"newer")) == ("none", 1)
-    assert (list(settled(brokers.run)), brokers.session.ledgers["broker"].doubled("t")) == (["duplicate"], 1)
+    assert (list(settled(brokers.run)), brokers.session.ledgers["broker"].count_duplicates("t")) == (["duplicate"], 1)
 
 
 def test_a_record_that_only_the_dead_leader_had_is_reported_as_lost() -> None:

@@ -18,7 +18,7 @@ def wait(run: Run, seconds: float) -> None:
 
 
 def stored(run: Run, node: str, key: str):
-    return run.session.system("raft").value(run.session.world, "raft", key, node)
+    return run.session.system("raft").inspection.value(run.session.world, "raft", key, node)
 
 
 DIALOGUES = {
@@ -106,7 +106,7 @@ def test_a_read_that_cannot_delete_its_expired_key_says_try_again() -> None:
 def test_the_checks_catch_a_stale_deadline() -> None:
     run = warmed_up(cluster_of("raft", reads="local"))
     leader = run.session.leader("raft")
-    follower = run.session.system("raft").in_role(run.session.world, "raft", "follower")[0]
+    follower = run.session.system("raft").inspection.in_role(run.session.world, "raft", "follower")[0]
     ask(run, "set a 1 ex 100")
     wait(run, 0.2)
     run.session.do(f"cut {leader} -> {follower}")

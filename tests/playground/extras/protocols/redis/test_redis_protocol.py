@@ -77,7 +77,7 @@ def test_counters_at_all_ports_lose_nothing_and_their_world_can_be_copied_meanwh
     copy = run.session.fork()
     assert sorted(each for dial in dials for each in replies(dial)[:2]) == list(range(1, 31))
     copy.run_until(run.session.world.now)
-    assert copy.system("raft").value(copy.world, "raft", "n", None) == "30"
+    assert copy.system("raft").inspection.value(copy.world, "raft", "n", None) == "30"
     assert settled(run) == {}
 
 
@@ -97,7 +97,7 @@ def test_the_port_of_an_isolated_server_is_of_no_use_while_the_others_serve(kind
 
 def test_a_stale_read_of_a_real_client_is_caught_and_becomes_a_scenario() -> None:
     run = warmed_up(cluster_of("raft", reads="local"))
-    follower = run.session.system("raft").in_role(run.session.world, "raft", "follower")[0]
+    follower = run.session.system("raft").inspection.in_role(run.session.world, "raft", "follower")[0]
     run.session.do(f"cut leader(raft) -> {follower}")
     assert ask(run, "set a 1", run.session.leader("raft")) + ask(run, "get a", follower) == [b"OK", None]
     scenario = read_scenario(as_scenario(run.recording, "A stale read"), "stale", "stale.toml")
