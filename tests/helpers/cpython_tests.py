@@ -11,7 +11,6 @@ from pathlib import Path
 
 from playground.extras.hosts.program import calls
 from playground.extras.hosts.program.process import Process, Refused
-from playground.session.editions import LATEST_RUNTIME
 
 ASYNCIO = ("locks", "queues", "server", "sock_lowlevel", "streams", "taskgroups", "threads", "timeouts", "waitfor")
 MODULES = (
@@ -63,10 +62,10 @@ os._exit(0)
 """
 
 
-def _life(module, first, edition):
+def _life(module, first):
     """The outcomes of the tests from number `first` on, up to one that fails and so may have left threads behind."""
     arguments = "runner.py", module, str(first), *(SOCKET_CLASSES.split() if module == "test_socket" else ())
-    launch = calls.Launch("n1", arguments, addresses={"n1": "10.0.0.1"}, compute_limit=10_000_000, edition=edition)
+    launch = calls.Launch("n1", arguments, addresses={"n1": "10.0.0.1"}, compute_limit=10_000_000)
     process = Process(launch._replace(real_connections=True), "1", calls.Files({}, {}))
     found, name, news, now, began = {}, "", [], 0, 0
     with contextlib.closing(process), contextlib.suppress(Refused):
@@ -86,11 +85,11 @@ def _life(module, first, edition):
     return found
 
 
-def outcomes(module, edition=LATEST_RUNTIME):
+def outcomes(module):
     """By test: "passes", "skipped", "refused" or "differs", and the reason. It writes into the working folder."""
     Path("runner.py").write_text(RUNNER, encoding="utf-8")
     found = {}
-    while more := _life(module, len(found), edition):
+    while more := _life(module, len(found)):
         assert "" not in more, more
         found |= more
     return found

@@ -6,7 +6,6 @@ import pytest
 from helpers.broker.kafka_talk import Brokers, joining
 from helpers.dialing import Dial, cluster_of, warmed_up
 from helpers.zookeeper_frames import Caller, hello
-from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
@@ -93,12 +92,11 @@ def test_kafka_waits_for_the_session_of_a_killed_broker_as_for_a_silent_one(faul
     assert 7 <= seconds_until("broker", f"{steps}{fault} n4; wait until partition-leader(t/0) == n5 within 20s") < 9.5
 
 
-@pytest.mark.parametrize(("edition", "is_quick"), [(2, False), (3, True)])
-def test_served_followers_notice_a_kill_from_edition_3_on(edition: int, is_quick: bool) -> None:
-    running = warmed_up(replace(cluster_of("keeper"), protocol_edition=edition))
+def test_served_followers_notice_a_kill_by_its_connection_reset() -> None:
+    running = warmed_up(cluster_of("keeper"))
     running.session.do("kill leader(keeper)")
     running.play_to(running.session.world.now + SECOND // 5)
-    assert len(running.session.timelines["keeper"].elected) == 1 + is_quick
+    assert len(running.session.timelines["keeper"].elected) == 2
 
 
 @pytest.mark.slow

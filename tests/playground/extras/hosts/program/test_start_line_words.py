@@ -1,4 +1,4 @@
-"""No word of a start line is dropped in silence, and the first edition of the runtime drops none."""
+"""No word of a start line is dropped in silence."""
 
 from pathlib import Path
 
@@ -10,7 +10,7 @@ from playground.io.errors import BadInput
 from playground.io.notices import listening
 from playground.runs.scenarios.scenario import read_scenario
 
-FIRST = "runtime_edition = 1"
+BEFORE_REDIRECTIONS = "# Written by playground 0.5.0+3f1c09dc"
 PLACES = ['program = "{}"', 'on = ["n1: {}"]', 'client.program = "{}"', 'client.c1.program = "{}"']
 
 
@@ -27,14 +27,14 @@ def read(settings, service="program", heading=""):
 
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.parametrize("arguments", ["> 3", "--op > --limit 3", "< 3", "< lines", "a & b 2>&1 | c ; d", ">"])
-def test_the_first_edition_passes_every_word(place, arguments):
-    line, told = read(f"{FIRST}\n{place.format(f'app.py {arguments}')}")
+def test_a_scenario_that_was_saved_before_redirections_existed_passes_every_word(place, arguments):
+    line, told = read(place.format(f"app.py {arguments}"), heading=BEFORE_REDIRECTIONS)
     assert (line.words, line.input, told) == (("app.py", *arguments.split()), "", "")
 
 
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.parametrize("taken", ["> 3", ">>log", "2>&1", "&", "< lines"])
-def test_the_second_edition_says_what_it_takes_for_the_shells(place, taken):
+def test_words_that_are_taken_as_shell_syntax_are_reported(place, taken):
     line, told = read(place.format(f"app.py --op {taken} 4"))
     assert line.words == ("app.py", "--op", "4")
     assert f'"{taken}" is treated as' in told
@@ -48,11 +48,11 @@ def test_a_missing_input_is_refused_with_the_way_to_quote_it():
 @pytest.mark.parametrize(
     ("settings", "service", "heading"),
     [
-        (f'{FIRST}\nprogram = "ID=1 app.py < lines"', "program", ""),
-        (f'{FIRST}\nprogram = "app.py < lines"', "program", "# Written by playground 0.6.0+2b689db7"),
+        ('program = "ID=1 app.py < lines"', "program", BEFORE_REDIRECTIONS),
+        ('runtime_edition = 1\nprogram = "app.py < lines"', "program", "# Written by playground 0.6.0+2b689db7"),
         ('program = "app.py < lines"', "trio_program", ""),
     ],
 )
-def test_a_redirection_that_was_released_with_the_first_edition_stays_one(settings, service, heading):
+def test_a_redirection_in_an_older_scenario_stays_one(settings, service, heading):
     line, _ = read(settings, service, heading)
     assert (line.words, line.input) == (("app.py",), "lines")

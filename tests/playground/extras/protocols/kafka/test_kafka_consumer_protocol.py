@@ -12,9 +12,7 @@ from helpers.broker.kafka_libraries import PATIENCE, Confluent
 from helpers.broker.kafka_talk import Brokers, committing
 from helpers.dialing import cluster_of, complaints, replayed_digest
 
-from playground.extras.protocols.kafka.adapter import EDITIONS
 from playground.extras.serving.background import serving
-from playground.session import editions
 from playground.systems.broker import lookup
 
 JOINS = {"group_id": "g", "rebalance_timeout": 60_000, "subscribed_topic_names": ("t",), "topic_partitions": []}
@@ -75,11 +73,6 @@ def test_the_settings_of_a_group_are_those_that_its_members_get(talk) -> None:
     (found,) = talk.ask("DescribeConfigs", resources=[{"resource_type": 32, "resource_name": "g"}]).results
     expected = {"consumer.heartbeat.interval.ms": "500", "consumer.session.timeout.ms": "4500"}
     assert {each.name: each.value for each in found.configs} == expected
-
-
-def test_the_first_edition_still_refuses_the_protocol_and_cannot_describe_it() -> None:
-    calls = EDITIONS[editions.PROTOCOL_1].calls
-    assert ("set group.protocol=classic" in calls[68].refusal, 69 in calls) == (True, False)
 
 
 @pytest.mark.slow

@@ -168,11 +168,6 @@ def test_what_is_missing_is_refused_by_name(line, feature):
     assert f"uses {feature} of gRPC (server.py, line " in refusal(CLIENT + line)
 
 
-def test_a_run_of_an_earlier_release_has_no_grpc():
-    source = "try: import grpc\nexcept ImportError: print('without')"
-    assert printed(source, settings="runtime_edition = 1") == ["without"]
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "line", ["import peers_pb2_grpc", "from protos import peers_pb2_grpc", "import protos.peers_pb2"]

@@ -1,4 +1,4 @@
-"""What edition 4 does as Kafka does, each with its place in Kafka's source, and what edition 3 keeps doing."""
+"""Logs, and the settings that clients alter, behave as in Kafka. Each test names its place in Kafka's source."""
 
 from __future__ import annotations
 
@@ -17,17 +17,11 @@ from playground.extras.protocols.kafka.broker_settings import DYNAMIC, FOLLOWER_
 from playground.extras.protocols.kafka.topic_settings import AS_TEXT, SETTINGS
 from playground.extras.protocols.kafka.without_effect import WITHOUT_EFFECT
 from playground.extras.serving.gateway import framed
-from playground.session import editions
 
 pytestmark = pytest.mark.slow
 
 TOPIC, BROKER = 2, 4
 OFTEN = {"log_retention_check_interval": 200 * MS}
-
-
-def in_edition(monkeypatch, edition: int, *options, **settings) -> Brokers:
-    monkeypatch.setattr(editions, "LATEST_PROTOCOL", edition)
-    return Brokers(*options, **settings)
 
 
 def gateway_of(brokers: Brokers):
@@ -51,52 +45,48 @@ def offset_at(talk: Talk, timestamp: int) -> int:
     return talk.ask("ListOffsets", 4, replica_id=-1, topics=asked).topics[0].partitions[0].offset
 
 
-@pytest.mark.parametrize(("edition", "visible"), [(3, [b"a"]), (4, [])])
-def test_a_record_stays_unread_while_too_few_replicas_are_in_sync(monkeypatch, edition: int, visible) -> None:
+def test_a_record_stays_unread_while_too_few_replicas_are_in_sync() -> None:
     """Partition.maybeIncrementLeaderHW returns at once if the partition is under its minimum."""
-    brokers = in_edition(monkeypatch, edition, "--min-isr 3")
+    brokers = Brokers("--min-isr 3")
     brokers.do("kill n3", 2)
     talk = brokers.dial()
-    assert (talk.produce(batch(b"a"), acks=1), brokers.wait(0.2), talk.values()) == (("none", 0), None, visible)
+    assert (talk.produce(batch(b"a"), acks=1), brokers.wait(0.2), talk.values()) == (("none", 0), None, [])
     brokers.do("restart n3", 2)
     assert (talk.values(), settled(brokers.run)) == ([b"a"], {})
 
 
-@pytest.mark.parametrize(("edition", "kept"), [(3, False), (4, True)])
 @pytest.mark.parametrize("setting", [{"retention.ms": "500"}, {"segment.ms": "100"}])
-def test_a_closed_segment_is_synced(monkeypatch, edition: int, kept: bool, setting: dict) -> None:
+def test_a_closed_segment_is_synced(setting: dict) -> None:
     """UnifiedLog.roll schedules a flush, so a power loss does not give its offsets out again."""
-    brokers = in_edition(monkeypatch, edition, nodes=1, **OFTEN)
+    brokers = Brokers(nodes=1, **OFTEN)
     talk, disk = brokers.dial(), brokers.world.node("n1").disk
     alter(talk, setting)
     talk.produce(batch(b"a"))
     brokers.wait(1)
     talk.produce(batch(b"b"))
     unsynced = [write.records[0].base_offset for _, write in disk.unsynced() if isinstance(write, Append)]
-    assert (0 not in unsynced) is kept
+    assert 0 not in unsynced
 
 
-@pytest.mark.parametrize(("edition", "start"), [(3, 0), (4, 2)])
-def test_a_topic_that_may_hold_no_bytes_is_emptied(monkeypatch, edition: int, start: int) -> None:
+def test_a_topic_that_may_hold_no_bytes_is_emptied() -> None:
     """UnifiedLog.deleteRetentionSizeBreachedSegments: only a negative size means no limit."""
-    brokers = in_edition(monkeypatch, edition, nodes=1, **OFTEN)
+    brokers = Brokers(nodes=1, **OFTEN)
     talk = brokers.dial()
     alter(talk, {"retention.bytes": "1"}), talk.produce(batch(b"a", b"b")), brokers.wait(0.5)
     assert offset_at(talk, -2) == 0
     alter(talk, {"retention.bytes": "0"}), brokers.wait(0.5)
-    assert (offset_at(talk, -2), settled(brokers.run)) == (start, {})
+    assert (offset_at(talk, -2), settled(brokers.run)) == (2, {})
 
 
-@pytest.mark.parametrize(("edition", "start"), [(3, 0), (4, 3)])
-def test_a_segment_that_compaction_has_emptied_does_not_stop_retention(monkeypatch, edition: int, start: int) -> None:
-    brokers = in_edition(monkeypatch, edition, nodes=1, **OFTEN)
+def test_a_segment_that_compaction_has_emptied_does_not_stop_retention() -> None:
+    brokers = Brokers(nodes=1, **OFTEN)
     talk, times = brokers.dial(), {"retention.ms": "2000", "segment.ms": "100", "delete.retention.ms": "100"}
     alter(talk, {"cleanup.policy": "compact,delete", **times})
     talk.produce(batch(b"v", None, producer=(7, 0), sequence=0))
     brokers.wait(0.3)
     talk.produce(batch(b"v", key=b"j"))
     brokers.wait(3)
-    assert (offset_at(talk, -2), settled(brokers.run)) == (start, {})
+    assert (offset_at(talk, -2), settled(brokers.run)) == (3, {})
 
 
 def test_compaction_waits_for_the_least_lag_and_the_longest_one_closes_a_segment() -> None:
@@ -111,13 +101,10 @@ def test_compaction_waits_for_the_least_lag_and_the_longest_one_closes_a_segment
     assert (talk.values(), settled(brokers.run)) == ([b"b", b"c"], {})
 
 
-@pytest.mark.parametrize(
-    ("edition", "assignor", "state"),
-    [(3, "range", "CompletingRebalance"), (4, "range", "Stable"), (4, "other", "CompletingRebalance")],
-)
-def test_a_static_member_that_returns_rebalances_only_for_another_assignor(monkeypatch, edition, assignor, state):
+@pytest.mark.parametrize(("assignor", "state"), [("range", "Stable"), ("other", "CompletingRebalance")])
+def test_a_static_member_that_returns_rebalances_only_for_another_assignor(assignor, state):
     """GroupMetadataManager.updateStaticMemberThenRebalanceOrCompleteJoin does not look at the topics."""
-    brokers = in_edition(monkeypatch, edition, nodes=1)
+    brokers = Brokers(nodes=1)
     talk, who = brokers.coordinator(), {"group_instance_id": "one", "rebalance_timeout": 5_000}
     protocols = [{"name": name, "metadata": joining()["protocols"][0]["metadata"]} for name in ("range", "other")]
     first = talk.ask("JoinGroup", 5, **joining(**who) | {"protocols": protocols})
@@ -130,12 +117,11 @@ def test_a_static_member_that_returns_rebalances_only_for_another_assignor(monke
     assert talk.ask("DescribeGroups", 5, groups=("g",)).groups[0].group_state == state
 
 
-@pytest.mark.parametrize(("edition", "value"), [(3, None), (4, "1000")])
-def test_an_altered_setting_of_a_broker_outlives_the_client(monkeypatch, edition: int, value) -> None:
-    brokers = in_edition(monkeypatch, edition, nodes=1)
+def test_an_altered_setting_of_a_broker_outlives_the_client() -> None:
+    brokers = Brokers(nodes=1)
     assert alter(brokers.dial(), {FOLLOWER_RATE: "1000"}, BROKER, "1") == "none"
     brokers.do(f"restart {brokers.session.spec.gateways[0]} n1", 1)
-    assert settings_of(brokers.dial(), BROKER, "1").get(FOLLOWER_RATE) == value
+    assert settings_of(brokers.dial(), BROKER, "1").get(FOLLOWER_RATE) == "1000"
 
 
 # ---------------------------------------------------------------- what is not served, or has no effect

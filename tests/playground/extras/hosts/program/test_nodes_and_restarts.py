@@ -1,4 +1,4 @@
-"""What later editions of the runtime do across nodes and restarts, and that stored runs keep their own."""
+"""What the runtime of programs does across nodes, threads and restarts."""
 
 import os
 from pathlib import Path
@@ -10,9 +10,6 @@ from helpers.programs import played, printed, scenario
 from playground.extras.hosts.program import network
 from playground.extras.hosts.program.process import Refused
 from playground.extras.protocols.redis_server import server as redis_server
-from playground.runs.scenarios.scenario import read_scenario
-
-FIRST = "runtime_edition = 1"
 
 
 @pytest.fixture
@@ -21,16 +18,6 @@ def _unkind(monkeypatch):
     monkeypatch.setattr(network, "UNKIND_RUNS", 1)
     monkeypatch.setattr(network, "SPLIT_WRITES", 1)
     monkeypatch.setattr(redis_server, "SLOW_RESTARTS", 1)
-
-
-@pytest.mark.parametrize("system", ["program", "maelstrom"])
-@pytest.mark.parametrize(
-    ("writer", "edition"),
-    [("a person", 3), ("playground 0.5.0+3f1c", 1), ("playground 0.6.0+1", 2), ("playground 1.1.0+1", 2)],
-)
-def test_a_saved_scenario_keeps_the_edition_of_its_release(system, writer, edition):
-    text = f"title = 'T'\n# Written by {writer}.\n[cluster]\nservices = ['{system}']"
-    assert read_scenario(text, "t", "t.toml").spec.services[0].settings.runtime_edition == edition
 
 
 def test_times_and_identities_of_files_survive_a_restart():
@@ -47,7 +34,12 @@ def test_times_and_identities_of_files_survive_a_restart():
     """
     steps = "at 5s restart n1\nat 6s restart n1\nwait 1s"
     assert printed(server, steps=steps) == ["2 False"] * 2
-    assert printed(server, steps=steps, settings=FIRST) == ["0 True"] * 2
+
+
+@pytest.mark.slow
+def test_the_clocks_do_not_depend_on_the_libraries_that_were_imported_ahead():
+    source = "import time\nprint(time.monotonic_ns(), time.process_time_ns())\n"
+    assert printed(source) == printed(source + "if False:\n    import aiohttp, kazoo.client, redis, trio")
 
 
 def test_a_run_does_not_depend_on_the_time_or_the_umask_of_a_checkout():
@@ -98,7 +90,7 @@ def test_threads_switch_at_io_and_the_log_names_the_lines(io):
     *notes, count, _ = (text for _, text in played(scenario(racy))[1])
     assert int(count) < 200
     assert {text.partition(":")[0] for text in notes} - {"a b"} == {"thread switch between lines 8 and 9 of server.py"}
-    assert printed(RACE % ("threading.Lock()", io))[-1] == printed(racy, settings=FIRST)[-1] == "200"
+    assert printed(RACE % ("threading.Lock()", io))[-1] == "200"
 
 
 @pytest.mark.slow
@@ -169,13 +161,12 @@ def test_two_writes_can_arrive_apart(read, is_cut):
     """
     lines = printed(server, client)
     assert ("2" in lines) == any("one recv may return part" in line for line in lines) == is_cut
-    assert printed(server, client, settings=FIRST) == ["4"] * 20
 
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("_unkind")
-@pytest.mark.parametrize(("settings", "copes", "loads"), [("", True, True), ("", False, True), (FIRST, True, False)])
-def test_redis_answers_loading_after_a_restart(settings, copes, loads):
+@pytest.mark.parametrize("copes", [True, False])
+def test_redis_answers_loading_after_a_restart(copes):
     client = f"""
     import redis, time
     server = redis.Redis(retry=None, socket_timeout=0.1)
@@ -187,8 +178,8 @@ def test_redis_answers_loading_after_a_restart(settings, copes, loads):
             assert {copes} or type(error) is not redis.BusyLoadingError
         time.sleep(0.02)
     """
-    lines = printed("", client, "at 200ms restart n1\nwait 2s", settings, '"redis_server", "program"')
-    assert ("BusyLoadingError" in lines) == loads
+    lines = printed("", client, "at 200ms restart n1\nwait 2s", services='"redis_server", "program"')
+    assert "BusyLoadingError" in lines
     assert (lines[-1] == "pushed") == copes
     assert any("retry the command" in line for line in lines) != copes
 

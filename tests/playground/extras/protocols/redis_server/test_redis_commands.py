@@ -1,4 +1,4 @@
-"""What `exact_commands` does as Redis does. The values are those of Redis 7.0.15, or of 7.4 for fields that expire."""
+"""Commands that fakeredis gets wrong. The values are those of Redis 7.0.15, or of 7.4 for fields that expire."""
 
 from __future__ import annotations
 
@@ -66,8 +66,16 @@ def test_a_change_whose_reply_is_empty_survives_a_restart(cluster):
     )
 
 
-def test_a_change_that_is_not_in_the_log_is_a_lost_write():
-    cluster = Cluster(exact_commands=False)
+def test_a_change_that_is_not_in_the_log_is_a_lost_write(monkeypatch):
+    ask = process.EngineProcess.ask
+
+    def ask_without_logging_claims(engine, now, orders):
+        result = ask(engine, now, orders)
+        result.writes = [() if entry[0].words[0] == b"XCLAIM" else entry for entry in result.writes]
+        return result
+
+    monkeypatch.setattr(process.EngineProcess, "ask", ask_without_logging_claims)
+    cluster = Cluster()
     change_a_group_in_silence(cluster.connect())
     cluster.do("restart n1"), cluster.wait(0.02)
     (violation,) = cluster.checker.violations
@@ -116,9 +124,7 @@ def test_keyspace_events_have_the_names_and_classes_of_redis(cluster):
     assert heard() == "expire"
 
 
-@pytest.mark.parametrize("is_exact", [True, False])
-def test_no_event_is_published_until_its_class_is_switched_on(is_exact):
-    cluster = Cluster(exact_commands=is_exact)
+def test_no_event_is_published_until_its_class_is_switched_on(cluster):
     client, heard = cluster.connect(), listening(cluster, "")
     client("SETEX a 100 1"), client("SET b 1 PX 10")
     cluster.wait(0.1)

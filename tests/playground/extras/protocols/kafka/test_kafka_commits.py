@@ -1,4 +1,4 @@
-"""What edition 3 answers as Kafka does, each with its place in Kafka's source, and what edition 2 keeps answering."""
+"""Commits, static members and retention behave as in Kafka. Each test names its place in Kafka's source."""
 
 from __future__ import annotations
 
@@ -9,17 +9,11 @@ from helpers.broker.kafka_talk import Brokers, Transactional, batch, committing,
 from helpers.dialing import replayed_digest, settled
 
 from algorithms.units import MS, SECOND
-from playground.session import editions
 from playground.systems.broker.settings import REAL_TIMINGS
 
 pytestmark = pytest.mark.slow
 
 JOINS = {"rebalance_timeout": 60_000, "subscribed_topic_names": ("t",), "topic_partitions": []}
-
-
-def in_edition(monkeypatch, edition: int, *options, **settings) -> Brokers:
-    monkeypatch.setattr(editions, "LATEST_PROTOCOL", edition)
-    return Brokers(*options, **settings)
 
 
 def beat(talk, member: str, epoch: int = 0, **fields):
@@ -45,36 +39,34 @@ def offset_at(talk, timestamp: int) -> int:
     return talk.ask("ListOffsets", 4, replica_id=-1, topics=asked).topics[0].partitions[0].offset
 
 
-@pytest.mark.parametrize(("edition", "start"), [(2, 0), (3, 2)])
-def test_retention_empties_a_quiet_topic_and_its_offsets_go_on(monkeypatch, edition: int, start: int) -> None:
+def test_retention_empties_a_quiet_topic_and_its_offsets_go_on() -> None:
     """UnifiedLog.deleteSegments rolls a new segment if all are to be deleted."""
-    brokers = in_edition(monkeypatch, edition, retention_time=SECOND, log_retention_check_interval=200 * MS)
+    brokers = Brokers(retention_time=SECOND, log_retention_check_interval=200 * MS)
     talk = brokers.dial()
     talk.produce(batch(b"a", b"b"))
     brokers.wait(0.7)
     assert offset_at(talk, -2) == 0
     brokers.wait(0.7)
-    assert (offset_at(talk, -2), offset_at(talk, -1)) == (start, 2)
+    assert (offset_at(talk, -2), offset_at(talk, -1)) == (2, 2)
     brokers.do("restart n1 n2 n3", 2.5)
     talk = brokers.dial()
     assert (talk.produce(batch(b"c")), talk.values(2)) == (("none", 2), [b"c"])
     assert settled(brokers.run) == {}
 
 
-@pytest.mark.parametrize(("edition", "answer"), [(2, "stale_member_epoch"), (3, "none")])
-def test_an_earlier_epoch_commits_only_what_the_member_has_had_since(monkeypatch, edition: int, answer: str) -> None:
+def test_an_earlier_epoch_commits_only_what_the_member_has_had_since() -> None:
     """KIP-1251, ConsumerGroup.createAssignmentEpochValidator: assignment epoch <= the client's <= the member's."""
-    brokers = in_edition(monkeypatch, edition, "--partitions 2")
+    brokers = Brokers("--partitions 2")
     talk = brokers.coordinator()
     beat(talk, "m"), beat(talk, "n"), beat(talk, "m", 1)
     assert beat(talk, "m", 1, **owning(talk, 0)).member_epoch == 2
-    assert commit(talk, "m", 1, 0) == answer
+    assert commit(talk, "m", 1, 0) == "none"
     assert {commit(talk, "m", *each) for each in ((1, 1), (1, 0, 1), (0, 0), (3, 0))} == {"stale_member_epoch"}
     beat(talk, "n", -1)
     assert beat(talk, "m", 2).member_epoch == 3  # It has partition 1 again, and another member may have read it.
     brokers.do("kill coordinator(g)", 2)
     talk = brokers.coordinator()
-    assert [commit(talk, "m", *each) for each in ((1, 0), (2, 1), (3, 1))] == [answer, "stale_member_epoch", "none"]
+    assert [commit(talk, "m", *each) for each in ((1, 0), (2, 1), (3, 1))] == ["none", "stale_member_epoch", "none"]
     fetch = talk.ask("OffsetFetch", 9, groups=[{"group_id": "g", "member_id": "m", "member_epoch": 2, "topics": None}])
     assert fetch.groups[0].error_code.name == "stale_member_epoch"
     assert (settled(brokers.run), replayed_digest(brokers.run)) == ({}, brokers.run.digest)
@@ -116,12 +108,14 @@ def names(member) -> list[str]:
     return [getattr(member, each) for each in ("instance_id", "group_instance_id") if hasattr(member, each)]
 
 
-@pytest.mark.parametrize(("edition", "answer"), [(2, "none"), (3, "unknown_member_id")])
-def test_a_member_cannot_become_static_and_then_join_a_second_time(monkeypatch, edition: int, answer: str) -> None:
+def test_a_member_cannot_become_static_and_then_join_a_second_time() -> None:
     """ClassicGroup.validateMember refuses an instance id that the group does not know."""
-    talk = in_edition(monkeypatch, edition, nodes=1).coordinator()
+    talk = Brokers(nodes=1).coordinator()
     member = talk.ask("JoinGroup", **joining()).member_id
-    assert talk.ask("JoinGroup", 5, **joining(member_id=member, group_instance_id="a")).error_code.name == answer
+    assert (
+        talk.ask("JoinGroup", 5, **joining(member_id=member, group_instance_id="a")).error_code.name
+        == "unknown_member_id"
+    )
 
 
 def test_a_commit_that_is_not_replicated_times_out_and_still_counts_later() -> None:
@@ -150,20 +144,10 @@ def test_a_commit_that_is_not_replicated_times_out_and_still_counts_later() -> N
     assert settled(brokers.run) == {}
 
 
-def test_in_edition_2_a_commit_waits_until_the_follower_is_out_of_sync(monkeypatch) -> None:
-    brokers = in_edition(monkeypatch, 2, offsets_commit_timeout=100 * MS)
-    talk = brokers.coordinator()
-    brokers.do(f"pause n{3 if talk.ask('FindCoordinator').node_id != 3 else 2}")
-    assert commit(talk, "", -1, 0) == "none"
-
-
-@pytest.mark.parametrize("edition", [2, 3])
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
-def test_a_transactional_commit_without_a_generation_is_checked_if_it_names_a_member(
-    monkeypatch, protocol: str, edition: int
-) -> None:
+def test_a_transactional_commit_without_a_generation_is_checked_if_it_names_a_member(protocol: str) -> None:
     """ClassicGroup.validateOffsetCommit and ConsumerGroup.validateOffsetCommit."""
-    brokers = in_edition(monkeypatch, edition, nodes=1)
+    brokers = Brokers(nodes=1)
     talk, producer = brokers.coordinator(), Transactional(brokers)
     talk.ask("AddOffsetsToTxn", **producer.who, group_id="g")
 
@@ -181,16 +165,15 @@ def test_a_transactional_commit_without_a_generation_is_checked_if_it_names_a_me
     fenced = "fenced_instance_id" if protocol == "classic" else "unknown_member_id"
     refusals = ["illegal_generation", "unknown_member_id", fenced, "unknown_member_id"]
     answers = [send(), send(member), send("other"), send("other", "a"), send("", "b")]
-    assert answers == ["none", *(refusals if edition == 3 else ["none"] * 4)]
+    assert answers == ["none", *refusals]
 
 
-@pytest.mark.parametrize(("edition", "answer"), [(2, "none"), (3, "unsupported_version")])
-def test_only_a_classic_member_commits_below_version_9(monkeypatch, edition: int, answer: str) -> None:
+def test_only_a_classic_member_commits_below_version_9() -> None:
     """ConsumerGroup.validateOffsetCommit looks for the member, then at the version, and then at the epoch."""
-    brokers = in_edition(monkeypatch, edition, nodes=1)
+    brokers = Brokers(nodes=1)
     talk = brokers.coordinator()
     beat(talk, "m")
     answers = [commit(talk, *each, 0, version=8) for each in (("m", 1), ("m", 7), ("other", 1))]
-    assert answers == [answer, "unsupported_version", "unknown_member_id"]
+    assert answers == ["unsupported_version", "unsupported_version", "unknown_member_id"]
     classic = brokers.dial().ask("JoinGroup", **joining())
     assert commit(talk, classic.member_id, classic.generation_id, 0, version=8) == "none"
