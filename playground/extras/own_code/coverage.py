@@ -64,7 +64,7 @@ SAME_FAULTS = {
     "restart": "kill",
     "stalled disk": "slow-disk",
 }
-"""The schedule search counts faults under names of its own, which JSON has released. People read those of `--with`."""
+"""The schedule search counts faults under the names that the JSON report has. People read those of `--with`."""
 ESSENTIAL_FAULTS = ("kill", "power-loss", "pause", "lose", "duplicate", "reorder")
 """No other fault stands in for one of these."""
 

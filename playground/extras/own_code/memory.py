@@ -9,7 +9,7 @@ from hashlib import blake2b
 import msgspec
 
 from playground.extras.own_code.options import OF_THE_CODE, Options
-from playground.extras.own_code.recipe import Recipe, flags_of
+from playground.extras.own_code.recipe import Recipe, decode_recipe, flags_of
 from playground.extras.own_code.retrial import Retrial
 from playground.io import output_file
 from playground.io.folders import state_folder
@@ -26,7 +26,8 @@ class Memory:
 
     def recall(self) -> Retrial | None:
         try:
-            recipe, was_gone = msgspec.json.decode(self._path.read_bytes(), type=tuple[Recipe, bool])
+            encoded, was_gone = msgspec.json.decode(self._path.read_bytes(), type=tuple[msgspec.Raw, bool])
+            recipe = decode_recipe(bytes(encoded))
         except (OSError, msgspec.DecodeError):
             return None
         return Retrial(recipe, was_gone=was_gone)

@@ -10,7 +10,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from typing import Literal
 
 from msgspec import Struct
@@ -58,15 +58,6 @@ class Scope(Struct, frozen=True, omit_defaults=True):
     checks: tuple[str, ...] = ()
     workloads: tuple[str, ...] = ()
     faults: tuple[str, ...] = ()
-
-    @classmethod
-    def from_phrases(cls, phrases: Sequence[str]) -> Scope:
-        """Reads the stored form of release 0.6.0."""
-
-        def after(start: str) -> tuple[str, ...]:
-            return tuple(phrase.removeprefix(start) for phrase in phrases if phrase.startswith(start))
-
-        return cls(after("the check "), after("the workload "), after("the fault "))
 
     def beyond(self, other: Scope) -> Iterator[str]:
         """What the other lacks, in words."""

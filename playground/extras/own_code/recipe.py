@@ -24,12 +24,13 @@ from playground.io import consent
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import RECORDING, read_text
+from playground.session.migrations import migrate_failure_recipe
 from playground.session.origin import PackedLines
 from playground.session.recording import Intervention
 
 HEADING = "# Data for `playground test CODE THIS-FILE`, which replays this failure against edited code:"
 IN_A_FILE = re.compile(r'^#: (\S+)|"recipe": *"([^"]+)"', re.MULTILINE)
-"""A scenario has it in comments, and a recording in its origin. Earlier releases pass over both."""
+"""A scenario has it in comments, and a recording in its origin."""
 
 
 class Recipe(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -41,8 +42,6 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The fields of `Options` that have shaped the test."""
     tested: Scope | None = None
     """What that test has included."""
-    phrases: tuple[str, ...] = msgspec.field(default=(), name="scope")
-    """The same in a file of release 0.6.0, as in `the workload lin-kv`."""
     was_widened: bool = False
     """Whether a run has widened the first plan."""
     version: str = ""
@@ -59,7 +58,7 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @property
     def scope(self) -> Scope:
-        return self.tested or Scope.from_phrases(self.phrases)
+        return self.tested or Scope()
 
     @property
     def identity(self) -> tuple[str, str]:
@@ -93,17 +92,24 @@ def is_a_failure_file(argument: str) -> bool:
     return argument.lower().endswith((".json", ".toml")) and (os.path.isfile(argument) or " " not in argument)
 
 
+def decode_recipe(encoded: bytes) -> Recipe:
+    """Decode the JSON of a recipe, whichever release has stored it. Raises msgspec.DecodeError."""
+    stored = msgspec.json.decode(encoded, type=dict[str, Any])
+    migrate_failure_recipe(stored)
+    return msgspec.convert(stored, Recipe, str_keys=True)
+
+
 def recipe_in(path: str) -> Recipe:
     """Raises BadInput."""
     source = read_text(path, RECORDING)
     packed = "".join(map("".join, IN_A_FILE.findall(source)))
     if not packed:
         command = f"playground {'run' if path.lower().endswith('.toml') else 'replay'} {as_argument(path)}"
-        what = f"{path} is not a failure saved by playground test (release 0.6.0 or later)"
+        what = f"{path} is not a failure saved by playground test"
         raise BadInput(visible(f"{what}; to run it unchanged, use: {command}"))
     what = f"the saved failure in {visible(path)}"
     try:
-        recipe = msgspec.json.decode(PackedLines(packed).content(what), type=Recipe)
+        recipe = decode_recipe(PackedLines(packed).content(what))
         options = msgspec.convert(recipe.flags, Options)
     except (msgspec.DecodeError, RecursionError):
         raise BadInput(f"{what} is damaged") from None

@@ -1,6 +1,6 @@
 """Trio's sockets and name resolution on a simulated node, through Trio's hooks for virtual networks.
 
-The tasks of a test use them, and the programs of stored runs that share the playground's process. Every node has its
+The tasks of a test use them, and the programs that share the playground's process. Every node has its
 name and one IPv4 address. Errors are the `OSError`s that Linux raises in the same situation.
 """
 

@@ -1,7 +1,7 @@
-"""The system for users' programs under its first released name, which scenarios and stored runs may still use.
+"""The system `trio_program`: users' programs with real files, and optionally inside the playground's own process.
 
-Start with `system`, which chooses the runtime. A scenario's programs get a process each, and keep their `real_files`.
-Stored runs need the first runtime, which runs Trio programs in the playground's own process: `machine` presents one to
-the world, `process` runs it in step with virtual time, and `surroundings` is what it sees of its computer. Sockets,
-TCP, settings and checks come from `playground.extras.hosts.program`; nothing here knows any other system.
+Start with `system`, which chooses the runtime. By default, each program gets a process, and keeps its `real_files`.
+The shared runtime runs Trio programs in the playground's process, where they can start subprocesses: `machine` presents
+one to the world, `process` runs it in step with virtual time, and `surroundings` is what it sees of its computer.
+Sockets, TCP, settings and checks come from `playground.extras.hosts.program`; nothing here knows any other system.
 """

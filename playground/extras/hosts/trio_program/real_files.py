@@ -1,4 +1,4 @@
-"""A program in a process of its own that has real files, as `trio_program` has always had.
+"""A program in a process of its own that has real files.
 
 Only `{folder}` is on the node's disk, and whatever is written there is synced before the next packet leaves. A program
 that starts another process cannot run in this way; only the shared runtime lets it.

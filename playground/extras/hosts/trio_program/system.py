@@ -1,4 +1,4 @@
-"""The system `program` under its first name, with the runtime that stored runs of that name need."""
+"""The system `trio_program`: `program` with real files, and with the choice of a shared runtime."""
 
 from __future__ import annotations
 

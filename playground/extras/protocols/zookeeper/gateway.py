@@ -267,5 +267,4 @@ ADAPTER = Adapter(
         dict.fromkeys(KINDS.values()), [error.name for error in protocol.CODES if error is not Error.OK]
     ),
     variables={"ZOOKEEPER_HOSTS": "{addresses}"},
-    third_edition={"kill_resets_connections": True},
 )

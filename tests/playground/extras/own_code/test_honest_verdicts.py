@@ -6,7 +6,6 @@ from itertools import count
 from pathlib import Path
 from time import monotonic
 
-import msgspec
 import pytest
 from helpers.programs import scenario, skip_shrinking
 from helpers.tiers import cases
@@ -22,7 +21,7 @@ from playground.extras.own_code.preparation import prepare
 from playground.extras.own_code.programs.observations import ProgramObservations
 from playground.extras.own_code.programs.setup import Setup
 from playground.extras.own_code.programs.variables import with_variables
-from playground.extras.own_code.recipe import Recipe
+from playground.extras.own_code.recipe import decode_recipe
 from playground.extras.own_code.retrial import Retrial
 from playground.extras.own_code.run_report import _groups
 from playground.extras.own_code.search import Examination
@@ -180,7 +179,7 @@ def test_an_earlier_failure_is_settled_before_the_next_bug_ends_the_search(comma
 
 def test_a_saved_failure_with_phrases_still_knows_what_was_tested():
     stored = b'{"check": "consistency", "scope": ["the workload lin-kv", "the fault kill", "the check ends"]}'
-    recipe = msgspec.json.decode(stored, type=Recipe)
+    recipe = decode_recipe(stored)
     assert recipe.scope == Scope(checks=("ends",), workloads=("lin-kv",), faults=("kill",))
     assert Retrial(recipe).decision.outcome == "undecided"
 

@@ -112,10 +112,8 @@ def test_a_member_cannot_become_static_and_then_join_a_second_time() -> None:
     """ClassicGroup.validateMember refuses an instance id that the group does not know."""
     talk = Brokers(nodes=1).coordinator()
     member = talk.ask("JoinGroup", **joining()).member_id
-    assert (
-        talk.ask("JoinGroup", 5, **joining(member_id=member, group_instance_id="a")).error_code.name
-        == "unknown_member_id"
-    )
+    again = talk.ask("JoinGroup", 5, **joining(member_id=member, group_instance_id="a"))
+    assert again.error_code.name == "unknown_member_id"
 
 
 def test_a_commit_that_is_not_replicated_times_out_and_still_counts_later() -> None:
