@@ -101,7 +101,6 @@ SUPPORTING = {
     "Observer": "nodes.observation:Observer",
     "Pace": "nodes.host.clock:Pace",
     "PresetSpec": "playground.session.spec:PresetSpec",
-    "ProductionRules": "playground.session.editions:ProductionRules",
     "Record": "algorithms.machine:Record",
     "ServiceSpec": "playground.session.spec:ServiceSpec",
     "Stuck": "nodes.host.waiters:Stuck",
@@ -149,7 +148,6 @@ __all__ = [
     "Polled",
     "PresetSpec",
     "Produced",
-    "ProductionRules",
     "Put",
     "RaftClient",
     "Record",
@@ -210,7 +208,6 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.runs.playing.typed_faults import Block, Nodes
     from playground.runs.scenarios.scenario import Scenario
     from playground.runs.scenarios.what_if import load_edited as load_scenario
-    from playground.session.editions import ProductionRules
     from playground.session.plugin.running import Done
     from playground.session.plugin.system import System
     from playground.session.session import Session

@@ -10,7 +10,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.figures.experience import Experience
 from playground.figures.record import ServiceFigures
 from playground.runs.commands.run_facts import ProductionRun
 from playground.runs.commands.step_warnings import ASSUMED, UNTESTED, StepWarning
@@ -97,18 +96,6 @@ def assumptions(played: ProductionRun, figures: Mapping[str, ServiceFigures]) ->
         remarks += _differences(part, run)
     remarks += untested(played)
     return tuple(first_of_each_topic(remarks))
-
-
-def simplified_consumers(experiences: Mapping[str, Experience]) -> Iterator[StepWarning]:
-    """Yield a remark for each service, on any cluster, whose consumers have rebalanced where Kafka's would wait."""
-    text = (
-        "Assumes that consumers can rebalance or leave during a batch, and take revoke_time only in an eager "
-        "rebalance. Real consumers finish the batch first, and always call their rebalance listener"
-    )
-    for service, experience in experiences.items():
-        if any(group.has_skipped_wait for group in experience.groups):
-            option = f"--set {service}.client.rebalance_in_poll=true"
-            yield _remark(ASSUMED, "rebalance-in-poll", text, "simulate that", option)
 
 
 def first_of_each_topic(remarks: Iterable[StepWarning]) -> list[StepWarning]:

@@ -59,7 +59,7 @@ def may_end_early(scenario: Scenario) -> bool:
     """Whether nothing counts that grows with the length of its single fault, as goals, lost writes and queues do."""
     has_goals = bool(scenario.lines[-1].number)
     can_lose = any(_checks(weakness) & {*HARMS, LINEARIZABLE} for _, weakness in _weaknesses(scenario))
-    return scenario.spec.has_tcp and not scenario.spec.load.capacity and not has_goals and not can_lose
+    return scenario.spec.production and not scenario.spec.load.capacity and not has_goals and not can_lose
 
 
 class SteadyStateDetector:

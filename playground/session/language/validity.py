@@ -87,7 +87,7 @@ def _has_verb_to_add(spec: Spec) -> bool:
 
 def changing_members(spec: Spec) -> list[str]:
     """The services that take `add node` and `remove node` only because the cluster is `production`, as etcd does."""
-    return [service.name for service in spec.services if system_of(service.kind).requests.changes_members(spec.rules)]
+    return [service.name for service in spec.services if system_of(service.kind).requests.changes_members(spec)]
 
 
 def service_to_change(spec: Spec, saying: Saying) -> str:

@@ -80,6 +80,8 @@ class Adapter(NamedTuple):
     """A system that serves more of the same protocol."""
     remedies: Mapping[str, str] = {}
     """By check: how a client keeps it from failing, as a clause that begins with a verb."""
+    server_defaults: Mapping[str, Any] = {}
+    """Settings that replace the defaults of the servers in every cluster with real clients or programs."""
     first_edition: Mapping[str, Any] = {}
     """Settings that the servers have behind gateways of the first edition, so that stored runs repeat."""
     third_edition: Mapping[str, Any] = {}

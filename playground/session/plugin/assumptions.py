@@ -6,7 +6,6 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from algorithms.machine import Record
-from playground.session.editions import PRODUCTION, PRODUCTION_1, ProductionRules
 from playground.status.unavailability import MissingResource
 
 CUTS = ("cut", "isolate", "partition", "mute", "deafen")
@@ -53,8 +52,6 @@ class ServiceFacts(NamedTuple):
     """Whether requests were slow, have failed or still wait, or writes were lost."""
     client: Any = None
     """The settings of its clients."""
-    rules: ProductionRules = PRODUCTION[PRODUCTION_1]
-    """The rules of the cluster's edition."""
     is_overloaded: bool = False
     """Whether the load has exceeded the capacity of a server."""
     has_lost_writes: bool = False

@@ -7,7 +7,6 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 from nodes.work import Prices
-from playground.session.editions import LOAD_1
 from playground.session.plugin.registry import system_of
 from playground.status.gauges import Gauges
 
@@ -63,7 +62,7 @@ def busy_client_values(load: LoadSpec) -> dict[str, Any]:
         tells_busy_from_dead=True,
         busy_retries=load.retries,
         busy_retry_budget=load.retry_budget,
-        busy_backoff=None if load.load_edition == LOAD_1 else load.retry_backoff,
+        busy_backoff=load.retry_backoff,
     )
 
 

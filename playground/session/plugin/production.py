@@ -29,7 +29,7 @@ class Default(NamedTuple):
 
 
 class Production(msgspec.Struct, frozen=True, kw_only=True):
-    """Settings are given by name. The digests of users' scripts depend on the values, so a released one stays."""
+    """The real system's defaults, by the name of each setting, and what is known about how it behaves."""
 
     product: str
     """The real system, with the version whose source the values are from: `Kafka 4.3`."""
@@ -66,6 +66,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     time_to_start: Callable[[Any], int] | None = None
     """From the servers' settings: by then a new cluster is ready, even after a split vote (us). None if its start
     waits for no timeout."""
+    is_on_request: bool = False
+    """Whether production runs the system only if `services` names it."""
     is_in_edition: Callable[[ProductionRules], bool] | None = None
     """For a system that runs only when `services` names it: whether an edition gives it this part."""
     time_to_expire: Callable[[ServiceSpec], int] | None = None

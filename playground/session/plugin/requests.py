@@ -20,9 +20,8 @@ from playground.session.plugin.forms import Form, Forms
 from playground.session.workload import KvOperations, KvWorkload, Operations, WorkloadSpec
 
 if TYPE_CHECKING:
-    from playground.session.editions import ProductionRules
     from playground.session.plugin.running import Running
-    from playground.session.spec import ServiceSpec
+    from playground.session.spec import ServiceSpec, Spec
 
 
 class AtServer(Record, frozen=True):
@@ -56,8 +55,8 @@ class Requests:
     reading: OperationTranslator = KvTranslator()
     """How its operations are written in histories."""
 
-    def changes_members(self, rules: ProductionRules) -> bool:
-        """Whether it takes `add node` and `remove node` in this edition of production, although `verbs` lacks them."""
+    def changes_members(self, spec: Spec) -> bool:
+        """Whether it takes `add node` and `remove node` in this cluster, although `verbs` lacks them."""
         return False
 
     def language(self, system: str) -> Forms:

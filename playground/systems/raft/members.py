@@ -20,8 +20,8 @@ from playground.session.plugin.inspection import Farewell, Welcome
 from playground.systems.replicated.system import LogInspection, LogRequests
 
 if TYPE_CHECKING:
-    from playground.session.editions import ProductionRules
     from playground.session.plugin.running import Running
+    from playground.session.spec import Spec
 
 
 def is_etcd(world: World, service: str) -> bool:
@@ -31,8 +31,8 @@ def is_etcd(world: World, service: str) -> bool:
 
 
 class RaftRequests(LogRequests):
-    def changes_members(self, rules: ProductionRules) -> bool:
-        return rules.changes_voters
+    def changes_members(self, spec: Spec) -> bool:
+        return spec.production
 
     def request(self, ask: Ask, session: Running) -> Record:
         verb = verb_of(ask.request)
