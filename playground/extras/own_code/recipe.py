@@ -105,7 +105,7 @@ def recipe_in(path: str) -> Recipe:
     packed = "".join(map("".join, IN_A_FILE.findall(source)))
     if not packed:
         command = f"playground {'run' if path.lower().endswith('.toml') else 'replay'} {as_argument(path)}"
-        what = f"{path} is not a failure saved by playground test"
+        what = f"{path} is not a failure saved by playground test (release 0.6.0 or later)"
         raise BadInput(visible(f"{what}; to run it unchanged, use: {command}"))
     what = f"the saved failure in {visible(path)}"
     try:
