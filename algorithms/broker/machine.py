@@ -277,8 +277,6 @@ def _on_replication_timer(state: State, what: str, rest: str) -> None:
             fetch.long_poll_ended(state, (client_id, int(correlation_id)))
         case "fetcher":
             follower.fetch_timed_out(state, rest)
-        case "throttle":
-            follower.throttle_ended(state, rest)
         case "expire":
             leader.expire_delayed(state)
         case "isr":

@@ -10,9 +10,6 @@ from typing import Literal
 
 from algorithms.machine import Microseconds, Record
 
-FETCH_BACKOFF = 100_000
-"""The default of `replica_fetch_backoff` (us)."""
-
 
 class BrokerSettings(Record, frozen=True):
     """Kafka's names with underscores, where Kafka has the setting."""
@@ -26,6 +23,9 @@ class BrokerSettings(Record, frozen=True):
     """Create a topic when a client produces to it or requests its metadata."""
     min_insync_replicas: int = 1
     """In-sync replicas that a partition needs, or its leader rejects records sent with `acks = "all"`."""
+    strict_min_isr: bool = True
+    """The high watermark does not advance while fewer than `min_insync_replicas` are in sync, as in Kafka. If off,
+    consumers can read records that only the leader has."""
     unclean_leader_election_enable: bool = False
     """Let an out-of-sync replica become leader if no other can. The records that it is missing are lost."""
     cleanup_policy: Literal["delete", "compact", "compact,delete"] = "delete"
@@ -57,6 +57,8 @@ class BrokerSettings(Record, frozen=True):
     replica_fetch_timeout: Microseconds = 1_500_000
     """How long a follower waits for a response before it fetches again; longer over a slow link. TCP retransmits a lost
     fetch itself, so over TCP this setting only keeps fetches small enough to arrive in this time."""
+    replica_fetch_backoff: Microseconds = 100_000
+    """How long a follower waits before it retries a partition whose leader rejected the fetch."""
     replica_high_watermark_checkpoint_interval: Microseconds = 500_000
     """How often high watermarks are written to disk."""
     truncation: Literal["leader_epoch", "kip_101", "high_watermark"] = "leader_epoch"
@@ -97,6 +99,8 @@ class BrokerSettings(Record, frozen=True):
     """Partitions of `__consumer_offsets`; the leader of each coordinates some of the groups."""
     offsets_topic_replication_factor: int = 3
     """The replication factor of `__consumer_offsets`."""
+    offsets_commit_timeout: Microseconds = 500_000
+    """How long a commit waits for the in-sync replicas before it gets COORDINATOR_NOT_AVAILABLE."""
     offsets_retention: Microseconds = 604_800_000_000
     """A group loses its offsets when it has been empty for this long, by its coordinator's monotonic clock (KIP-211).
     A new coordinator starts counting again."""
@@ -110,6 +114,14 @@ class BrokerSettings(Record, frozen=True):
     """With the consumer protocol (KIP-848), the coordinator removes a member after this long without a heartbeat."""
     group_consumer_heartbeat_interval: Microseconds = 500_000
     """The heartbeat interval that the coordinator assigns to members that use the consumer protocol."""
+    group_consumer_min_session_timeout: Microseconds = 0
+    """The lowest valid `group_consumer_session_timeout`; 0 means no limit. `production` has Kafka's bounds."""
+    group_consumer_max_session_timeout: Microseconds = 0
+    """The highest valid `group_consumer_session_timeout`; 0 means no limit."""
+    group_consumer_min_heartbeat_interval: Microseconds = 0
+    """The lowest valid `group_consumer_heartbeat_interval`; 0 means no limit."""
+    group_consumer_max_heartbeat_interval: Microseconds = 0
+    """The highest valid `group_consumer_heartbeat_interval`; 0 means no limit."""
     fence_old_generations: bool = True
     """Reject commits from members of another generation or epoch. If off, offsets can move backwards. For lessons."""
     # Producers and transactions.
@@ -134,32 +146,7 @@ class BrokerSettings(Record, frozen=True):
     # The start.
     initial_topics: tuple[str, ...] = ()
     """Topics that the controller creates as soon as the brokers are up, each with `num_partitions` partitions."""
-    # Kafka's rules that are off by default, so that stored runs repeat.
-    retention_rolls_segment: bool = False
-    """Retention also deletes the active segment, and so empties an idle topic, as in Kafka. On for real clients and
-    with real timings."""
-    offsets_commit_timeout: Microseconds = 0
-    """How long a commit waits for the in-sync replicas before it gets COORDINATOR_NOT_AVAILABLE; 0 means no limit. For
-    real clients, 0 stands for 500 ms."""
-    full_commit_validation: bool = False
-    """As in Kafka 4.3, an earlier member epoch may commit for a partition that the member has had since (KIP-1251), and
-    a commit without a generation is checked if it names a member. On for real clients."""
-    flush_on_roll: bool = True
-    """With `retention_rolls_segment`, a broker syncs its log when it closes a segment, as in Kafka."""
-    strict_min_isr: bool = False
-    """The high watermark does not advance while fewer than `min_insync_replicas` are in sync, as in Kafka. On for real
-    clients."""
-    exact_cleaning: bool = False
-    """Retention also deletes segments that compaction has emptied, and a real client's `retention.bytes=0` and
-    compaction lags have their effect. On for real clients."""
-    static_rejoin_ignores_topics: bool = False
-    """As in Kafka, a static classic member that returns with different topics triggers no rebalance, and so does not
-    get them. On for real clients."""
-    stripe_replicas: bool = True
-    """The replicas of a partition are spread evenly over the racks, even if there are more replicas than racks, or a
-    rack's brokers are fenced, as in Kafka. Off in runs that were stored before 0.8.0."""
-    replica_fetch_backoff: Microseconds = FETCH_BACKOFF
-    """How long a follower waits before it retries a partition whose leader rejected the fetch."""
+    # Connections, roles and capacity.
     kill_resets_connections: bool = False
     """The operating system resets and refuses the connections of a broker whose process has exited, so clients with
     `keep_connections` do not wait for a timeout. If off, a kill looks to them like a power loss. On in production."""
@@ -177,9 +164,6 @@ class BrokerSettings(Record, frozen=True):
     catch_up_records: int = 0
     """The most records of a partition in one response to a replica that is catching up. The next response waits until
     both brokers have done that work. 0 means no such pacing; a `capacity` turns it on."""
-    throttle_per_broker: bool = False
-    """As in Kafka, `reassign --throttle` limits each broker, and delays only replicas that are out of sync. If off, it
-    limits each new replica until the reassignment ends. Always on from edition 7 of `production`."""
     reassignment_records: int = 0
     """A replication quota in records per second, for all partitions that are being reassigned. 0 means no limit;
     `transfer_throttle` sets it."""

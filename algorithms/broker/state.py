@@ -248,9 +248,8 @@ class State(Explaining):
 
     @property
     def commit_deadline(self) -> int:
-        """When a group's coordinator stops waiting for the replicas of what it writes now (local us); -1: never."""
-        timeout = self.settings.offsets_commit_timeout
-        return self.now + timeout if timeout else -1
+        """When a group's coordinator stops waiting for the replicas of what it writes now (local us)."""
+        return self.now + self.settings.offsets_commit_timeout
 
     def enough_in_sync(self, replica: Replica) -> bool:
         """Whether writes with acks=all are accepted now. As in Kafka, all replicas are enough, however few they are."""

@@ -62,12 +62,12 @@ def roll_of(state: State, topic: str) -> Roll:
 def _cleaner_settings(state: State, topic: str) -> dict[str, str]:
     """What a real client has set for the topic, in Kafka's names and units."""
     record = state.image.topics.get(topic)
-    return unused_settings(record.config) if record is not None and state.settings.exact_cleaning else {}
+    return unused_settings(record.config) if record is not None else {}
 
 
 def write(state: State, replica: Replica, batch: RecordBatch) -> None:
     """Append a batch that has its offsets, on a leader or a follower. `flush.messages` decides whether it is synced."""
-    if _flushes_on_roll(state) and replica.log.roll.is_due(replica.log.segments[-1], batch, batch_size(batch)):
+    if replica.log.roll.is_due(replica.log.segments[-1], batch, batch_size(batch)):
         _flush(state, replica)
     replica.unflushed += len(batch.records)
     every = int(state.topic_setting(replica.partition.topic, "flush_messages"))
@@ -77,10 +77,6 @@ def write(state: State, replica: Replica, batch: RecordBatch) -> None:
     state.effects.append(replica.log.append(batch, sync))
     replica.producers.take(batch, state.now)
     state.touched[replica.partition] = None
-
-
-def _flushes_on_roll(state: State) -> bool:
-    return state.settings.retention_rolls_segment and state.settings.flush_on_roll
 
 
 def _flush(state: State, replica: Replica) -> None:
@@ -220,13 +216,11 @@ def _delete_segments(state: State, replica: Replica) -> None:
     log = replica.log
     time = int(state.topic_setting(topic, "retention_time"))
     size = retained_bytes(state, topic)
-    rolls = state.settings.retention_rolls_segment
-    start = retention_start(log, state.clock, time, size, replica.high_watermark, rolls, state.settings.exact_cleaning)
+    start = retention_start(log, state.clock, time, size, replica.high_watermark)
     if start > log.start_offset:
-        if rolls and start == log.end_offset:
+        if start == log.end_offset:
             log.start_segment()  # A log always has a segment (UnifiedLog.deleteSegments).
-            if _flushes_on_roll(state):
-                _flush(state, replica)
+            _flush(state, replica)
         begin_at(state, replica, start)
         state.explain(rules.RETENTION, partition=replica.partition, offset=start)
 

@@ -1,4 +1,4 @@
-"""A broker that imitates its clients' connections. Only runs without TCP need it, such as `production` in 0.8.0.
+"""A broker that imitates its clients' connections. Only clusters without TCP need it.
 
 Only a client with `keep_connections` opens one. Each of its requests is carried out once, however often it arrives.
 """

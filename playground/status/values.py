@@ -63,8 +63,6 @@ class Status(Record, frozen=True):
     """How much of the episode's data has moved, from 0 to 1; None unless data is moving."""
     is_starting: bool = False
     """Whether the service is not healthy only because the cluster has just been started."""
-    is_uncertain: bool = False
-    """Has no effect. Plug-ins for earlier releases may pass it."""
     offer: Offer | None = None
     is_countdown: bool = False
     """Whether the sentence counts seconds down. The automatic pace then runs in real time."""

@@ -96,7 +96,7 @@ def reassign(draft: Draft, request: AlterPartitionReassignmentsRequest) -> Admin
     )
     draft.explain(rules.REASSIGN, partition=record.partition, old=tuple(before), replicas=tuple(target))
     draft.change(record, finished(draft, moving))
-    if request.throttle and draft.settings.throttle_per_broker:
+    if request.throttle:
         _throttle_all(draft, request.throttle)
     return AdministrationResponse(*header)
 

@@ -82,7 +82,7 @@ def place(draft: Draft, turn: int, factor: int) -> tuple[str, ...]:
         chosen.append(following)
         racks.append(image.brokers[following].rack)
     chosen += followers[count - 1 : factor - 1]
-    if draft.settings.stripe_replicas and not _is_even(draft, chosen):
+    if not _is_even(draft, chosen):
         return _striped(draft, leader, followers, factor)
     return tuple(chosen)
 

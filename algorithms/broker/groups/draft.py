@@ -146,9 +146,7 @@ class GroupDraft:
         before = self.member(member_id)
         known = self._group.members.get(member_id)
         assert before is not None, f"{member_id} was not admitted to {self._name}"
-        member = reconciled(self._now, before, owned)
-        if self._state.settings.full_commit_validation:
-            member = with_assignment_epochs(before, member)
+        member = with_assignment_epochs(before, reconciled(self._now, before, owned))
         if freed := _without(before.held, member.held):
             self._explain(rules.RELEASE, group=self._name, client=member.client, partitions=freed)
         if revoked := _without(member.revoking, before.revoking):

@@ -62,7 +62,7 @@ def why_not_a_member(state: State, group: Group, member_id: str, instance_id: st
     static = group.static_member(instance_id)
     if static is not None and static.member_id != member_id:
         return Error.FENCED_INSTANCE_ID
-    if member_id not in group.members or (instance_id and static is None and state.settings.full_commit_validation):
+    if member_id not in group.members or (instance_id and static is None):
         return Error.UNKNOWN_MEMBER_ID
     return Error.NONE if generation == group.generation else Error.ILLEGAL_GENERATION
 
@@ -80,7 +80,7 @@ def join(state: State, group: Group, source: str, request: JoinGroupRequest) -> 
     known = list(group.members)
     group.consumer = None
     member = group.members.get(request.member_id) or _admit(state, group, source, request)
-    stays = _may_stay(state, group, member, request, is_new=member.member_id not in known)
+    stays = _may_stay(group, member, request, is_new=member.member_id not in known)
     member.protocols = request.protocols
     member.session_timeout = request.session_timeout
     member.rebalance_timeout = request.rebalance_timeout
@@ -157,8 +157,8 @@ def dismiss(state: State, member: Member, error: Error) -> None:
     member.joining = member.syncing = None
 
 
-def _may_stay(state: State, group: Group, member: Member, request: JoinGroupRequest, is_new: bool) -> bool:
-    """Whether the join changes nothing: it is a second copy, or a static member that came back and wants the same.
+def _may_stay(group: Group, member: Member, request: JoinGroupRequest, is_new: bool) -> bool:
+    """Whether the join changes nothing: it is a second copy, or a static member that came back with the same assignor.
 
     A member that comes back while the leader assigns cannot stay: the assignment would name its old member id. Nor can
     one that says it owns other partitions than before: what it has given up needs a new owner (KIP-429).
@@ -168,10 +168,8 @@ def _may_stay(state: State, group: Group, member: Member, request: JoinGroupRequ
     if group.state != STABLE:
         return False
     if request.member_id == UNKNOWN_MEMBER:
-        ignores_topics = state.settings.static_rejoin_ignores_topics
-        fits = _keeps_the_assignor(group, member, request) if ignores_topics else _wants_the_same(member, request)
         is_back = bool(member.instance_id and member.protocols)
-        return is_back and fits and not _owes_a_rebalance(group, member)
+        return is_back and _keeps_the_assignor(group, member, request) and not _owes_a_rebalance(group, member)
     return member.member_id != group.leader and member.protocols == request.protocols
 
 
@@ -180,13 +178,6 @@ def _keeps_the_assignor(group: Group, member: Member, request: JoinGroupRequest)
     deployed with another topic does not read it until something else starts a rebalance."""
     offers = (request.protocols if other is member else other.protocols for other in group.members.values())
     return elected([[protocol.name for protocol in offer] for offer in offers]) == group.protocol
-
-
-def _wants_the_same(member: Member, request: JoinGroupRequest) -> bool:
-    """Compare assignors and topics. Owned partitions do not count: a process that has just started owns none."""
-    return [(p.name, p.subscription.topics) for p in member.protocols] == [
-        (p.name, p.subscription.topics) for p in request.protocols
-    ]
 
 
 def _owes_a_rebalance(group: Group, member: Member) -> bool:

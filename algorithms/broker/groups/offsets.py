@@ -122,11 +122,10 @@ def _key(group: Group, partition: TopicPartition) -> str:
 
 def _why_not(state: State, group: Group, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> Error:
     """As validateOffsetCommit of Kafka's ClassicGroup and ConsumerGroup."""
-    is_full = state.settings.full_commit_validation
-    if request.generation == NO_GENERATION or (is_full and request.generation < 0):
+    if request.generation < 0:
         if group.state == EMPTY:
             return Error.NONE
-        if not (is_full and (request.member_id or request.instance_id)):
+        if not (request.member_id or request.instance_id):
             # A producer from before KIP-447 cannot name a member.
             return Error.NONE if isinstance(request, TxnOffsetCommitRequest) else Error.UNKNOWN_MEMBER_ID
     if request.reports_missing and not group.exists and not any(group.pending.values()):
@@ -155,7 +154,7 @@ def _why_not_in_consumer_group(
     if isinstance(request, OffsetCommitRequest) and request.is_before_version_9 and not member.protocols:
         return Error.UNSUPPORTED_VERSION
     partitions = (offset.partition for offset in _acceptable(state, request.offsets))
-    if state.settings.full_commit_validation and member.has_held(partitions, since=request.generation):
+    if member.has_held(partitions, since=request.generation):
         return Error.NONE
     error = _why_not_in_epoch(group, request.member_id, request.generation)
     # A producer knows nothing of member epochs.

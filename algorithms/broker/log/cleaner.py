@@ -23,29 +23,21 @@ KEEP_NOTHING = -1
 """Kafka's `retention.bytes=0`, because 0 is no limit here."""
 
 
-def retention_start(
-    log: PartitionLog,
-    now: int,
-    retention_time: int,
-    retention_bytes: int,
-    upto: int,
-    with_active: bool = False,
-    with_empty: bool = False,
-) -> int:
+def retention_start(log: PartitionLog, now: int, retention_time: int, retention_bytes: int, upto: int) -> int:
     """The new log start offset, after the whole segments that are too old or exceed the size; at most `upto`, the high
     watermark.
 
-    Times are in us; 0 switches a bound off. `with_active` lets the active segment go too, as Kafka does. A segment
-    that compaction has emptied has no age; `with_empty` lets it go with the next one.
+    Times are in us; 0 switches a bound off. As in Kafka, the active segment can go too. A segment that compaction has
+    emptied has no age, and goes with the next one.
     """
     start = log.start_offset
     size = log.size
-    ends = [segment.base_offset for segment in log.segments[1:]] + ([log.end_offset] if with_active else [])
-    for segment, end in zip(log.segments, ends, strict=False):
+    ends = [segment.base_offset for segment in log.segments[1:]] + [log.end_offset]
+    for segment, end in zip(log.segments, ends, strict=True):
         newest = segment.max_timestamp
         old = retention_time and newest is not None and newest < now - retention_time
         large = retention_bytes and size - segment.size >= retention_bytes
-        if end > upto or not (old or large or (with_empty and newest is None)):
+        if end > upto or not (old or large or newest is None):
             break
         start = end if old or large else start
         size = size - segment.size

@@ -38,16 +38,15 @@ def count_records(partitions: Sequence[FetchedPartition]) -> tuple[int, int]:
     return new, old
 
 
-def is_behind(state: State, end_offset: int, fetched: FetchedPartition) -> bool:
+def is_behind(end_offset: int, fetched: FetchedPartition) -> bool:
     """Return whether a follower must finish its transfers before it fetches this partition again.
 
-    Its next fetch can put it into the ISR, so it must have stored its last old records too. Only runs with
-    `throttle_per_broker` wait for those, so that the others keep their digests.
+    Its next fetch can put it into the ISR, so it must have stored its last old records too.
     """
     if end_offset < fetched.high_watermark:
         return True
     _, old = count_records([fetched])
-    return state.settings.throttle_per_broker and old > 0
+    return old > 0
 
 
 def next_batches(state: State, batches: tuple[RecordBatch, ...]) -> tuple[RecordBatch, ...]:

@@ -164,13 +164,11 @@ def _read_all(state: State, request: FetchRequest) -> list[FetchedPartition]:
     """Read each partition in turn, up to `max_bytes` in all but at least one batch (KIP-74)."""
     found: list[FetchedPartition] = []
     room = request.max_bytes
-    settings = state.settings
-    may_throttle = bool(request.replica) and (settings.throttle_per_broker or settings.reassignment_records > 0)
     for asked in request.partitions:
         if found and found[-1].batches:
             room -= sum(map(batch_size, found[-1].batches))
         result = _read(state, request, asked, room)
-        if may_throttle:
+        if request.replica:
             result = throttling.within_quota(state, request.replica, result, found)
         found.append(result)
     return found

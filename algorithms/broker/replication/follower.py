@@ -23,7 +23,6 @@ from algorithms.broker.messages import (
     OffsetForLeaderEpochResponse,
 )
 from algorithms.broker.messages.data import NO_EPOCH, EpochAsked, EpochEnd, FetchedPartition, FetchPartition
-from algorithms.broker.records import RecordBatch, batch_size
 from algorithms.broker.replica import Fetcher, Replica, SentFetch
 from algorithms.broker.replication import catch_up, throttling
 from algorithms.broker.state import State
@@ -207,29 +206,12 @@ def _append(state: State, fetcher: Fetcher, replica: Replica, found: FetchedPart
     begin_at(state, replica, min(found.log_start_offset, replica.high_watermark))
     if found.batches:
         fetcher.partitions[replica.partition] = fetcher.partitions.pop(replica.partition)
-    if state.settings.catch_up_records and catch_up.is_behind(state, log.end_offset, found):
+    if state.settings.catch_up_records and catch_up.is_behind(log.end_offset, found):
         fetcher.behind[replica.partition] = None
     else:
         fetcher.behind.pop(replica.partition, None)
     if found.batches or replica.partition not in fetcher.is_caught_up:
         fetcher.is_caught_up[replica.partition] = log.end_offset >= found.high_watermark
-    if not state.settings.throttle_per_broker:
-        _throttle(state, fetcher, replica, found.batches)
-
-
-def _throttle(state: State, fetcher: Fetcher, replica: Replica, batches: tuple[RecordBatch, ...]) -> None:
-    """Without `throttle_per_broker`: hold each replica that a reassignment adds to the throttle's bytes per second."""
-    record = state.image.partitions.get(replica.partition)
-    if record is not None and record.throttle and batches and state.name in record.adding:
-        wait = sum(map(batch_size, batches)) * 1_000_000 // record.throttle
-        fetcher.waiting_until[replica.partition] = state.now + wait
-        state.timer(f"throttle {replica.leader}", wait)
-
-
-def throttle_ended(state: State, leader: str) -> None:
-    """Timer `throttle LEADER`: a throttled partition may continue, so the long poll for the others is replaced."""
-    if leader in state.fetchers:
-        state.fetchers[leader].is_stale = True
 
 
 def _restart(state: State, replica: Replica, found: FetchedPartition) -> None:

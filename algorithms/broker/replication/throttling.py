@@ -62,9 +62,8 @@ def rates_of(record: PartitionRecord, settings: BrokerSettings) -> tuple[int, in
     """Return the bytes and the records per second to which quotas limit the partition; 0 means no limit."""
     if not record.adding or record.throttle >= UNTHROTTLED:
         return 0, 0
-    byte_rate = record.throttle if settings.throttle_per_broker else 0
     record_rate = settings.reassignment_records if is_paced(record.partition) else 0
-    return byte_rate, record_rate
+    return record.throttle, record_rate
 
 
 def _limits(state: State, partition: TopicPartition, side: Side) -> list[Limit]:

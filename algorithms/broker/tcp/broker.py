@@ -28,12 +28,7 @@ class TcpBroker(BrokerMachine):
     state: TcpState
 
     def __init__(
-        self,
-        name: str,
-        nodes: tuple[str, ...],
-        settings: BrokerSettings,
-        phases: Phases,
-        placement_seed: str | None = None,
+        self, name: str, nodes: tuple[str, ...], settings: BrokerSettings, phases: Phases, placement_seed: str
     ) -> None:
         super().__init__(name, nodes, settings)
         self.state.placement_seed = placement_seed

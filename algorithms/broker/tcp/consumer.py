@@ -64,9 +64,3 @@ class JavaConsumer(Consumer):
             for pending in session.leave_coordinator(self.group):
                 self.unanswered(pending)
         return session.coordinator("GROUP", self.group)
-
-    def step(self) -> None:
-        before = self._delivery.count
-        super().step()
-        if self._delivery.count - before == self._session.settings.max_poll_records:
-            self._delivery.poll_again_soon()

@@ -162,8 +162,3 @@ def net_hand_overs(move: Move) -> list[HandOver]:
     first = {handover.item: handover.old for handover in reversed(move.hand_overs)}
     last = {handover.item: handover.new for handover in move.hand_overs}
     return [HandOver(item, first[item], last[item]) for item in sorted(last, key=lambda item: (len(item), item))]
-
-
-def stopped_items(move: Move) -> set[str]:
-    """The items that were without a holder at some time."""
-    return {handover.item for handover in move.hand_overs if not handover.new}

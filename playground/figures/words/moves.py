@@ -34,21 +34,6 @@ class Dated(NamedTuple):
     sentence: str
 
 
-def move_sentences(
-    figures: ServiceFigures,
-    of_step: Sequence[Move],
-    time: range,
-    verbose: bool = False,
-    is_reassignment_known: bool = False,
-    *,
-    compares_modulo: bool = True,
-    names_product: bool = True,
-) -> Iterator[str]:
-    """Yield the sentences of `dated_moves`, each with its time."""
-    options = MoveOptions(verbose, is_reassignment_known, compares_modulo, names_product)
-    return map(with_time, dated_moves(figures, of_step, time, options))
-
-
 def with_time(dated: Dated) -> str:
     """Format a sentence for a place that does not show its time."""
     return f"{'At the end' if dated.at is None else f'At {instant(dated.at)}'}: {dated.sentence}"

@@ -13,7 +13,6 @@ from algorithms.broker.messages.data import FetchResponse, ProduceRequest, Trans
 from algorithms.broker.replication.catch_up import count_records
 from algorithms.units import MS, SECOND
 from nodes.work import PASSING_ON, Context, Cost, Prices
-from playground.session.editions import LOAD_1, LOAD_2
 from playground.session.load import senders_to
 from playground.session.plugin.capacity import Capacity, stated
 from playground.session.spec import ServiceSpec, Spec
@@ -61,25 +60,16 @@ class BrokerCapacity(Capacity):
     workload = BrokerWorkload(keys=240)
 
     def server_values(self, service: ServiceSpec, spec: Spec) -> Mapping[str, Any]:
-        """A response to a replica that is catching up has a fifth of a second's work.
-
-        In the second load edition, a throttle makes it smaller.
-        """
-        if spec.load_edition == LOAD_1:
-            return {}
+        """A response to a replica that is catching up has a fifth of a second's work."""
         records_per_second = spec.load.capacity / PASSING_ON
-        throttle = spec.load.transfer_throttle
-        values = {}
-        if throttle and self.applies_throttle_itself(spec):
-            values["reassignment_records"] = throttle
-        elif throttle:
-            records_per_second = min(records_per_second, throttle)
-        values["catch_up_records"] = ceil(records_per_second / 5)
+        values = {"catch_up_records": ceil(records_per_second / 5)}
+        if spec.load.transfer_throttle:
+            values["reassignment_records"] = spec.load.transfer_throttle
         return values
 
     def applies_throttle_itself(self, spec: Spec) -> bool:
         """Only a broker knows which of its transfers belong to a reassignment."""
-        return spec.load_edition > LOAD_2
+        return True
 
     def client_values(self, client: Any, service: ServiceSpec, spec: Spec) -> Mapping[str, Any]:
         capacity = spec.load.capacity

@@ -4,13 +4,10 @@ from __future__ import annotations
 
 from functools import partial
 
-from msgspec.structs import replace
-
 from algorithms.broker.client.without_tcp import ClientWithoutTcp
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.tcp.broker import TcpBroker
 from algorithms.broker.tcp.client import JavaClient, TcpClient
-from algorithms.broker.tcp.fetch_queue import QueueingClient
 from algorithms.broker.tcp.phases import PERIODIC, Phases
 from algorithms.broker.without_tcp import BrokerWithoutTcp
 from algorithms.units import SECOND
@@ -27,23 +24,18 @@ def with_connections(factory: Factory, spec: Spec, seed: str) -> Factory:
     assert isinstance(factory, partial), "It is what `server` or `client` has made."
     name, nodes, settings = factory.args
     is_broker = factory.func is BrokerMachine
-    if is_broker and spec.has_tcp:
-        placement_seed = seed if spec.rules.stripes_replicas else None
-        return partial(TcpBroker, name, nodes, settings, _phases(spec, seed, name), placement_seed)
+    if is_broker and spec.production:
+        return partial(TcpBroker, name, nodes, settings, _phases(spec, seed, name), seed)
     if is_broker:
         return partial(BrokerWithoutTcp, name, nodes, settings)
-    if spec.rules.rebalances_in_poll:
-        settings = replace(settings, rebalance_in_poll=True)
-    if spec.has_tcp:
+    if spec.production:
         # A rebalance starts the timers of all members together, so they share their phases.
         phases = _phases(spec, seed, settings.group_id or name)
-        java = QueueingClient if spec.rules.queues_fetches else JavaClient
-        return partial(java if settings.keep_connections else TcpClient, name, nodes, settings, phases)
+        return partial(JavaClient if settings.keep_connections else TcpClient, name, nodes, settings, phases)
     return partial(ClientWithoutTcp, name, nodes, settings) if settings.keep_connections else factory
 
 
 def _phases(spec: Spec, seed: str, owner: str) -> Phases:
     rng = RandomStream(seed, "phases", owner)
     boot = -spec.head_start
-    start_takes = head_start_for(spec) if spec.production else 0
-    return Phases({task: boot + rng.below(LATEST_PHASE) for task in PERIODIC}, until=boot + start_takes)
+    return Phases({task: boot + rng.below(LATEST_PHASE) for task in PERIODIC}, until=boot + head_start_for(spec))

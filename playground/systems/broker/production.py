@@ -7,14 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from msgspec.structs import replace
-
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.tcp.channels import channel_of
 from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
-from playground.session.editions import ProductionRules
 from playground.session.plugin.production import Default, Production
 from playground.systems.broker.assumptions import ASSUMPTIONS, DIFFERENCES
 from playground.systems.broker.real_setting_names import SPELLING
@@ -52,6 +49,10 @@ SERVERS = {
     "controller_quorum_request_timeout": Default(2 * SECOND, "controller.quorum.request.timeout.ms"),
     "replica_fetch_backoff": Default(SECOND, "replica.fetch.backoff.ms"),
     "controller_heartbeat_interval": Default(500 * MS, remark="As long as an idle fetch of the metadata log waits."),
+    "group_consumer_min_session_timeout": Default(45 * SECOND, "group.consumer.min.session.timeout.ms"),
+    "group_consumer_max_session_timeout": Default(60 * SECOND, "group.consumer.max.session.timeout.ms"),
+    "group_consumer_min_heartbeat_interval": Default(5 * SECOND, "group.consumer.min.heartbeat.interval.ms"),
+    "group_consumer_max_heartbeat_interval": Default(15 * SECOND, "group.consumer.max.heartbeat.interval.ms"),
     **_named(
         BrokerSettings(),
         REAL_TIMINGS.settings,
@@ -89,15 +90,10 @@ SERVERS = {
         offsets_retention="offsets.retention.minutes",
         transaction_topic_replication_factor="transaction.state.log.replication.factor",
         transaction_version="transaction.version",
-        retention_rolls_segment="",
     ),
     # Rules that Kafka has no setting for.
     "kill_resets_connections": Default(True),
     "exact_lifecycle": Default(True),
-    "strict_min_isr": Default(True),
-    "full_commit_validation": Default(True),
-    "exact_cleaning": Default(True),
-    "static_rejoin_ignores_topics": Default(True),
 }
 
 CLIENTS = {
@@ -106,8 +102,6 @@ CLIENTS = {
     "reconnect_backoff_max": Default(SECOND, "reconnect.backoff.max.ms"),
     "retry_backoff_max": Default(SECOND, "retry.backoff.max.ms"),
     "keep_connections": Default(True),
-    "exact_auto_commit": Default(True),
-    "rebalance_in_poll": Default(False, remark="`production` ignores it: the rule is always on from edition 7."),
     "linger": Default(5 * MS, "linger.ms"),
     "fetch_max_bytes": Default(50 << 20, "fetch.max.bytes"),
     "rejoin_backoff": Default(100 * MS, remark="Kafka's consumer waits for `retry.backoff.ms`."),
@@ -161,11 +155,6 @@ def time_to_start(settings: BrokerSettings) -> int:
     return elections + heartbeats + settings.group_initial_rebalance_delay
 
 
-def in_edition(settings: BrokerSettings, rules: ProductionRules) -> BrokerSettings:
-    """Turn on the rules that the edition has, whatever the settings say."""
-    return replace(settings, throttle_per_broker=True) if rules.has_replication_quotas else settings
-
-
 PRODUCTION = Production(
     product="Kafka 4.3",
     longest_reaction=60 * SECOND,
@@ -175,7 +164,6 @@ PRODUCTION = Production(
     channel_of=channel_of,
     time_to_start=time_to_start,
     design=design,
-    in_edition=in_edition,
     spelling=SPELLING,
     assumptions=ASSUMPTIONS,
     differences=DIFFERENCES,

@@ -98,6 +98,7 @@ NEVER_ZERO = (
     "segment_time", "offsets_commit_timeout", "producer_id_expiration", "replica_fetch_backoff",
     "client.retry_backoff", "client.retry_backoff_max", "client.reconnect_backoff", "client.reconnect_backoff_max",
     "client.fetch_max_wait", "client.metadata_max_age",
+    "group_consumer_max_session_timeout", "group_consumer_max_heartbeat_interval",
 )  # fmt: skip
 """Times for which our 0 is invalid, or means "no limit"."""
 
@@ -185,6 +186,10 @@ INSTEAD = {
     "socket.timeout.ms": "clients use request.timeout.ms",
     "replica.socket.timeout.ms": "followers use broker.request.timeout.ms",
     "auto.commit.enable": "the closest supported setting is enable.auto.commit",
+    "*.replication.throttled.rate *.replication.throttled.replicas": (
+        'throttle a reassignment, as in "reassign orders/0 n1 n2 n4 --throttle 4kB/s"; with a capacity, '
+        "transfer_throttle limits all reassignments in records per second"
+    ),
     "group.id": "set the group per consumer, as in broker.client.c1.group.id=billing",
 }
 
@@ -198,7 +203,7 @@ UNMODELLED = """
     metadata.log.* metadata.max.idle.* metadata.max.retention.* metadata.recovery.* metadata.broker.list
     controller.quorum.append.* controller.quorum.retry.* controller.quorum.*.bytes initial.broker.*
     leader.imbalance.per.broker.percentage replica.fetch.min.bytes replica.fetch.response.max.bytes
-    group.coordinator.* group.consumer.min.* group.consumer.max.* group.consumer.assign* group.max.size offset.*
+    group.coordinator.* group.consumer.*assign* group.consumer.max.size group.max.size offset.*
     offsets.retention.check.* offsets.commit.required.acks offsets.topic.segment.bytes transactional.id.expiration.ms
     transaction.state.log.segment.bytes transaction.remove.* transaction.*.enable
     client.id client.dns.lookup buffer.memory max.block.ms partitioner* check.crcs exclude.internal.topics

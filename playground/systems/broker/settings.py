@@ -13,6 +13,7 @@ from algorithms.broker.topics import INTERNAL, is_topic_name
 from algorithms.broker.transactions.transaction import LAST_EPOCH
 from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
+from playground.io.amounts import write_duration
 from playground.io.escaping import brief
 from playground.io.ranges import COUNT, NODES, SOME, TIME_OR_NONE, WHOLE, Range, Ranges
 from playground.session.plugin.machines import Variable
@@ -41,7 +42,8 @@ RANGES: Ranges = {
     **dict.fromkeys(("segment_bytes", "max_message_bytes", "replica_fetch_max_bytes"), Range(64, COUNT.most)),
     **dict.fromkeys(("retention_time", "segment_time", "delete_retention_time"), TIME_OR_NONE),
     **dict.fromkeys(("producer_id_expiration", "group_initial_rebalance_delay"), TIME_OR_NONE),
-    "offsets_commit_timeout": TIME_OR_NONE,
+    **dict.fromkeys(("group_consumer_min_session_timeout", "group_consumer_max_session_timeout"), TIME_OR_NONE),
+    **dict.fromkeys(("group_consumer_min_heartbeat_interval", "group_consumer_max_heartbeat_interval"), TIME_OR_NONE),
 }
 CLIENT_RANGES: Ranges = {
     **dict.fromkeys(("max_poll_records", "max_in_flight", "max_request_size"), SOME),
@@ -101,15 +103,40 @@ def _check_brokers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...
         raise table.wrong("controllers", sentence)
     if settings.group_min_session_timeout > settings.group_max_session_timeout:
         raise table.wrong("group_min_session_timeout", "the minimum session timeout exceeds the maximum")
-    if settings.group_consumer_heartbeat_interval >= settings.group_consumer_session_timeout:
-        sentence = "the consumer heartbeat interval must be shorter than group_consumer_session_timeout"
-        raise table.wrong("group_consumer_heartbeat_interval", sentence)
+    _check_consumer_protocol(table, settings)
     if settings.separate_controllers:
         _check_separate_controllers(table, settings, table.texts("members", ()) or nodes)
     for key in FACTORS:
         if key in table.values and getattr(settings, key) > len(nodes):
             raise table.wrong(key, f"replication factor {getattr(settings, key)} exceeds the node count ({len(nodes)})")
     _check_fetching(table, settings)
+
+
+def _check_consumer_protocol(table: Table, settings: BrokerSettings) -> None:
+    """Reject the times of KIP-848 with which a Kafka broker does not start (GroupCoordinatorConfig)."""
+    _check_bounds(table, settings, "session_timeout")
+    _check_bounds(table, settings, "heartbeat_interval")
+    if settings.group_consumer_heartbeat_interval >= settings.group_consumer_session_timeout:
+        sentence = "the consumer heartbeat interval must be shorter than group_consumer_session_timeout"
+        raise table.wrong("group_consumer_heartbeat_interval", sentence)
+
+
+def _check_bounds(table: Table, settings: BrokerSettings, name: str) -> None:
+    """Require that the setting `group_consumer_NAME` lies between its minimum and its maximum."""
+    key = f"group_consumer_{name}"
+    value = getattr(settings, key)
+    least = getattr(settings, f"group_consumer_min_{name}")
+    most = getattr(settings, f"group_consumer_max_{name}")
+    if value < least:
+        relation, side, bound = "at least", "min", least
+    elif most and value > most:
+        relation, side, bound = "at most", "max", most
+    else:
+        return
+    real_name = f"{name.replace('_', '.')}.ms"
+    bound_name = f"group.consumer.{side}.{real_name}"
+    rule = f"group.consumer.{real_name} ({write_duration(value)}) must be {relation} {bound_name}"
+    raise table.wrong(key, f"{rule} ({write_duration(bound)}), or the brokers do not start; change one of the two")
 
 
 def _check_initial_topics(table: Table, settings: BrokerSettings, nodes: tuple[str, ...]) -> None:
@@ -235,7 +262,6 @@ REAL_TIMINGS = RealTimings(
         "segment_time": 7 * DAY,
         "delete_retention_time": DAY,
         "log_retention_check_interval": 15 * SECOND,
-        "retention_rolls_segment": True,
     },
     client={
         "retry_backoff": 100 * MS,

@@ -160,7 +160,7 @@ class BrokerMachines(Machines):
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         """Return a factory for machines that model connections if the cluster uses them, and otherwise `factory`."""
-        uses_connections = spec.has_tcp or any(settings.keep_connections for settings in client_settings(service))
+        uses_connections = spec.production or any(settings.keep_connections for settings in client_settings(service))
         if not uses_connections:
             return factory
 
@@ -486,9 +486,5 @@ SYSTEM = System(
     adapter="playground.extras.protocols.kafka.adapter",
     real_timings=REAL_TIMINGS,
     production=PRODUCTION,
-    # Former defaults, with which the recordings of earlier releases replay unchanged.
-    settings_before={"0.5.0": {"flush_on_roll": False}, "0.8.0": {"stripe_replicas": False}},
-    client_settings_before={"0.8.0": {"close_on_shutdown": False}},
     client_libraries=("aiokafka", "kafka"),
-    earlier_gateway={"kafka_version": "2.3"},
 )

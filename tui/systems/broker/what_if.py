@@ -102,13 +102,11 @@ def _other_rebalances(situation: Situation) -> Iterator[Question]:
         COOPERATIVE: "consumers released only the partitions that move (cooperative)",
         KIP_848: f"{situation.title} itself assigned the partitions (KIP-848)",
     }
-    # Choosing a protocol changes this setting too, which can account for much of the difference.
-    note = "" if client.rebalance_in_poll else "Only the new run rebalances between batches (rebalance_in_poll)."
     for protocol in PROTOCOLS:
         if protocol != present:
             settings = (f"{name}.{KEY}={protocol}",)
             values = (LABELS[present], LABELS[protocol])
-            yield Question(words[protocol], settings, values, count=STOPPED_PARTITIONS, note=note)
+            yield Question(words[protocol], settings, values, count=STOPPED_PARTITIONS)
 
     slow = client.revoke_time + 2 * SECOND
     yield Question(

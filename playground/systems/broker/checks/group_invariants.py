@@ -288,11 +288,11 @@ def _wrong_commit(state: State, replica: Replica, group: Group, request: Commit,
     if any(_is_overtaken(replica, batch, record) for record in batch.records) and not has_deleted_topics(state):
         return "and thereby overwrites a later commit of that client"
     if request.generation <= NO_GENERATION:
-        is_unchecked = not state.settings.fence_old_generations and state.settings.full_commit_validation
+        is_unchecked = not state.settings.fence_old_generations
         return "" if batch.is_transactional or group.state == EMPTY or is_unchecked else "which is not a member"
     if not state.settings.fence_old_generations:
         return ""
-    if state.settings.full_commit_validation and _has_kept_its_partitions(replica, request, batch):
+    if _has_kept_its_partitions(replica, request, batch):
         return ""
     is_early = group.state == COMPLETING and not batch.is_transactional
     return _stranger(group, request) or ("which has no assignment in this generation yet" if is_early else "")
@@ -400,7 +400,7 @@ def _confirms_offsets(turn: Turn, state: State, request: Commit, response: Respo
     replica = replica_for(state, GROUP, request.group)
     is_direct = received(turn) == request
     if response.error is not Error.NONE:
-        may_be_late = state.settings.offsets_commit_timeout and response.error is Error.COORDINATOR_NOT_AVAILABLE
+        may_be_late = response.error is Error.COORDINATOR_NOT_AVAILABLE
         if not is_direct and response.error not in IN_DOUBT and not may_be_late:
             return f"that it refuses the offsets of group {request.group} ({response.error.name}), but has written them"
         return None

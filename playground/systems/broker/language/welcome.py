@@ -28,8 +28,6 @@ from playground.systems.broker.language.verbs import Reassign
 
 WAIT = 5_000_000
 """How long a reassignment waits for the new broker to register (us)."""
-SLOWEST = 4_000
-"""The lowest throttle in bytes a second. A replica that fetches slower than producers write never catches up."""
 
 
 def fair_share(
@@ -103,7 +101,7 @@ def welcome(world: World, service: str, node: str) -> Welcome:
         return Welcome(f"{node} registers as a broker. No partition can move to it now, but new topics will use it.")
     asks = f"the playground asks to move {len(plan)} to {node}"
     sentence = f"Kafka does not move partitions to a new broker by itself, so {asks}."
-    return Welcome(sentence, _commands(world, service, plan))
+    return Welcome(sentence, _commands(service, plan))
 
 
 def farewell(world: World, service: str, node: str, removed: Collection[str]) -> Farewell | None:
@@ -125,7 +123,7 @@ def farewell(world: World, service: str, node: str, removed: Collection[str]) ->
             plan[partition] = tuple(heir if name == node else name for name in replicas)
             load[heir] += 1
     remains = _still_held(node, len(held), len(plan))
-    return Farewell(_commands(world, service, plan), remains, fixed_role=_as_controller(world, service, node, removed))
+    return Farewell(_commands(service, plan), remains, fixed_role=_as_controller(world, service, node, removed))
 
 
 def _still_held(node: str, held: int, movable: int) -> str:
@@ -149,21 +147,7 @@ def _as_controller(world: World, service: str, node: str, removed: Collection[st
     return f"{who}; the controller quorum requires {len(voters) // 2 + 1} of {len(voters)} voters"
 
 
-def _commands(world: World, service: str, plan: Mapping[TopicPartition, tuple[str, ...]]) -> tuple[str, ...]:
-    commands = []
-    for partition, replicas in plan.items():
-        throttle = _throttle(world, service, partition)
-        commands.append(write(Ask(Reassign(partition, tuple(map(Named, replicas)), throttle, WAIT), None, service)))
-    return tuple(commands)
-
-
-def _throttle(world: World, service: str, partition: TopicPartition) -> int:
-    """Return the rate at which the move takes about a second, so that it can be watched.
-
-    With Kafka's quotas there is no throttle, as by default in its tool. One would also slow the user's own moves.
-    """
-    if any(state.settings.throttle_per_broker for state in lookup.brokers(world, service).values()):
-        return 0
-    leader = lookup.leading_replica(world, service, partition)
-    size = leader.log.size if leader is not None else 0
-    return max(SLOWEST, round(size, -3))
+def _commands(service: str, plan: Mapping[TopicPartition, tuple[str, ...]]) -> tuple[str, ...]:
+    """Write the plan as commands. Like Kafka's tool, they set no throttle, which would also slow the user's moves."""
+    moves = (Reassign(partition, tuple(map(Named, replicas)), wait=WAIT) for partition, replicas in plan.items())
+    return tuple(write(Ask(move, None, service)) for move in moves)

@@ -49,7 +49,6 @@ class GroupLog:
         self.formed_at = formed_at
         self.rebalance_count = 0
         self.process_time = 0
-        self.has_skipped_wait = False
         self.overdue_members: set[str] = set()
         """The clients that are leaving the group because they have exceeded the maximum poll interval."""
         self._is_settled: dict[str, bool] = {}
@@ -186,5 +185,4 @@ class GroupLog:
             formed_at=self.formed_at,
             rebalance_count=self.rebalance_count,
             process_time=self.process_time,
-            has_skipped_wait=self.has_skipped_wait,
         )

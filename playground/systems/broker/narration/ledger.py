@@ -167,8 +167,6 @@ class BrokerLedger:
         log = self._log_of.get(client)
         if log is None:
             return
-        if consumer is not None and consumer.has_skipped_wait:
-            log.has_skipped_wait = True
         if has_changed:
             log.commits.end(client, now)
         if log.formed_at is None:

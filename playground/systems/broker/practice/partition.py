@@ -27,7 +27,6 @@ class Partition:
         settings = BrokerSettings(
             min_insync_replicas=min_in_sync,
             unclean_leader_election_enable=is_unclean,
-            strict_min_isr=True,
             # Short waits save turns, and no answer depends on them.
             replica_lag_time_max=200_000,
             replica_fetch_wait_max=100_000,

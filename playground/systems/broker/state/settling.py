@@ -13,7 +13,6 @@ from algorithms.broker.replica import Replica
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
 from algorithms.broker.transactions.transaction import ONGOING, Transaction
-from algorithms.units import SECOND
 from nodes.world import World
 from playground.session.load import load_of
 from playground.systems.broker import lookup
@@ -36,31 +35,6 @@ def _has_deployed_consumers(world: World, service: str) -> bool:
 
 
 def repair_time(world: World, service: str) -> int:
-    """How long throttled replicas and consumers need to catch up (us)."""
-    return _throttled_time(world, service) + _reading_time(world, service)
-
-
-def _throttled_time(world: World, service: str) -> int:
-    """A throttled replica still has to wait for the bytes that it has fetched, even if its move was replaced since."""
-    states = lookup.brokers(world, service).values()
-    image = lookup.newest_image(world, service)
-    waits = [
-        until - state.now
-        for state in states
-        for fetcher in state.fetchers.values()
-        for until in fetcher.waiting_until.values()
-        if until - state.now > state.settings.replica_fetch_backoff
-    ]
-    copies = [
-        state.replicas[partition].log.size * SECOND // record.throttle
-        for partition, record in (image.partitions.items() if image is not None else ())
-        for state in states
-        if record.throttle and partition in state.replicas and not state.settings.throttle_per_broker
-    ]
-    return max(waits, default=0) + max(copies, default=0)
-
-
-def _reading_time(world: World, service: str) -> int:
     """How long one consumer needs for its group's whole backlog (us).
 
     The time to process records counts only for deployed consumers. A consumer polls at most once in a turn, and while
