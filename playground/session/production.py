@@ -13,14 +13,11 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from algorithms.machine import Record
 from algorithms.units import SECOND
-from playground.session import editions
 from playground.session.plugin.production import Production, values_of
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ServiceSpec, Spec, service_of
 from playground.session.workload import WorkloadSpec
-from playground.session.zones import settings_in_zones
 
 HEAD_START = 15 * SECOND
 """By then servers with the real defaults have their leaders and consumers their partitions, even after a split vote."""
@@ -33,16 +30,14 @@ def in_production(demo: Spec) -> Spec:
     services = tuple(_with_real_defaults(service.kind) for service in demo.services)
     application = demo.workload.clients if demo.workload else ()
     spec = demo.with_application(application, [part.workload for _, part in parts_of(demo)])
-    edition = editions.LATEST_PRODUCTION
-    return replace(spec, services=services, production=True, production_edition=edition, head_start=HEAD_START)
+    return replace(spec, services=services, production=True, head_start=HEAD_START)
 
 
 def parts_of(spec: Spec) -> Iterator[tuple[ServiceSpec, Production]]:
     """The services that imitate a real system, each with what production gives it."""
     for service in spec.services:
         part = system_of(service.kind).production
-        is_demo = not (spec.production or spec.has_tcp)
-        if part and (is_demo or _applies(part, spec.rules)):
+        if part:
             yield service, part
 
 
@@ -62,12 +57,11 @@ def product_names(spec: Spec) -> dict[str, str]:
 
 def with_named_services(spec: Spec, named: Iterable[ServiceSpec], asked: Mapping[str, Any]) -> Spec:
     """Production with those of the services that it runs only on request. The `asked` settings are yet to apply."""
-    rules = _rules_of(asked.get(editions.PRODUCTION_EDITION, spec.production_edition))
     present = [service.name for service in spec.services]
     application = spec.workload.clients if spec.workload else ()
     for name, kind in {service.name: service.kind for service in named if service.name not in present}.items():
         part = system_of(kind).production
-        if part and part.is_in_edition and part.is_in_edition(rules):
+        if part and part.is_on_request:
             service = replace(_with_real_defaults(kind), name=name)
             work = replace(part.workload, service=name, clients=application, numbered=True)
             work = _suited(work, system_of(kind).workloads.default, asked)
@@ -87,41 +81,16 @@ def _suited(work: WorkloadSpec, default: WorkloadSpec, asked: Mapping[str, Any])
     return replace(work, clients=tuple(dict.fromkeys(map(str, chain(work.clients, *lists))))) if work.clients else work
 
 
-def _applies(part: Production, rules: editions.ProductionRules) -> bool:
-    return part.is_in_edition is None or part.is_in_edition(rules)
-
-
-def _rules_of(edition: object) -> editions.ProductionRules:
-    """An edition that does not exist counts as the first. It is reported when the setting itself is read."""
-    known = (rules for number, rules in editions.PRODUCTION.items() if number == edition)
-    return next(known, editions.PRODUCTION[editions.PRODUCTION_1])
-
-
-def derived_settings(service: ServiceSpec, asked: Mapping[str, Any], edition: object) -> Iterable[str]:
-    """The settings that the real system computes from the `asked` ones. Neither they nor the edition are validated."""
+def derived_settings(spec: Spec, service: ServiceSpec, asked: Mapping[str, Any]) -> Iterable[str]:
+    """Return the settings that the real system computes from the `asked` ones, which are not validated."""
     part = system_of(service.kind).production
-    rules = _rules_of(edition)
-    return part.derived(service, asked) if part and part.derived and rules.has_tcp and _applies(part, rules) else ()
-
-
-def server_settings(spec: Spec, service: ServiceSpec) -> Record:
-    """The settings that a service's servers run with: in the cluster's zones, and in its edition of production."""
-    settings = settings_in_zones(spec, service)
-    part = system_of(service.kind).production
-    if part and part.in_edition and (spec.production or spec.has_tcp):
-        settings = part.in_edition(settings, spec.rules)
-    return settings
+    return part.derived(service, asked) if spec.production and part and part.derived else ()
 
 
 def head_start_for(spec: Spec) -> int:
     """How long before time 0 these servers must boot (us). Longer election timeouts make their start longer."""
-    if spec.rules.fits_head_start:
-        starts = (part.time_to_start(service.settings) for service, part in parts_of(spec) if part.time_to_start)
-        factors = [start / HEAD_START for start in starts]
-    else:
-        times = (_failover_times(service) for service, _ in parts_of(spec))
-        factors = [own / usual for own, usual in times]
-    return ceil(max([1, *factors])) * HEAD_START
+    starts = (part.time_to_start(service.settings) for service, part in parts_of(spec) if part.time_to_start)
+    return ceil(max([HEAD_START, *starts]) / HEAD_START) * HEAD_START
 
 
 def longest_reaction(spec: Spec) -> int:
@@ -130,7 +99,7 @@ def longest_reaction(spec: Spec) -> int:
     for service, part in parts_of(spec):
         own, usual = _failover_times(service)
         # A raised timeout counts twice, since a vote may be split.
-        further = 2 * max(0, own - usual) if spec.has_tcp else 0
+        further = 2 * max(0, own - usual) if spec.production else 0
         expiry = part.time_to_expire(service) if part.time_to_expire else 0
         longest = max(longest, max(part.longest_reaction + further, expiry) + spec.start_time)
     return longest

@@ -10,11 +10,9 @@ from typing import Any, get_type_hints
 
 from algorithms.machine import Microseconds, Record
 from algorithms.units import SECOND
-from playground.session.corrected_consumers import CORRECTED_CONSUMERS, has_corrected_consumers
 from playground.session.default_cluster import APPLICATION
 from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
-from playground.session.real_names import key_of
 from playground.session.spec import Spec
 from playground.session.timings import REAL_START
 
@@ -26,7 +24,6 @@ def timing_settings(spec: Spec, are_real: bool) -> Iterator[str]:
     """The settings that switch between short and real timings. A value that the user has chosen stays."""
     if not (spec.script_rules or set(APPLICATION) <= set(spec.clients)):
         return
-    uncorrected = () if has_corrected_consumers(spec) else tuple(map(key_of, CORRECTED_CONSUMERS))
     for service in spec.services:
         system = system_of(service.kind)
         if timings := system.timings_in_scripts:
@@ -36,7 +33,7 @@ def timing_settings(spec: Spec, are_real: bool) -> Iterator[str]:
                 (f"{service.name}.client", service.client, timings.client, showing.client if showing else {}),
             ):
                 short = {name: getattr(type(record)(), name) for name in real}
-                short |= {name: shown[name] for name in real if name in shown and f"{path}.{name}" not in uncorrected}
+                short |= {name: shown[name] for name in real if name in shown}
                 old, new = (short, real) if are_real else (real, short)
                 yield from (f"{path}.{setting}" for setting in _replaced(record, old, new))
         if spec.script_rules and are_real and (work := spec.work(service.name)) and work.start < SECOND:

@@ -446,7 +446,7 @@ class Session:
         """Return the run so far in the form that `replay` takes. A request that did not succeed carries its reason."""
         self.answers.copy_outcomes_from(self.world)
         reasons = self.answers.reasons()
-        unknown_indexes = self.answers.unknown_outcome_indexes(with_declined=not self.spec.rules.requires_changes)
+        unknown_indexes = self.answers.unknown_outcome_indexes(with_declined=not self.spec.production)
 
         interventions = []
         for index, intervention in enumerate(self.interventions):

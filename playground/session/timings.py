@@ -71,7 +71,7 @@ def cluster_line(spec: Spec, name: str, with_design: bool = True, with_advice: b
         ]
         clauses = [f"modelled on {'; '.join(products)}"] if products else []
         modelled = [service for service, _ in parts_of(spec)]
-        clauses += (_without_defaults(service, spec) for service in spec.services if service not in modelled)
+        clauses += (_without_defaults(service) for service in spec.services if service not in modelled)
         return f"cluster: production ({'; '.join(clauses)})"
     if not name:
         return ""
@@ -80,9 +80,8 @@ def cluster_line(spec: Spec, name: str, with_design: bool = True, with_advice: b
     return f"cluster: {name} ({what}){advice}"
 
 
-def _without_defaults(service: ServiceSpec, spec: Spec) -> str:
-    edition = f" in edition {spec.production_edition}" if system_of(service.kind).production else ""
-    return f"{service.name} has no real defaults{edition}, so its timings do not match a real system"
+def _without_defaults(service: ServiceSpec) -> str:
+    return f"{service.name} has no real defaults, so its timings do not match a real system"
 
 
 def _is_quicker(service: ServiceSpec) -> bool:

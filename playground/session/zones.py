@@ -13,9 +13,7 @@ from algorithms.machine import Record
 from algorithms.zoning import Zoning, zone_in
 from playground.io.escaping import written
 from playground.io.ranges import Range
-from playground.io.release import Release
 from playground.io.tables import Table
-from playground.session import editions
 from playground.session.language.keywords import NAME
 from playground.session.language.names import no_such, no_such_zone
 from playground.session.plugin.registry import system_of
@@ -78,17 +76,6 @@ def _pairs(
     return named
 
 
-def zone_edition_in(release: Release | None, spec: Spec) -> int:
-    """The edition of a cluster that names none. `release` has stored it; None if a person wrote it."""
-    if (
-        release is not None
-        and release.is_before("0.7.0")
-        and any(_own_zoning(spec, service) for service in spec.services)
-    ):
-        return editions.ZONES_1
-    return editions.LATEST_ZONES
-
-
 def zoning_of(spec: Spec) -> Zoning:
     """Where the servers are, also those that are added later; empty without zones."""
     if spec.zones:
@@ -116,8 +103,6 @@ def nodes_in(spec: Spec, zone: str, nodes: tuple[str, ...]) -> tuple[str, ...]:
 def settings_in_zones(spec: Spec, service: ServiceSpec) -> Record:
     """The settings of a service's servers, with the zones over which they spread their replicas."""
     own = _own_zoning(spec, service)
-    if own and service.members and spec.zone_edition == editions.ZONES_1:
-        return service.settings  # A broker then takes the rack at its place among the members.
     zoning = own or (_in_turn(spec.zones, spec.nodes) if spec.zone_aware else ())
     return system_of(service.kind).machines.in_zones(service.settings, zoning) if zoning else service.settings
 
@@ -127,9 +112,7 @@ def _in_turn(zones: tuple[str, ...], nodes: tuple[str, ...]) -> Zoning:
 
 
 def _own_zoning(spec: Spec, service: ServiceSpec) -> Zoning:
-    """A TOML file keeps its digest, so there an added node has a zone only if the setting has one to spare."""
+    """Return the zones of a service's own setting. Added nodes take them in turn, if every entry names a zone."""
     zones = system_of(service.kind).machines.own_zones(service.settings, spec.nodes)
     named = tuple(f"{node}={zone}" for node, zone in zip(spec.nodes, zones, strict=False))
-    wants_further = spec.script_rules or len(zones) > len(spec.nodes)
-    has_further = wants_further and all(zones) and spec.zone_edition != editions.ZONES_1
-    return (*(entry for entry in named if not entry.endswith("=")), *(zones if has_further else ()))
+    return (*(entry for entry in named if not entry.endswith("=")), *(zones if all(zones) else ()))

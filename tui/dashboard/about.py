@@ -24,7 +24,7 @@ from playground.runs.narration.captions.progress import captions_so_far
 from playground.runs.narration.captions.steps import Caption
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.script import Script
-from playground.session.default_cluster import SCREENS
+from playground.session.default_cluster import DASHBOARD
 from playground.session.language import verb_of
 from playground.session.language.steps import Wait, WaitUntil
 from playground.session.plugin.followed import Tone
@@ -324,7 +324,7 @@ def _outcome_entries(picture: Picture, scenario: Scenario, outcomes: list[Line],
     Outages are preferred to other outcomes, and later outcomes to earlier ones.
     """
     all_services = picture.run.monitor.services
-    uses_default_cluster = scenario.cluster in SCREENS
+    uses_default_cluster = scenario.cluster == DASHBOARD
     services = picture.shown if uses_default_cluster else all_services
 
     entries = []

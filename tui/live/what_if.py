@@ -13,8 +13,7 @@ from playground.io.errors import BadInput
 from playground.runs.scenarios.compared_designs import designs_of, heading_of
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.what_if import edited
-from playground.session.default_cluster import LIMITED_SCREEN, is_screen_load
-from playground.session.editions import LOAD_EDITION
+from playground.session.default_cluster import DASHBOARD, is_screen_load
 from playground.session.spec import Spec
 from playground.session.variation import USE, as_options, format_for_title, key_of, values_by_key, varied
 from tui.live.last_fault import first_fault
@@ -54,8 +53,7 @@ class WhatIf:
     def options(self) -> str:
         """What asks for the same on the command line, where settings alone build on a cluster without a capacity."""
         if self.settings and isinstance(self.base, Spec) and is_screen_load(self.base.load):
-            edition = f"{LOAD_EDITION}={self.base.load.load_edition}"
-            return as_options((f"{USE}={LIMITED_SCREEN}", edition, *self.settings))
+            return as_options((f"{USE}={DASHBOARD}", *self.settings))
         return as_options(self.settings)
 
     @property

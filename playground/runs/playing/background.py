@@ -1,4 +1,4 @@
-"""The services without a tile in the screen's clusters. They are checked, but a brief report leaves them out."""
+"""The services without a tile in the preset `dashboard`. They are checked, but a brief report leaves them out."""
 
 from __future__ import annotations
 
@@ -9,7 +9,8 @@ from msgspec.structs import replace
 from playground.checks.verdict import CheckResult
 from playground.runs.playing.result import RunResult
 from playground.runs.scenarios.scenario import Scenario
-from playground.session.default_cluster import SCREENS, TILES, named_cluster
+from playground.runs.scenarios.script_comments import tiles_in
+from playground.session.default_cluster import DASHBOARD, TILES, named_cluster
 from playground.session.language.names import words_in
 from playground.session.language.write import write_step
 from playground.session.recording import Intervention
@@ -18,13 +19,14 @@ from playground.session.recording import Intervention
 def in_background(
     scenario: Scenario, commands: Iterable[Intervention], checks: Sequence[CheckResult]
 ) -> tuple[str, ...]:
-    """The services that no step or command names, whose settings are the usual ones, and whose checks all hold."""
-    if scenario.cluster not in SCREENS:
+    """The services that no step, command or tile names, with their usual settings, and whose checks all hold."""
+    if scenario.cluster != DASHBOARD:
         return ()
     spec = scenario.spec
     usual = named_cluster(scenario.cluster, scenario.where)
     lines = (*(write_step(line.step) for line in scenario.lines), *(command.text for command in commands))
     named = {word for line in lines for word in words_in(line)}
+    named.update(tiles_in(scenario.script_text))
     troubled = {check.service for check in checks if not check.holds}
     unchanged = (
         service.name

@@ -12,6 +12,7 @@ from unicodedata import east_asian_width
 
 from playground.io.escaping import DIRECTIONAL_MARKS
 from playground.io.input_file import read_text
+from playground.io.release import SIGNATURE
 
 FOLDER = Path(__file__).parents[2] / "scenarios"
 LABS = Path(__file__).parents[2] / "extras" / "labs"
@@ -93,7 +94,7 @@ def join_lines(first: str, second: str) -> str:
 def title_line_of(script: str) -> int:
     """Return the number of the line with a script's title, or 0. That is its first text, if it is a question."""
     for number, line in enumerate(script.split("\n"), 1):
-        if line.startswith("#!") or not any(map(str.isalnum, line)):
+        if line.startswith(("#!", SIGNATURE)) or not any(map(str.isalnum, line)):
             continue
         text = comment_text(line).rstrip(DIRECTIONAL_MARKS)
         is_title = line.lstrip().startswith("#") and text.endswith(QUESTION_MARKS) and not text.startswith(">")
@@ -107,7 +108,7 @@ def question_of(script: str) -> tuple[str, str]:
     if not title_line:
         return "", ""
     block = takewhile(lambda line: line.lstrip().startswith("#"), script.split("\n")[title_line - 1 :])
-    title, *others = map(comment_text, block)
+    title, *others = (comment_text(line) for line in block if not line.startswith(SIGNATURE))
     return title, reduce(join_lines, (text for text in others if any(map(str.isalnum, text))), "")
 
 

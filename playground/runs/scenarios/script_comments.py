@@ -12,6 +12,7 @@ from typing import NamedTuple
 from unicodedata import east_asian_width
 
 from playground.io.escaping import brief, visible
+from playground.io.release import SIGNATURE
 from playground.runs.scenarios.built_in import QUESTION_MARKS, comment_text, join_lines, title_line_of
 from playground.runs.scenarios.chaos_script import has_valid_syntax
 from playground.runs.scenarios.script_header import NumberedText, is_header_line
@@ -97,7 +98,7 @@ def as_comment(text: str) -> str:
     text = visible(" ".join(text.split()))
     if not text:
         return ""
-    if text.startswith(QUOTE.strip()) or _why_not_prose(text):
+    if text.startswith(QUOTE.strip()) or f"# {text}".startswith(SIGNATURE) or _why_not_prose(text):
         text = QUOTE + text
     return f"\n# {text}\n"  # The blank line separates it from a comment above.
 
@@ -141,8 +142,8 @@ def _ignore(number: int, line: str, reason: str) -> IgnoredComment:
 
 
 def _is_markup(line: str) -> bool:
-    """Return whether a comment line has a purpose other than its text: a separator, a shebang or a choice of tiles."""
-    return not comment_text(line) or line.startswith("#!/") or _TILES.fullmatch(line) is not None
+    """Return whether a comment line is a separator, a shebang, the marker of a saved script or a choice of tiles."""
+    return not comment_text(line) or line.startswith(("#!/", SIGNATURE)) or _TILES.fullmatch(line) is not None
 
 
 def _ends_sentence(text: str, paragraph: str) -> bool:

@@ -22,7 +22,6 @@ from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM,
 from playground.runs.chaos.subject import kinds_for, survived_kinds
 from playground.runs.scenarios.chaos_script import without_comments
 from playground.runs.steps.line import Line
-from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import introduced
 from playground.session.language.names import no_such
 from playground.session.own_code import programs_of
@@ -30,7 +29,7 @@ from playground.session.plugin.catalogue import HOSTS, PROGRAM
 from playground.session.plugin.faults import write_list
 from playground.session.production import derived_settings
 from playground.session.spec import Spec
-from playground.session.spec_tables import read_names, read_production_edition
+from playground.session.spec_tables import read_names
 from playground.session.table_conversion import cluster_table, workload_table
 from playground.session.variation import key_of, values_by_key, varied
 
@@ -46,8 +45,6 @@ def fill_in_cluster(root: Table, base: Spec, stated: Sequence[str]) -> list[str]
     `stated` are the file's settings that have real names. Returns the file's `_switches`.
     """
     cluster = root.table("cluster")
-    if base.production and cluster.has(PRODUCTION_EDITION):
-        base = replace(base, production_edition=read_production_edition(cluster))
 
     switches = _switches(cluster, root.table("workload"))
     if switches or stated:
@@ -128,12 +125,11 @@ def _refuse_shared_workload(workload: Table, base: Spec) -> None:
 
 def _derived_tables(base: Spec, cluster: Table) -> dict[str, Any]:
     """Return the values that the real systems compute from those in the file, as TOML tables."""
-    edition = cluster.values.get(PRODUCTION_EDITION, base.production_edition)
     lines = []
     for service in base.services:
         service_table = cluster.values.get(service.name)
         if isinstance(service_table, dict):
-            derived = values_by_key(derived_settings(service, service_table, edition))
+            derived = values_by_key(derived_settings(base, service, service_table))
             lines += [f"cluster.{key} = {json.dumps(value)}" for key, value in derived.items()]
     return tomllib.loads("\n".join(lines))
 
@@ -216,7 +212,7 @@ def read_chaos_table(root: Table, spec: Spec, lines: Sequence[Line]) -> Chaos:
     table.finish()
     _refuse_kinds_outside_profile(table, chaos)
 
-    if spec.production and spec.rules.fits_chaos_table and not profile.is_for_programs:
+    if spec.production and not profile.is_for_programs:
         unstated_times = tuple(time for time in TIMES if not table.has(time))
         chaos = for_production(chaos, spec, lines, unstated_times)
 

@@ -12,24 +12,13 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.io.full_width import ascii_setting
 from playground.io.problems import problem_of
 from playground.runs.chaos.fitting import for_production, preserving_settings
 from playground.runs.scenarios.chaos_script import after_real_start, has_real_start, names_after
-from playground.runs.scenarios.scenario import (
-    Change,
-    Scenario,
-    ScriptSource,
-    load,
-    read_file,
-    script_scenario,
-    typed_with,
-)
+from playground.runs.scenarios.scenario import Scenario, ScriptSource, load, script_scenario
 from playground.runs.scenarios.script_header import MAY_FAIL, read_checks
 from playground.runs.scenarios.single_fault import FAULT, ONLY_FAULT, with_fault, without_fault
 from playground.runs.steps.show import VALUE_PLACEHOLDER
-from playground.session.corrected_consumers import has_corrected_consumers, with_chosen_consumers
-from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import names_of, parse_step, write_step
 from playground.session.language.names import no_such
 from playground.session.language.resolve import affected_nodes
@@ -40,7 +29,16 @@ from playground.session.product_names import replace_product_names
 from playground.session.real_names import conflicts_in, relative_settings, with_requested_services
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import USE, as_options, format_for_title, key_of, remarks_on, values_by_key, varied
+from playground.session.variation import (
+    USE,
+    as_options,
+    format_for_title,
+    key_of,
+    migrated,
+    remarks_on,
+    values_by_key,
+    varied,
+)
 
 
 def load_edited(name: str | Path, settings: Sequence[str] = ()) -> Scenario:
@@ -55,17 +53,19 @@ def load_edited(name: str | Path, settings: Sequence[str] = ()) -> Scenario:
 
 def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") -> Scenario:
     """Its steps and what it expects stay. Raises BadInput, also if a step is impossible in the new cluster."""
+    settings, migration_remarks = migrated(scenario.spec, settings)
+    changed = _with_settings(scenario, settings, where)
+    if not migration_remarks:
+        return changed
+    return replace(changed, remarks=tuple(dict.fromkeys((*changed.remarks, *migration_remarks))))
+
+
+def _with_settings(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario:
     if not settings:
         return scenario
-    settings = list(map(ascii_setting, settings))
     if accepting := [setting for setting in settings if key_of(setting) == MAY_FAIL]:
         of_cluster = [setting for setting in settings if setting not in accepting]
-        return _accepting(edited(scenario, of_cluster, where), accepting, where)
-    others = [setting for setting in settings if key_of(setting) != PRODUCTION_EDITION]
-    if scenario.spec.production and (naming := [setting for setting in settings if setting not in others]):
-        edition = varied(scenario.spec, naming, where).production_edition
-        if (in_edition := _in_edition(scenario, edition, where)) is not None:
-            return edited(replace(in_edition, is_edition_typed=True), others, where)
+        return _accepting(_with_settings(scenario, of_cluster, where), accepting, where)
     if scenario.chaos and FAULT in values_by_key(settings):
         raise BadInput(f"{scenario.where}: {ONLY_FAULT}; remove the random faults ([chaos] or --profile)")
     changed = (
@@ -75,7 +75,6 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
         if chaos.fitted:
             chaos = for_production(chaos, changed.spec, changed.lines, chaos.fitted)  # The timeouts may be others now.
         chaos = preserving_settings(chaos, settings)
-    options = as_options(others if changed.spec.production else settings)
     return replace(
         changed,
         # The sentence that states its point was written for its own settings.
@@ -84,9 +83,7 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
         ),
         chaos=chaos,
         is_edited=True,
-        recipe=scenario.recipe and scenario.recipe.then(Change(settings=tuple(settings))),
-        typed=scenario.typed and typed_with(scenario, options, changed.spec),
-        is_edition_typed=scenario.is_edition_typed or len(others) < len(settings),
+        typed=scenario.typed and scenario.typed + as_options(settings),
     )
 
 
@@ -96,20 +93,8 @@ def _accepting(scenario: Scenario, settings: Sequence[str], where: str) -> Scena
     return replace(
         scenario,
         expect=replace(scenario.expect, may_fail=(*scenario.expect.may_fail, *checks)),
-        typed=scenario.typed and typed_with(scenario, as_options(settings), scenario.spec),
+        typed=scenario.typed and scenario.typed + as_options(settings),
     )
-
-
-def _in_edition(scenario: Scenario, edition: int, where: str) -> Scenario | None:
-    """What the same file and options give in this edition of `production`; None if it has no file to read again."""
-    if edition == scenario.spec.production_edition and scenario.source is None:
-        return scenario
-    if (recipe := scenario.recipe) is None:
-        return None
-    again = read_file(recipe.text, recipe.path, recipe.settings, edition)
-    for change in recipe.changes:
-        again = edited(again.with_profile(change.profile), change.settings, where)
-    return replace(again, seed=scenario.seed, typed=scenario.typed and typed_with(scenario, "", again.spec))
 
 
 def _read_again(scenario: Scenario, source: ScriptSource, settings: Sequence[str]) -> Scenario:
@@ -125,9 +110,6 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
     settings = replace_product_names(scenario.spec, settings)
     again = relative_settings(with_requested_services(scenario.spec, values_by_key(settings)), scenario.stated)
     spec = varied(scenario.spec, [*again, *without_fault(settings)], where)
-    if scenario.cluster and not has_corrected_consumers(scenario.spec):
-        stated = (*scenario.stated, *settings)
-        spec = with_chosen_consumers(spec, stated, is_earlier_file=scenario.keeps_consumers)
     _check(scenario, spec, where)
     lines = with_fault(scenario.lines, spec, settings, scenario.where)
     removed_checks = set(checks_of(scenario.spec)) - set(checks_of(spec))

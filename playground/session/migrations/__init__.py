@@ -15,7 +15,13 @@ To retire a setting or to change a default, add a row to `retired`.
 
 from playground.session.migrations.recordings import migrate_failure_recipe, migrate_origin, migrate_recording
 from playground.session.migrations.scenarios import migrate_scenario, migrate_step, was_saved_by_a_release
-from playground.session.migrations.settings import is_retired, migrate_arguments, migrate_preset, migrate_settings
+from playground.session.migrations.settings import (
+    is_retired,
+    migrate_arguments,
+    migrate_link,
+    migrate_preset,
+    migrate_settings,
+)
 from playground.session.migrations.workloads import foreign_operation, without_foreign_fields
 
 __all__ = [
@@ -23,6 +29,7 @@ __all__ = [
     "is_retired",
     "migrate_arguments",
     "migrate_failure_recipe",
+    "migrate_link",
     "migrate_origin",
     "migrate_preset",
     "migrate_recording",

@@ -21,6 +21,9 @@ PROTOCOL_EDITION = "protocol_edition"
 RUNTIME_EDITION = "runtime_edition"
 ZONE_EDITION = "zone_edition"
 
+PIN = re.compile(rf"^[^#\n]*\b{FAULT_EDITION}[ \t]*=", re.MULTILINE)
+"""The setting that releases 1.3.0 and 1.4.0 wrote into every saved script."""
+
 RETIRED_IN_CLUSTER = {FAULT_EDITION: 2, LOAD_EDITION: 3, PRODUCTION_EDITION: 7, PROTOCOL_EDITION: 4, ZONE_EDITION: 2}
 """The retired keys of the table [cluster], each with the value that stood for today's behaviour."""
 
@@ -54,6 +57,8 @@ RENAMED_PRESETS = {
     "screen": ("dashboard", ("capacity=0", "broker.client.process_time=40ms", "workload.broker.start=300ms")),
 }
 """For each former preset, today's preset and the settings that make up the difference."""
+FORMER_DASHBOARD = (*RENAMED_PRESETS["screen"][1], "workload.ring.get=0", "workload.ring.skew=0")
+"""How the preset `dashboard` differed before 2.0.0: it had no capacity, and the ring's clients only wrote."""
 
 _ZERO = re.compile(r"0+[a-z]*")
 _MOST_NAMED = 3

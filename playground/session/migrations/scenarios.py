@@ -8,7 +8,7 @@ from typing import Any
 
 from playground.io.release import Release, writer_of
 from playground.session.migrations.retired import (
-    FAULT_EDITION,
+    PIN,
     RUNTIME_EDITION,
     Dropped,
     drop_from_cluster,
@@ -21,7 +21,6 @@ from playground.session.plugin.catalogue import BUILT_IN, HOSTS, kind_called
 _FIRST_WITH_REDIRECTIONS = "0.6.0"
 """Before this release, and in runtime edition 1, `<`, `>` and `&` in a program's start line were arguments."""
 _SHELL_PREFIX = re.compile(r"(env|nohup|exec)\Z|[A-Za-z_]\w*=")
-_PIN = re.compile(rf"^[^#\n]*\b{FAULT_EDITION}[ \t]*=", re.MULTILINE)
 
 _RENAMED_QUESTIONS = {"reign": "zab-epoch"}
 _QUOTED_OR_QUESTION = re.compile(r'"(?:\\.|[^"\\])*"|(?<![\w/-])([a-z-]+)(?=\()')
@@ -29,7 +28,7 @@ _QUOTED_OR_QUESTION = re.compile(r'"(?:\\.|[^"\\])*"|(?<![\w/-])([a-z-]+)(?=\()'
 
 def was_saved_by_a_release(text: str) -> bool:
     """Return whether the playground wrote this script or scenario. Releases 1.3.0 and 1.4.0 marked it with a pin."""
-    return writer_of(text) is not None or _PIN.search(text) is not None
+    return writer_of(text) is not None or PIN.search(text) is not None
 
 
 def migrate_step(text: str) -> str:

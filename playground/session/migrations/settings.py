@@ -5,9 +5,12 @@ from __future__ import annotations
 import re
 import tomllib
 from collections.abc import Iterable, Mapping
+from typing import Any
 
 from playground.session.migrations.retired import (
+    FORMER_DASHBOARD,
     NO_LONGER_ZERO,
+    PIN,
     PRODUCTION_EDITION,
     RENAMED_PRESETS,
     RETIRED_IN_SYSTEM,
@@ -43,9 +46,24 @@ def migrate_arguments(typed: str) -> str:
     return re.sub(rf" --set {PRODUCTION_EDITION}=\d+$", "", typed)
 
 
-def migrate_preset(name: str) -> tuple[str, tuple[str, ...]]:
-    """Return today's name of a preset, and the settings to apply to it before any others."""
+def migrate_preset(name: str, source: str = "") -> tuple[str, tuple[str, ...]]:
+    """Return today's name of a preset, and the settings to apply to it before any others.
+
+    `source` is the text that names the preset. If it pins an edition, its settings count from the preset of that time.
+    """
+    if name == "dashboard" and PIN.search(source):
+        return name, FORMER_DASHBOARD
     return RENAMED_PRESETS.get(name, (name, ()))
+
+
+def migrate_link(pins: dict[str, Any]) -> dict[str, Any]:
+    """Return the first line of a script's link with its editions as settings, for `migrate_settings` to drop."""
+    editions = pins.get("editions")
+    settings = pins.get("settings", [])
+    if not (isinstance(editions, dict) and isinstance(settings, list)):
+        return pins
+    others = {key: value for key, value in pins.items() if key != "editions"}
+    return others | {"settings": [*(f"{key}={edition}" for key, edition in editions.items()), *settings]}
 
 
 def _as_retired(setting: str, kinds: Mapping[str, str]) -> list[Dropped]:

@@ -1,4 +1,4 @@
-"""The brokers in the cluster that `playground` opens: the topic `orders`, and the group `billing` that reads it."""
+"""The brokers in the presets `side-by-side` and `dashboard`: the topic `orders` and its consumer group `billing`."""
 
 from __future__ import annotations
 
@@ -20,8 +20,6 @@ SHOWING = Showing(
         "min_insync_replicas": 2,
         "strict_min_isr": True,
         "auto_create_topics_enable": True,
-        # With Kafka's retention of seven days, a screen that stays open would fill the memory.
-        "retention_bytes": 65_536,
         # All five nodes vote, so the controller is on the majority's side of any partition.
         "controllers": 5,
         "controller_election_timeout_shortest": 120_000,
@@ -46,7 +44,6 @@ SHOWING = Showing(
         "rejoin_backoff": 100_000,
         # Without it a rebalance would be over before any record has had to wait.
         "revoke_time": 750_000,
-        "rebalance_in_poll": True,
         "auto_commit_interval": 250_000,
         # A consumer handles 25 records a second: two keep up with the usual load, and three with three times as much.
         "process_time": 40_000,

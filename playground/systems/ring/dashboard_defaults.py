@@ -1,4 +1,4 @@
-"""The ring in the cluster that `playground` opens."""
+"""The ring in the presets `side-by-side` and `dashboard`."""
 
 from __future__ import annotations
 
@@ -11,9 +11,7 @@ KEYS = 240
 SHOWING = Showing(
     place=1,
     # The clients favour a few keys, so that a read soon meets a write from the other side of a partition.
-    workload=RingWorkload(
-        keys=KEYS, skew=1.0, value_size=VALUE_SIZE, get=1, put=1, delete=0, start=250_000, accepts_stale_reads=True
-    ),
+    workload=RingWorkload(rate=20, keys=KEYS, skew=1.0, value_size=VALUE_SIZE, get=1, put=1, delete=0, start=250_000),
     settings={
         # Few enough tokens that each has its name on the smallest tile. So few hashed ones would be uneven, and
         # some would touch. These give the founders equal shares, and each of the next nodes halves two arcs.

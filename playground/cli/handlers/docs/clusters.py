@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from functools import cache
 
 from algorithms.machine import Record
-from playground.session.default_cluster import CLUSTERS, LIMITED_SCREEN, named_cluster
+from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.plugin.catalogue import IMITATIONS
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
@@ -15,9 +15,7 @@ from playground.session.settings_in_force import real_default, written_value
 from playground.session.spec import Spec
 from playground.session.variation import varied
 
-TABULATED = tuple(name for name in CLUSTERS if name != LIMITED_SCREEN)
-"""That one differs from `screen` in a few settings, which the page lists."""
-COLUMNS = ("setting", *(f"`{name}`" for name in TABULATED), "the real system")
+COLUMNS = ("setting", *(f"`{name}`" for name in CLUSTERS), "the real system")
 LONGEST_VALUE = 24
 UNLISTED = ("service", "clients", "numbered")
 """The fields of a workload that say nothing about its load."""
@@ -32,7 +30,7 @@ def with_imitations(name: str) -> Spec:
 
 
 def _clusters() -> list[Spec]:
-    return list(map(with_imitations, TABULATED))
+    return list(map(with_imitations, CLUSTERS))
 
 
 def rows(service: str) -> Iterator[Sequence[str]]:

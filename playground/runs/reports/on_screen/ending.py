@@ -12,7 +12,7 @@ from playground.runs.narration.captions.progress import unmet_caption
 from playground.runs.playing.result import LIVENESS, STEPS
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.script import Script
-from playground.session.default_cluster import SCREEN
+from playground.session.default_cluster import DASHBOARD
 from playground.session.origin import Origin
 from playground.session.plugin.followed import Tone
 from playground.session.recording import Recording
@@ -53,7 +53,7 @@ class Ending(NamedTuple):
     @classmethod
     def of_recording(cls, recording: Recording, origin: Origin | None = None) -> Ending:
         """The ending of a saved run. Its `origin` knows where the steps ended, and what was expected of the checks."""
-        scenario = replace(Scenario.of_spec(recording.spec), cluster=SCREEN)  # Only that one has hidden services.
+        scenario = replace(Scenario.of_spec(recording.spec), cluster=DASHBOARD)  # Only that one has hidden services.
         if origin is None:
             return cls(scenario, recording)
         failed = {check.name: check.detail for check in origin.checks if check.held is False}
