@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from playground.checks.harm import StaleRead
 from playground.figures.measure.load import FULL, PresentLoad
 from playground.status.state import ServiceState
 from playground.status.values import Health
@@ -40,8 +39,6 @@ class Situation(NamedTuple):
     """Who led before the first kill."""
     waited: int
     """Since the action (us)."""
-    stale_read: StaleRead | None = None
-    """Unused. It keeps the positions of the released fields."""
     has_shards_down: bool = False
     """Whether the tile still counts some shards as down."""
     loads: Mapping[str, PresentLoad] = {}

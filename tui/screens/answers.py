@@ -98,7 +98,7 @@ class Answers:
     def event(self, line: LogLine) -> Answer:
         """Why a line of the event log happened."""
         # TCP sends a lost packet again, so the fate of its message is decided later.
-        is_open = line.sort is Sort.LOST and self._run.spec.has_tcp
+        is_open = line.sort is Sort.LOST and self._run.spec.production
         until = self._run.until if is_open else line.at
         answer = self._traced(line.at, until, line.service, lambda graph: of_line(_played_past(graph, line.at), line))
         return partial(Causes, graph=answer.graph, answer=answer), answer.heading
