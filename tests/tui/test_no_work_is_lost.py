@@ -58,7 +58,7 @@ wait 400ms
 
 
 def small_cluster():
-    return varied(named_cluster("screen", "test"), ['services=["raft"]', "nodes=3"])
+    return varied(named_cluster("dashboard", "test"), ["capacity=0", 'services=["raft"]', "nodes=3"])
 
 
 def saved_files(pattern):

@@ -27,7 +27,7 @@ COMMANDS = ("kill n1", "restart n1", "heal", "isolate n2", "raft: put x 1", "raf
 
 
 def small_cluster():
-    return varied(named_cluster("screen", "test"), ['services=["raft"]', "nodes=3"])
+    return varied(named_cluster("dashboard", "test"), ["capacity=0", 'services=["raft"]', "nodes=3"])
 
 
 def captions_of(script):

@@ -12,15 +12,17 @@ from helpers.tiers import cases
 from rich.console import Console
 
 from playground.checks.verdict import CheckResult
-from playground.debug.travel.as_script import as_file, as_script, header_of
+from playground.debug.travel.as_script import MARKER, as_file, as_script, header_of
 from playground.debug.travel.sharing import as_scenario
+from playground.io.release import VERSION, writer_of
 from playground.runs.commands.add_and_remove_nodes import behind_the_wall
 from playground.runs.playing.background import in_background
 from playground.runs.playing.run import Run, played
 from playground.runs.reports.terminal import print_report
+from playground.runs.scenarios.built_in import question_of
 from playground.runs.scenarios.scenario import load
+from playground.runs.scenarios.script_comments import commentary_of
 from playground.session.default_cluster import CLUSTERS, named_cluster, showcase
-from playground.session.editions import CONSUMER_RULES, LATEST_FAULTS, LATEST_PRODUCTION
 from playground.session.recording import Recording
 from playground.session.recording import load as load_recording
 from playground.session.session import Session
@@ -71,53 +73,44 @@ def test_other_settings_and_a_node_for_one_service_are_written_out():
         *((name, []) for name in CLUSTERS),
         ("production", ["nodes=3", "raft.pre_vote=false"]),
         ("production", ['services=["raft"]']),
-        ("screen", ["nodes=7"]),
+        ("dashboard", ["nodes=7"]),
+        ("dashboard", ["capacity=0"]),
     ],
 )
 def test_a_script_names_the_cluster_and_the_settings_that_the_user_has_chosen(name, settings):
     header = header_of(Recording(varied(showcase(), [f"use={name}", *settings]), 1, (), 0))
-    edition = [f"set production_edition={LATEST_PRODUCTION}"] if name == "production" else []
-    edition.append(f"set fault_edition={LATEST_FAULTS}")
-    if name == "screen-with-capacity":
-        edition.append("set load_edition=1")
-    if name != "production":
-        edition.append(f"set {CONSUMER_RULES}=true")
-    assert header.strip().splitlines() == [f"use {name}", *edition, *(f"set {each}" for each in settings), "seed 1"]
+    assert header.strip().splitlines() == [MARKER, f"use {name}", *(f"set {each}" for each in settings), "seed 1"]
 
 
 @pytest.mark.parametrize("seed", cases(slow=[7], long=range(8, 16)))
 def test_a_script_repeats_random_play(seed):
     run = random_play(named_cluster("production", "") if seed % 4 == 0 else showcase(), seed, moves=1 + seed % 7)
     Path("a.chaos").write_text(script := as_script(run))
-    settings = [line.partition("=")[0] for line in script.splitlines() if line.startswith("set ")]
-    editions = ("production", "fault") if seed % 4 == 0 else ("fault", "load")
-    consumers = [] if seed % 4 == 0 else [f"set {CONSUMER_RULES}"]
-    assert settings == [*(f"set {edition}_edition" for edition in editions), *consumers]
+    assert not re.search("^set (?!expect)", script, re.MULTILINE)
     assert digest_of("a.chaos", run.until) == played(run).digest
 
 
-@pytest.mark.parametrize(
-    ("path", "settings", "keys"),
-    [
-        ("a.toml", [], ["fault_edition"]),
-        ("a.chaos", ["fault_edition=1"], ["fault_edition"]),
-        ("a.chaos", ["zones=3"], ["fault_edition", "zone_edition"]),
-        ("a.chaos", ['gateways=["c7"]', "protocol_edition=4"], ["fault_edition", "protocol_edition"]),
-    ],
-)
-def test_a_saved_file_pins_each_edition_once(path, settings, keys):
-    spec = varied(named_cluster("screen", "test"), settings)
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 10)))
+def test_the_same_actions_in_a_script_on_the_preset_give_the_dashboards_run(seed):
+    run = random_play(showcase(), seed, moves=2 + seed % 5)
+    steps = as_script(run).partition("\n\n")[2]
+    Path("a.chaos").write_text(f"use dashboard\nseed {seed}\n{steps}")
+    assert digest_of("a.chaos", run.until) == played(run).digest
+
+
+@pytest.mark.parametrize(("path", "settings"), [("a.toml", []), ("a.chaos", ["zones=3"]), ("a.toml", ["capacity=0"])])
+def test_a_saved_file_names_its_release_and_has_its_cluster(path, settings):
+    spec = varied(named_cluster("dashboard", "test"), settings)
     text = as_file(Recording(spec, 1, (), 1000), path)
-    assert re.findall(r"(\w+_edition) ?= ?(\d+)", text) == [(key, str(getattr(spec, key))) for key in keys]
+    assert writer_of(text).version == VERSION
     Path(path).write_text(text)
     assert load(path).spec == spec
 
 
-def test_pinned_editions_do_not_restrict_a_profile():
-    script = as_script(Recording(varied(showcase(), ["zones=3"]), 1, (), 1000))
-    Path("pinned.chaos").write_text(script)
-    Path("plain.chaos").write_text(re.sub(r"set \w+_edition=.*", "", script))
-    assert load("pinned.chaos").with_profile("swarm").chaos == load("plain.chaos").with_profile("swarm").chaos
+def test_the_marker_is_neither_a_caption_nor_part_of_the_description():
+    script = "# Who leads?\n# A first look.\n" + as_script(Recording(showcase(), 1, (), 1000))
+    assert question_of(script) == ("Who leads?", "A first look.")
+    assert commentary_of(script) == (["A first look."], [], [])
 
 
 def test_only_a_rejected_request_is_saved_as_refused():
@@ -155,7 +148,8 @@ def test_a_saved_partition_and_its_report_name_only_what_the_screen_has_shown():
     assert not re.findall(r"\b(?:c[3-7]|paxos|keeper)\b", script + report_of(result)), script + report_of(result)
     assert "paxos" in report_of(result, verbose=True)
     assert digest_of("a.chaos", 900_000) == played(session.recording()).digest
-    assert as_script(session.recording(), seen=["paxos"]).startswith("use dashboard")
+    Path("a.chaos").write_text(as_script(session.recording(), seen=["paxos"]))
+    assert in_background(load("a.chaos"), (), []) == ("keeper",)
 
 
 @pytest.mark.parametrize(
@@ -163,7 +157,7 @@ def test_a_saved_partition_and_its_report_name_only_what_the_screen_has_shown():
     [("kill leader(paxos)", "pass"), ("set workload.paxos.rate=9\nheal", "pass"), ("heal", "fail")],
 )
 def test_a_service_without_a_tile_is_reported_if_the_script_names_it_or_a_check_of_it_fails(lines, verdict):
-    Path("a.chaos").write_text(f"use screen\n{lines}")
+    Path("a.chaos").write_text(f"use dashboard\n{lines}")
     assert in_background(load("a.chaos"), (), [CheckResult("a", verdict, "", service="paxos")]) == ("keeper",)
 
 

@@ -141,10 +141,7 @@ def border(text: str) -> Border:
 
 
 class Glyphs(Struct, frozen=True, eq=False):
-    """A complete set of glyphs, for one kind of terminal.
-
-    The fields are released names, so they stay even where the drawing code no longer uses them, as with `troubled`.
-    """
+    """A complete set of glyphs, for one kind of terminal."""
 
     name: str
     """The name by which the user selects this set."""
@@ -157,13 +154,10 @@ class Glyphs(Struct, frozen=True, eq=False):
     """The sign before each sort of line in the event log."""
 
     # Borders
-    borders: Mapping[Role, Border]
-    """The border of a node's box, by the node's role."""
     panel: Border
     """The border of an ordinary pane."""
     selected: Border
     """The border of the selected pane."""
-    troubled: Border
 
     # Faults and links
     frozen: str
@@ -174,9 +168,7 @@ class Glyphs(Struct, frozen=True, eq=False):
     """A lost message."""
     ill: str
     """A service or a session that is not working."""
-    slash: str
     arrow: str
-    both: str
 
     # Bars and stored data
     bar_full: str
@@ -197,12 +189,8 @@ class Glyphs(Struct, frozen=True, eq=False):
     """The levels of a sparkline, from empty to full."""
 
     # Time
-    past: str
-    future: str
     head: str
     """The moment that is shown, on a timeline."""
-    needle: str
-    tick: str
     paused: str
     """The icon for a paused run. It is two cells wide."""
     playing: str
@@ -217,8 +205,6 @@ class Glyphs(Struct, frozen=True, eq=False):
     """A vertical line between two items of a row."""
     ellipsis: str
     """Something that is omitted or still pending."""
-    left_end: str
-    right_end: str
     thin: str
     """One cell of a dotted line."""
     disturbed: str
@@ -227,9 +213,6 @@ class Glyphs(Struct, frozen=True, eq=False):
     """A service that is working."""
     landed: str
     """A star, which marks the controller of a broker cluster."""
-    landed_faint: str
-    stripe: str
-    """A range that is moving, drawn in two colours."""
     chosen: str
     """The position of the selected key."""
 
@@ -243,11 +226,6 @@ class Glyphs(Struct, frozen=True, eq=False):
     def unknown(self, number: int) -> str:
         """Format a count of requests that may or may not have taken effect, with its sign. Return "" for 0."""
         return f"?{number:,}" if number else ""
-
-    def format_failure_counts(self, refused: int, unknown: int) -> str:
-        """Format the counts of failed and indeterminate requests, as a suffix for the count of successful ones."""
-        labels = (self.refused(refused), self.unknown(unknown))
-        return "".join(f" {label}" for label in labels if label)
 
 
 # ------------------------------------------------------------ the two sets
@@ -308,44 +286,6 @@ _ROLE_GLYPHS = {
     Role.UNHEALTHY: _Variants("⊟", "%"),
 }
 """The glyph of every `Role`."""
-
-_ROLE_BORDERS = {
-    Role.LEADER: _Variants("╔╗╝╚═║═", "####==="),
-    Role.FOLLOWER: _Variants("╭╮╯╰─│─", "....-|-"),
-    Role.PRE_CANDIDATE: _Variants("╒╕╯╰═│─", "++''=|-"),
-    Role.CANDIDATE: _Variants("╒╕╛╘═│═", "++++=|="),
-    Role.LEARNER: _Variants("╭╮╯╰╌┊╌", "....-:-"),
-    Role.MEMBER: _Variants("╭╮╯╰─│─", "....-|-"),
-    Role.JOINING: _Variants("╓╖╜╙─║─", "++++-I-"),
-    Role.LEAVING: _Variants("╒╕╯╰═┊╌", "++..=:-"),
-    Role.OUTSIDE: _Variants("┌┐┘└┈┊┈", "++++.:."),
-    Role.CLIENT: _Variants("┌┐┘└─│─", "++++-|-"),
-    Role.OTHER: _Variants("╭╮╯╰─│─", "....-|-"),
-    Role.DOWN: _Variants("┌┐┘└╌╎╌", "++++-:-"),
-    Role.CONTROLLER: _Variants("╔╗╝╚═║═", "####==="),
-    Role.SERVING: _Variants("╭╮╯╰─│─", "....-|-"),
-    Role.FENCED: _Variants("┌┐┘└┈┊┈", "++++.:."),
-    Role.STOPPING: _Variants("╒╕╯╰═┊╌", "++..=:-"),
-    Role.STOPPED: _Variants("┌┐┘└╌┊╌", "++++-:."),
-    Role.PREPARING: _Variants("╒╕╛╘═│═", "++++=|="),
-    Role.PROPOSING: _Variants("╒╕╯╰═│─", "++''=|-"),
-    Role.BACKING_OFF: _Variants("╓╖╜╙─║─", "++++-I-"),
-    Role.ACCEPTOR: _Variants("╭╮╯╰─│─", "....-|-"),
-    Role.DECIDED: _Variants("╔╗╝╚═║═", "####==="),
-    Role.OUTSIDER: _Variants("┌┐┘└┈┊┈", "++++.:."),
-    Role.LOOKING: _Variants("╒╕╛╘═│═", "++++=|="),
-    Role.PROSPECTIVE: _Variants("╒╕╯╰═│─", "++''=|-"),
-    Role.LEADING: _Variants("╔╗╝╚═║═", "####==="),
-    Role.SYNCHRONISING: _Variants("╓╖╜╙─║─", "++++-I-"),
-    Role.FOLLOWING: _Variants("╭╮╯╰─│─", "....-|-"),
-    Role.OBSERVING: _Variants("╭╮╯╰╌┊╌", "....-:-"),
-    Role.READ_ONLY: _Variants("┌┐┘└┈┊┈", "++++.:."),
-    Role.ROUTING: _Variants("╒╕╯╰═│─", "++''=|-"),
-    Role.WORKER: _Variants("╭╮╯╰─│─", "....-|-"),
-    Role.SPARE: _Variants("╭╮╯╰╌┊╌", "....-:-"),
-    Role.UNHEALTHY: _Variants("┌┐┘└┈┊┈", "++++.:."),
-}
-"""The border of every `Role`: four corners clockwise from the upper left, then the top, sides and bottom."""
 
 _KIND_GLYPHS = {
     Kind.APPEND: _Variants("▮", "A"),
@@ -420,17 +360,13 @@ UNICODE = Glyphs(
     roles=_unicode_column(_ROLE_GLYPHS),
     kinds=_unicode_column(_KIND_GLYPHS),
     sorts=_unicode_column(_SORT_GLYPHS),
-    borders={role: border(characters.unicode) for role, characters in _ROLE_BORDERS.items()},
     panel=border("╭╮╯╰─│─"),
     selected=border("┏┓┛┗━┃━"),
-    troubled=border("┌┐┘└┄┆┄"),
     frozen="‖",
     isolated="◌",
     lost="⊗",
     ill="!",
-    slash="╱",
     arrow="→",
-    both="⇄",
     bar_full="━",
     bar_half="╸",
     bar_rest="─",
@@ -439,25 +375,17 @@ UNICODE = Glyphs(
     open_block="□",
     compacted="░",
     sparks=" ▁▂▃▄▅▆▇█",
-    past="─",
-    future="┄",
     head="◉",
-    needle="▏",
-    tick="┴",
     paused="❚❚",
     playing="► ",
     logo="◈",
     pointer="▸",
     separator="│",
     ellipsis="…",
-    left_end="▐",
-    right_end="▌",
     thin="·",
     disturbed="≈",
     good="✓",
     landed="★",
-    landed_faint="☆",
-    stripe="▞",
     chosen="◉",
 )
 """The glyphs for terminals that can display Unicode."""
@@ -468,17 +396,13 @@ ASCII = Glyphs(
     roles=_ascii_column(_ROLE_GLYPHS),
     kinds=_ascii_column(_KIND_GLYPHS),
     sorts=_ascii_column(_SORT_GLYPHS),
-    borders={role: border(characters.ascii) for role, characters in _ROLE_BORDERS.items()},
     panel=border("++++-|-"),
     selected=border("@@@@#@#"),
-    troubled=border("....~:~"),
     frozen="=",
     isolated=")",
     lost="*",
     ill="!",
-    slash="/",
     arrow=">",
-    both="=",
     bar_full="=",
     bar_half="-",
     bar_rest=".",
@@ -487,25 +411,17 @@ ASCII = Glyphs(
     open_block="_",
     compacted="%",
     sparks=" .:-=+*%#",
-    past="-",
-    future=".",
     head="O",
-    needle="|",
-    tick="'",
     paused="||",
     playing="> ",
     logo="#",
     pointer=">",
     separator="|",
     ellipsis="~",
-    left_end="[",
-    right_end="]",
     thin=".",
     disturbed="~",
     good="v",
     landed="*",
-    landed_faint="+",
-    stripe="%",
     chosen="@",
 )
 """The glyphs for terminals and fonts that are limited to ASCII."""

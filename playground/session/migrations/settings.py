@@ -60,7 +60,7 @@ def migrate_link(pins: dict[str, Any]) -> dict[str, Any]:
     """Return the first line of a script's link with its editions as settings, for `migrate_settings` to drop."""
     editions = pins.get("editions")
     settings = pins.get("settings", [])
-    if not (isinstance(editions, dict) and isinstance(settings, list)):
+    if not (isinstance(editions, dict) and isinstance(settings, list) and all(map(is_retired, editions))):
         return pins
     others = {key: value for key, value in pins.items() if key != "editions"}
     return others | {"settings": [*(f"{key}={edition}" for key, edition in editions.items()), *settings]}

@@ -1,7 +1,5 @@
 """The settings on load reach every service, survive a file, and are refused where they would do nothing."""
 
-import json
-
 import pytest
 import trio
 from helpers.measured import SECOND, scenario_of
@@ -32,13 +30,8 @@ def read(lines):
         ("set capacity=100 / capacity n2 0", "from 1 to"),
         ("expect ceiling(raft) > 10", "set capacity=100"),
         ("expect throughput(raft) > 90%", "is a rate"),
-        (
-            'use production / set production_edition=5 / set services=["etcd"] / set capacity=100 / set retries=3',
-            "does not retry",
-        ),
         ('set services=["raft"] / set capacity=100 / set transfer_throttle=50', "as fast as it can"),
         ('set services=["ring"] / set transfer_throttle=50', "requires a server capacity"),
-        ('set services=["ring"] / set capacity=100 / set load_edition=1 / set transfer_throttle=50', "load_edition=2"),
         ('set services=["kafka"] / set capacity=100 / set shed_after=1s', "apply backpressure"),
     ],
 )
@@ -102,14 +95,10 @@ def test_a_script_starts_even_unless_it_says_otherwise():
     assert not chosen.work("broker").round_robin
 
 
-def test_only_a_run_with_load_needs_the_newer_format():
+def test_a_recording_keeps_its_settings_on_load():
     spec = read('set services=["paxos","raft"] / set capacity=80 / set traffic=33 / set shed_after=0ms').spec
     content = save(Recording(spec, 1, (), SECOND))
     assert load(content, "run.json").spec == spec
-    assert json.loads(content)["version"] == 13
-    earlier = read('set services=["raft"] / set capacity=80 / set load_edition=1').spec
-    assert json.loads(save(Recording(earlier, 1, (), SECOND)))["version"] == 11
-    assert json.loads(save(Recording(read("seed 1").spec, 1, (), SECOND)))["version"] == 1
 
 
 @pytest.mark.parametrize("name", [None, "side-by-side"])
@@ -123,12 +112,6 @@ def test_a_trio_program_can_overload_its_cluster(name):
     assert figures.throughput < 50
     assert figures.utilization > 100
     assert 1 < figures.overloaded_for < 2
-
-
-def test_a_recording_without_a_capacity_stores_no_load_edition():
-    """Release 1.3.0 can otherwise not read a run that uses nothing new."""
-    content = save(Recording(read('set services=["raft"]').spec, 1, (), SECOND))
-    assert "load_edition" not in json.loads(content)["spec"]["load"]
 
 
 @pytest.mark.parametrize(("rate", "is_remarked"), [(20, False), (25_000_000, True)])

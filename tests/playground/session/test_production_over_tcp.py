@@ -1,6 +1,4 @@
-"""What the second edition of `production` means beyond the machines: causes, stored runs, starts and remarks."""
-
-import json
+"""What TCP in `production` means beyond the machines: causes, stored runs, starts and remarks."""
 
 import pytest
 
@@ -59,11 +57,9 @@ def test_the_end_of_a_connection_is_caused_by_the_kill():
     assert {each.cause.command for each in received if type(each.turn.event.message) is Disconnected} == {"kill n2"}
 
 
-@pytest.mark.parametrize(("edition", "version"), [(1, 6), (2, 7), (3, 8), (4, 9), (5, 10)])
-def test_a_recording_keeps_its_edition(edition, version):
-    spec = etcd(f"production_edition={edition}")
+def test_a_recording_keeps_the_rules_of_production():
+    spec = etcd()
     content = recording.save(played(spec).recording())
-    assert json.loads(content)["version"] == version
     assert recording.load(content, "the test").spec == spec
 
 

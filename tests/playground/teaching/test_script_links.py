@@ -19,7 +19,6 @@ from playground.runs.playing.run import played
 from playground.runs.scenarios.built_in import SCRIPTS, source_of
 from playground.runs.scenarios.scenario import read_file
 from playground.session import untrusted
-from playground.session.editions import LATEST_FAULTS
 from playground.session.plugin import catalogue
 from playground.session.session import Session
 from playground.systems.ring.language.spool import Spool
@@ -97,12 +96,16 @@ def test_each_command_gets_the_senders_run_from_a_link(options, shell):
     assert digest_in(shell(*repeat.split())[1]) == digest
 
 
-def test_a_link_pins_its_seed_and_editions():
-    content = zlib.decompress(urlsafe_b64decode(pack(DEMO, "a.chaos") + "=="))
-    assert b'"seed":1' in content
-    earlier = content.replace(b'"fault_edition":%d' % LATEST_FAULTS, b'"fault_edition":1')
-    assert linked_scenario(forged(content)).spec.fault_edition == LATEST_FAULTS
-    assert linked_scenario(forged(earlier)).spec.fault_edition == 1
+def test_a_link_states_its_seed():
+    assert b'"seed":1' in zlib.decompress(urlsafe_b64decode(pack(DEMO, "a.chaos") + "=="))
+
+
+@pytest.mark.parametrize(("edition", "is_remarked"), [(1, True), (2, False)])
+def test_an_earlier_link_opens_and_says_if_its_edition_had_other_rules(edition, is_remarked):
+    pins = f'{{"seed":4,"settings":["nodes=5"],"editions":{{"fault_edition":{edition}}}}}'
+    scenario = linked_scenario(forged(f"#pinned {pins}\n{DEMO}"))
+    assert (scenario.seed, len(scenario.spec.nodes)) == (4, 5)
+    assert any("fault_edition" in remark for remark in scenario.remarks) == is_remarked
 
 
 @pytest.mark.slow
@@ -149,8 +152,7 @@ def test_every_example_is_allowed_in_a_link():
         (forged('#pinned {"name":"../../a.chaos"}\nheal'), "invalid"),
         (forged('#pinned {"seed":99999999999999999999}\nheal'), "invalid"),
         (forged('#pinned {"input":"a"}\nheal'), "invalid"),
-        (forged('#pinned {"editions":{"nodes":3}}\nheal'), "unknown edition"),
-        (forged('#pinned {"editions":{"fault_edition":99}}\nheal'), "fault_edition"),
+        (forged('#pinned {"editions":{"nodes":3}}\nheal'), "invalid"),
         (forged('set gateways=["c7"]\nheal'), "gateways"),
     ],
     ids=lambda value: value[:20],

@@ -53,7 +53,7 @@ FAULTS = (
 def drawn_sequence(seed):
     """A script of two or three actions on the dashboard's cluster."""
     chance = random.Random(f"costs {seed}")
-    lines = ["use screen", f"seed {seed}", "wait 1s"]
+    lines = ["use dashboard\nset capacity=0", f"seed {seed}", "wait 1s"]
     faults = chance.sample(FAULTS, 3)
     repair = ""
     for _ in range(chance.randint(2, 3)):

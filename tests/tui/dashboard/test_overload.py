@@ -13,7 +13,6 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
-from playground.debug.travel.as_script import as_script
 from playground.runs.reports.so_far import overview_so_far
 from playground.session.default_cluster import showcase, unlimited_showcase
 from playground.session.variation import varied
@@ -167,13 +166,6 @@ def test_keyframes_share_the_samples_of_the_load():
         _, (_, _, restored) = run.branches.keyframes.kept[-1].restore()
         now, then = (monitor.services["raft"].meter.load_log(run.now) for monitor in (run.monitor, restored))
         assert then.samples[0] is now.samples[0]
-
-
-def test_a_saved_script_names_the_cluster_and_only_pins_its_rules():
-    with closing(Watched()) as board:
-        header = as_script(board.run.session.recording()).split("\n\n")[0]
-    pins = ["set fault_edition=2", "set load_edition=3", "set broker.client.rebalance_in_poll=true", "seed 1"]
-    assert header.splitlines() == ["use screen-with-capacity", *pins]
 
 
 @pytest.mark.parametrize("cluster", [showcase, unlimited_showcase])

@@ -408,7 +408,7 @@ def test_harm_of_the_final_checks_is_no_fact_of_the_run_that_goes_on():
 
 @pytest.mark.parametrize(("fault", "is_green"), [("kill leader(raft)", False), ("kill follower(raft)", True)])
 def test_a_result_that_reports_an_outage_is_not_green(fault, is_green):
-    scenario = scenario_of(f'use screen\nset services=["raft"]\nwait 1s\n{fault}\nwait 1s')
+    scenario = scenario_of(f'use dashboard\nset capacity=0\nset services=["raft"]\nwait 1s\n{fault}\nwait 1s')
     with closing(scenario_run_for_viewer(scenario, 1, Pace(UNLIMITED))) as run:
         play(run)
         conclusion = conclude(run.finale.ending)

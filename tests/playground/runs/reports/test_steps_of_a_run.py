@@ -21,7 +21,7 @@ def entries(result):
 
 @pytest.mark.parametrize("action", ["add consumer", "kill c1"])
 def test_stale_reads_stand_under_the_partition_and_not_under_a_later_consumer(action):
-    _, result = script(f"use screen\nat 1s partition n2 n5 | n1 n3 n4\nat 1.5s {action}\nwait 3s")
+    _, result = script(f"use dashboard\nset capacity=0\nat 1s partition n2 n5 | n1 n3 n4\nat 1.5s {action}\nwait 3s")
     _, partition, added = steps_of(result.overview)
     assert partition.reactions["ring"].figures.stale_reads == result.figures["ring"].stale_reads > 0
     assert partition.reactions["ring"].time == range(SECOND, result.overview.until + 1)
@@ -41,7 +41,7 @@ def test_an_outage_keeps_its_whole_length_under_its_fault_and_the_repair_says_wh
 
 
 def test_leaders_that_move_back_stand_under_the_repair():
-    _, result = script("use screen\nat 1s kill n1\nat 3s restart n1\nwait 4s", 'services=["broker"]')
+    _, result = script("use dashboard\nset capacity=0\nat 1s kill n1\nat 3s restart n1\nwait 4s", 'services=["broker"]')
     _, kill, restart = (step.reactions["broker"].moves for step in steps_of(result.overview))
     assert {node for move in restart if move.kind is Held.LEADERS for node in move.gained} == {"n1"}
     assert [move for move in kill if move.gained]

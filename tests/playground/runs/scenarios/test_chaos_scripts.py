@@ -7,16 +7,13 @@ from pathlib import Path
 
 import pytest
 from helpers.releases import playground
-from msgspec.structs import replace
 
 from playground.cli.handlers.shrink import shrink_run
 from playground.io.errors import BadInput
 from playground.runs.playing.run import played
 from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
-from playground.session.default_cluster import showcase, unlimited_showcase
 from playground.session.language import write_step
-from playground.systems.ring.dashboard_defaults import SHOWING
 
 OUTAGE = "wait 1s\nkill leader\nwait 2s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
 
@@ -209,29 +206,6 @@ def test_a_new_node_gets_keys_and_partitions_and_bridges_no_partition():
     run = played(script("partition n1\nadd node\nexpect not linked(n6, n1)\nheal\nwait until keys(n6) > 0 within 5s"))
     assert [claim.held for claim in run.script.claims] == [True, True]
     assert sum("reassign" in each.text and "n6" in each.text for each in run.recording.interventions) == 3
-
-
-def test_scripts_run_on_the_cluster_of_the_dashboard():
-    """If the dashboard changes on purpose, apply the difference here with `changed`, and leave the scripts' alone."""
-    whole, three = script("use dashboard\nheal").spec, script("heal").spec
-    consumers = "set broker.client.rebalance_in_poll=true\n"
-    assert script(f"use screen\n{consumers}heal").spec == replace(unlimited_showcase(), script_rules=True)
-    limited = script(f"use screen-with-capacity\nset load_edition=3\n{consumers}heal").spec
-    assert limited == replace(showcase(), script_rules=True)
-    assert three.services == whole.services[:3]
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("text", "digest"),
-    [
-        (OUTAGE, "977448ce726269a7"),
-        ("use dashboard\nkill leader\nadd node\nadd consumer\nwait 6s", "2d8768d52abe4d19"),
-    ],
-)
-def test_a_script_keeps_its_digest_whatever_the_dashboard_has(text, digest, monkeypatch):
-    monkeypatch.setitem(SHOWING.settings, "preloaded_keys", 7)
-    assert played(script(text)).digest[:16] == digest
 
 
 @pytest.mark.slow

@@ -1,24 +1,23 @@
-"""Presets keep their consumers, a script that asks about consumers gets Kafka's, and one setting names a protocol."""
+"""Every script has the same consumers, however it is written, and one setting names a rebalance protocol."""
 
 import re
 
 import pytest
 from helpers.measured import flowing, scenario_of, script
+from msgspec.structs import replace
 
 import playground
 from playground.debug.travel.as_script import as_file
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import read_file, read_scenario
 from playground.runs.scenarios.what_if import edited
-from playground.session.corrected_consumers import has_corrected_consumers
-from playground.session.default_cluster import CLUSTERS, named_cluster, showcase, unlimited_showcase
+from playground.session.default_cluster import named_cluster, showcase
 from playground.session.session import Session
 from playground.session.variation import varied
 from playground.status.group_history import Change
 from playground.systems.broker.rebalance_protocol import PROTOCOLS, protocol_of
 
 BROKER = 'set services=["broker"]\n'
-RULE = "broker.client.rebalance_in_poll"
 
 
 def broker_of(spec):
@@ -29,96 +28,67 @@ def toml(text, *settings):
     return edited(read_scenario(f'title = "T"\nuse = "side-by-side"\n{text}', "t", "t.toml"), settings)
 
 
-@pytest.mark.parametrize("name", CLUSTERS)
-def test_no_preset_has_the_corrected_consumers_but_the_dashboard_has_them_on_each(name):
-    assert not has_corrected_consumers(named_cluster(name, "test"))
-    on_screen = varied(unlimited_showcase(), [f"use={name}"])
-    assert has_corrected_consumers(on_screen) or on_screen.rules.rebalances_in_poll
+@pytest.mark.parametrize("name", ["side-by-side", "dashboard", "production"])
+def test_a_preset_gives_both_group_protocols_the_same_session_timeout(name):
+    broker = broker_of(named_cluster(name, "test"))
+    assert broker.settings.group_consumer_session_timeout == broker.client.session_timeout
 
 
 @pytest.mark.parametrize(
-    ("setting", "is_corrected"),
+    "setting",
     [
-        ("nodes=3", False),
-        ("consumers=3", False),
-        ("acks=1", False),
-        ("broker.session.timeout.ms=900", False),
-        ("process_time=5ms", True),
-        ("broker.client.c2.process_time=5ms", True),
-        ("max.poll.interval.ms=5000", True),
-        ("partition.assignment.strategy=range", True),
-        ("group.protocol=consumer", True),
-        ("rebalance_protocol=eager", True),
-        (f"{RULE}=true", True),
+        "nodes=3",
+        "consumers=3",
+        "acks=1",
+        "broker.session.timeout.ms=900",
+        "process_time=5ms",
+        "broker.client.c2.process_time=5ms",
+        "max.poll.interval.ms=5000",
+        "partition.assignment.strategy=range",
+        "group.protocol=consumer",
+        "rebalance_protocol=eager",
     ],
 )
-def test_a_setting_has_the_same_effect_in_a_script_in_toml_and_as_an_option(setting, is_corrected):
+def test_a_setting_has_the_same_effect_in_a_script_in_toml_and_as_an_option(setting):
     key, value = setting.split("=")
-    in_toml = value if value.isdigit() or value == "true" else f'"{value}"'
+    in_toml = value if value.isdigit() else f'"{value}"'
     spec = scenario_of(f"set {setting}\nwait 1s").spec
-    assert has_corrected_consumers(spec) == is_corrected
     assert scenario_of("wait 1s", setting).spec == spec
     assert toml(f"cluster.{key} = {in_toml}").spec == toml("", setting).spec == spec
 
-    broker = broker_of(spec)
-    assert (broker.settings.group_consumer_session_timeout == broker.client.session_timeout) == is_corrected
+
+def test_restating_a_default_changes_nothing():
+    assert scenario_of("wait 1s", "broker.client.process_time=40ms").spec == scenario_of("wait 1s").spec
 
 
-@pytest.mark.parametrize(
-    "text",
-    [
-        "set fault_edition=2\nset process_time=5ms\nwait 1s\n",
-        "use screen\nset broker.client.process_time=5ms\nseed 1\n\nat 460ms kill n3\nwait 40ms\n",
-        f"set {RULE}=false\nset process_time=5ms\nwait 1s\n",
-        'title = "T"\nuse = "screen"\n[cluster]\nfault_edition = 2\nbroker.client.process_time = "5ms"\n',
-        f'title = "T"\nuse = "screen"\n[cluster]\n{RULE} = false\n',
-    ],
-)
-def test_a_saved_or_pinned_file_keeps_its_consumers_until_it_asks_for_the_others(text):
-    scenario = read_file(text, "file")
-    assert not has_corrected_consumers(scenario.spec)
-    assert not has_corrected_consumers(edited(scenario, ["revoke_time=1s"]).spec)
-    assert has_corrected_consumers(edited(scenario, [f"{RULE}=true"]).spec)
+def test_an_empty_line_changes_nothing():
+    header = "use side-by-side\nset process_time=200ms\nseed 1\n"
+    steps = "at 2s add consumer\nwait 4s\n"
+    spaced = scenario_of(f"{header}\n{steps}")
+    compact = scenario_of(header + steps)
+    assert spaced.spec == compact.spec
+    assert [replace(line, number=0) for line in spaced.lines] == [replace(line, number=0) for line in compact.lines]
 
 
-@pytest.mark.parametrize(
-    ("setting", "seconds"),
-    [
-        ("real_timings=true", 45),
-        ("group.consumer.session.timeout.ms=4500", 4.5),
-        ("group.consumer.heartbeat.interval.ms=2000", 4.5),
-    ],
-)
-def test_the_correction_yields_to_a_scripts_own_timeouts(setting, seconds):
-    spec = scenario_of(f"set {setting}\nset process_time=5ms\nwait 1s").spec
-    assert has_corrected_consumers(spec)
-    assert broker_of(spec).settings.group_consumer_session_timeout == seconds * 1e6
+@pytest.mark.slow
+def test_consumers_that_leave_cleanly_cause_no_duplicates():
+    steps = "load 3\nwait 2s\nadd consumer\nwait 2s\nremove consumer\nwait 2s\nshut down c1\nwait 2s\n"
+    _, result = script(f"{BROKER}{steps}expect duplicates(broker) == 0")
+    assert result.verdict == "pass"
+
+
+def test_real_timings_apply_to_both_group_protocols():
+    broker = broker_of(scenario_of("set real_timings=true\nwait 1s").spec)
+    assert broker.settings.group_consumer_session_timeout == broker.client.session_timeout == 45_000_000
 
 
 @pytest.mark.parametrize("path", ["saved.chaos", "saved.toml"])
-@pytest.mark.parametrize(
-    "settings", [[], ["rebalance_protocol=kip-848"], ["group.consumer.session.timeout.ms=400"], [f"{RULE}=false"]]
-)
+@pytest.mark.parametrize("settings", [[], ["rebalance_protocol=kip-848"], ["group.consumer.session.timeout.ms=2000"]])
 def test_a_file_saved_from_the_dashboard_has_its_consumers(path, settings):
     session = Session(varied(showcase(), settings), 1)
     session.world.run_until(1_000)
     saved = read_file(as_file(session.recording(), path), path)
     assert broker_of(saved.spec) == broker_of(session.spec)
-
-
-@pytest.mark.parametrize(
-    ("text", "is_stated"),
-    [
-        ("load 4\nwait 1s\nadd consumer\nwait 1s", True),
-        ("remove consumer\nwait 1s", True),
-        ("load 4\nwait 1s", False),
-        (f"set {RULE}=true\nload 4\nwait 1s\nadd consumer\nwait 1s", False),
-    ],
-)
-def test_a_report_states_the_old_rule_only_if_it_affected_the_run(text, is_stated):
-    _, result = script(BROKER + text)
-    remedies = [warning.remedy for warning in result.assumptions if warning.topic == "rebalance-in-poll"]
-    assert remedies == ([f"--set {RULE}=true"] if is_stated else [])
 
 
 @pytest.mark.parametrize("preset", ["side-by-side", "production"])
