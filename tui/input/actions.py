@@ -41,7 +41,7 @@ def add_machine(session: Session) -> NewMachine:
     ordered = welcomes(session, name)
     if not ordered or not ordered[0].creates_node:
         raise CannotNow("No service in this cluster supports adding nodes.")
-    commands = tuple(line for plan in ordered for line in plan.key_commands or plan.commands)
+    commands = tuple(line for plan in ordered for line in plan.commands)
     _possible(session, commands[0])
     remark = " ".join(plan.sentence for plan in ordered[1:] if plan.commands)
     return NewMachine(name, commands, remark)

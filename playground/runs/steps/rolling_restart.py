@@ -55,7 +55,7 @@ def _is_missing(session: Session, node: Who | None) -> bool:
 
 def _longest_wait(session: Session) -> int:
     spec = session.spec
-    return LONGEST_RECOVERY + (longest_reaction(spec) if spec.has_tcp else spec.start_time)
+    return LONGEST_RECOVERY + (longest_reaction(spec) if spec.production else spec.start_time)
 
 
 def _why_halted(session: Session, node: Who | None, awaited: Who | None) -> str:

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from algorithms.connections import ChannelOf
-from playground.session.editions import ProductionRules
 from playground.session.plugin.assumptions import Assumption
 from playground.session.plugin.spelling import Spelling
 from playground.session.workload import WorkloadSpec
@@ -68,12 +67,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     waits for no timeout."""
     is_on_request: bool = False
     """Whether production runs the system only if `services` names it."""
-    is_in_edition: Callable[[ProductionRules], bool] | None = None
-    """For a system that runs only when `services` names it: whether an edition gives it this part."""
     time_to_expire: Callable[[ServiceSpec], int] | None = None
     """By then the session of a silent client has ended (us). A longer one extends the `longest_reaction`."""
-    in_edition: Callable[[Any, ProductionRules], Any] | None = None
-    """From the servers' settings: those that they run with in an edition, which may be older than a setting."""
 
 
 def values_of(defaults: Mapping[str, Default]) -> dict[str, Any]:

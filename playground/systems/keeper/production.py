@@ -54,7 +54,6 @@ _REAL = REAL_TIMINGS.settings
 PRODUCTION = Production(
     product="ZooKeeper 3.9",
     is_on_request=True,
-    is_in_edition=lambda rules: rules.has_zookeeper,
     longest_reaction=45 * SECOND,
     workload=KeeperWorkload(keys=3, get=1, set=3, create=0, delete=0, children=0, careful=True, remembers=True),
     settings={

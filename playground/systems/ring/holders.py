@@ -17,7 +17,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, first_ring, initial_tokens, names_of, placement
 from algorithms.ring.versions import NOTHING, Versions, is_deleted, join
 from nodes.observation import Turn
-from playground.session.production import server_settings
+from playground.session.zones import settings_in_zones
 from playground.status.holdings import Held, Holders, Holding, MemberChange, Shares, counts_of, gains, imbalance
 from playground.systems.ring.checks.replicas import is_same
 from playground.systems.ring.lookup import Store, live_keys, servers, store_of, table
@@ -57,7 +57,7 @@ class RingHolders(Holders):
         self.replaced_after = self._settings.remove_dead_after
         self._written: deque[str] = deque(maxlen=0 if self._settings.hinted_handoff else RECENT_WRITES)
         first_members = timeline.spec.members or session.spec.nodes
-        first_settings = server_settings(session.spec, timeline.spec)
+        first_settings = settings_in_zones(session.spec, timeline.spec)
         self._ring = table(self._world, service) or first_ring(first_members, first_settings)
         """The newest table, which stays in force while the servers that know it are down."""
         self._changes: dict[str, MemberChange] = {}
