@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from helpers.measured import scenario_of, script
+from helpers.measured import script
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
@@ -26,7 +26,8 @@ def in_toml(preset, setting="nodes=5"):
 
 
 def as_option(preset):
-    return scenario_of("wait 1s", f"use={preset}")
+    settings = [f"use={preset}"]
+    return edited(read_file("wait 1s", "a.chaos", settings), settings)
 
 
 def test_the_preset_is_the_cluster_that_the_dashboard_opens():
@@ -42,10 +43,12 @@ def test_the_dashboard_is_the_cluster_of_scripts_with_more_services_and_the_docu
 
 
 @pytest.mark.slow
-def test_a_consumer_in_a_script_catches_up_after_any_backlog():
+def test_a_consumer_in_a_script_skips_records_only_if_it_sets_a_retention_limit():
     header = 'set services=["broker"]\nset workload.broker.value_size=20000\nset consumers=1\n'
-    steps = "wait 1s\nkill c1\nwait 4s\nrestart c1\nwait 4s\nexpect skipped(broker) == 0"
-    assert script(header + steps)[1].verdict == "pass"
+    steps = "wait 1s\nkill c1\nwait 4s\nrestart c1\nwait 4s"
+    unlimited = script(header + steps)[1].figures["broker"]
+    limited = script(header + steps, "broker.retention_bytes=65536")[1].figures["broker"]
+    assert unlimited.skipped == 0 < limited.skipped
 
 
 @pytest.mark.parametrize("read", [in_script, in_toml, as_option])
