@@ -43,7 +43,6 @@ from nodes.faults import (
     Slow,
     Uniform,
 )
-from nodes.later_fields import later_fields
 from nodes.losses import BY_CHANCE, IS_CUT, IS_PARTITIONED, QUEUE_FULL
 from nodes.random_streams import BatchedStream, RandomStream
 
@@ -286,8 +285,7 @@ class Link:
             in_effect.append(Hold(*ends))
         elif not self.kinds:
             in_effect.append(Release(*ends))
-        # Repeating a limit can change something: `set_limit` empties the queue, and runs with the first
-        # `Spec.fault_edition` do not restore it. So only the absence of a limit is listed.
+        # Repeating a limit can change something, since `set_limit` empties the queue. So only its absence is listed.
         if not self.limit:
             in_effect.append(Limit(*ends, 0))
         if not (self.blocked or self.is_disturbed):
@@ -573,11 +571,7 @@ class Link:
         An empty queue accepts any message, because one that is larger than the queue would otherwise never pass.
         The queue of a TCP link has no limit.
         """
-        # Newer fields do not count while they have their defaults, so that stored runs keep their timing.
-        encoded = later_fields().left_out(msgspec.msgpack.encode(message))
-        # A message may stand for contents that it does not hold, such as a file chunk. `payload` is their size.
-        size = len(encoded) + getattr(message, "payload", 0)
-
+        size = size_of(message)
         starts_at = max(at, self.sent_until)
         if starts_at > at and not self.tcp:
             queued_bytes = (starts_at - at) * self.limit // SECOND
@@ -709,3 +703,11 @@ class Network:
             link.parted = True
             link.update_plain()
         return newly_blocked
+
+
+def size_of(message: Record) -> int:
+    """Return a message's size in bytes, for bandwidth limits and statistics: that of its encoding as MessagePack.
+
+    A message may stand for contents that it does not hold, such as a file chunk. Its field `payload` is their size.
+    """
+    return len(msgspec.msgpack.encode(message)) + int(getattr(message, "payload", 0))

@@ -1,17 +1,17 @@
 """The digest of a whole history: SHA-256 over the canonical stream of observations.
 
 Equal histories have equal digests on every machine and in every version of Python. Notes are excluded, because
-rewording an explanation does not change what happened. So are new fields at their defaults (see `later_fields`).
+rewording an explanation does not change what happened. Every field of every record counts, so a digest
+identifies a run only within one release.
 """
 
 from __future__ import annotations
 
 import hashlib
 
-from msgspec.msgpack import Encoder, encode
+from msgspec.msgpack import Encoder
 
 from algorithms.machine import Note
-from nodes.later_fields import later_fields
 from nodes.observation import Observation, Turn
 
 BATCH = 128
@@ -43,12 +43,8 @@ class Digest:
                         batch[place] = without_notes(observation)
                         break
         self._encode(batch, self._buffer)
-        later = later_fields()
-        if later.occur_in(self._buffer):
-            self._hash.update(b"".join([later.left_out(encode(event)) for event in batch]))
-        else:
-            header = 1 if len(batch) < 16 else 3  # MessagePack's header of the list is no part of the history.
-            self._hash.update(self._buffer[header:])
+        header = 1 if len(batch) < 16 else 3  # MessagePack's header of the list is no part of the history.
+        self._hash.update(self._buffer[header:])
 
     def hexdigest(self) -> str:
         """The digest so far, 64 hexadecimal digits."""

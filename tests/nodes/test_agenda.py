@@ -70,5 +70,5 @@ def test_hurried_syncs_are_only_those_of_the_named_node() -> None:
     agenda = Agenda()
     agenda.push(900, Synced("n1", "raft", 1, 1))
     agenda.push(800, Synced("n2", "raft", 1, 1))
-    agenda.hurry_syncs("n1", 100)
+    agenda.hurry(Synced, "n1", 100)
     assert [(at, item.node) for at, _, item in sorted(agenda.heap)] == [(100, "n1"), (800, "n2")]

@@ -152,19 +152,13 @@ def test_packets_that_were_held_keep_no_later_one_waiting(fault):
     assert [number for _, number in taken] == [0, 1, 2, 3]
 
 
-def test_a_short_delay_runs_out():
-    world, taken = sending(Slow("n1", "n2", SECOND), count=1)
-    world.inject(Heal())
-    world.run_until(LONG)
-    assert taken == [(1_001 * MS, 0)]
-
-
-def test_in_the_first_edition_the_queue_keeps_its_speed():
-    world, taken = sending(ONE_A_SECOND, count=2)
-    world.replans_lifted_faults = False
-    world.inject(Heal())
-    world.run_until(LONG)
-    assert taken == [(1_001 * MS, 0), (2_001 * MS, 1)]
+@pytest.mark.parametrize("delay", [510 * MS, SECOND, LONG])
+@pytest.mark.parametrize("extra_left", [0, 5 * MS])
+def test_a_delay_of_any_length_ends_with_its_fault(delay, extra_left):
+    world, taken = sending(Slow("n1", "n2", delay), count=1)
+    world.inject(Slow("n1", "n2", extra_left))
+    world.run_until(2 * LONG)
+    assert taken == [(501 * MS + extra_left, 0)]
 
 
 @pytest.mark.parametrize("seed", range(30))
@@ -176,7 +170,7 @@ def test_no_change_of_speed_loses_or_reorders_a_packet_and_none_outlasts_the_hea
     for number in range(60):
         if chance.random() < 0.3:
             limit = Limit("n1", "n2", chance.choice((0, SIZE, 7 * SIZE, 500 * SIZE)))
-            world.inject(chance.choice((limit, limit, Slow("n1", "n2", chance.choice((0, LONG))), Heal())))
+            world.inject(chance.choice((limit, limit, Slow("n1", "n2", chance.choice((0, 100 * MS, LONG))), Heal())))
         tell(world, "n1", "send", number)
         world.run_until(world.now + chance.randrange(1, 200 * MS))
     world.inject(Heal())
@@ -184,10 +178,11 @@ def test_no_change_of_speed_loses_or_reorders_a_packet_and_none_outlasts_the_hea
     assert [number for _, number in taken] == list(range(60))
 
 
+@pytest.mark.parametrize("latency", [1_100 * MS, LONG])
 @pytest.mark.parametrize("end", [SlowDisk("n1", None), Calm()], ids=str)
-def test_a_long_sync_ends_at_the_usual_speed(end):
+def test_a_slow_sync_ends_at_the_usual_speed(end, latency):
     world = toys(sync_latency=MS)
-    world.inject(SlowDisk("n1", LONG))
+    world.inject(SlowDisk("n1", latency))
     tell(world, "n1", "save")
     world.run_until(SECOND)
     world.inject(end)

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import msgspec
 import pytest
 from helpers.toys import Word
 from hypothesis import given
 from hypothesis import strategies as st
 
-from algorithms.broker.messages import OffsetFetchRequest
 from algorithms.machine import Cell
 from nodes.faults import Constant, Cut, Delay, Exponential, HealLink, Hold, Lose, OfKind, Slow, Uniform
 from nodes.network import Link, Network
@@ -124,14 +122,6 @@ def test_a_limited_link_takes_time_for_each_byte_and_drops_what_does_not_fit_int
     assert arrivals[0] == (size * 1_000 + 1_000,)
     assert arrivals[1] == (2 * size * 1_000 + 1_000,)
     assert arrivals[-1] == "the link's queue is full"
-
-
-def test_a_field_that_a_message_has_gained_takes_no_time_while_it_has_its_default() -> None:
-    request = OffsetFetchRequest("c1", 1, "g", ())
-    released = {name: value for name, value in msgspec.to_builtins(request).items() if not name.startswith("member")}
-    arrival = len(msgspec.msgpack.encode(released)) * 1_000 + 1_000
-    assert disturbed(limit=1_000).carry("s", 0, request) == (arrival,)
-    assert disturbed(limit=1_000).carry("s", 0, msgspec.structs.replace(request, member_id="m"))[0] > arrival
 
 
 def test_a_packet_larger_than_the_queue_passes_if_the_queue_is_empty() -> None:

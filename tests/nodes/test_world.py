@@ -246,7 +246,7 @@ def test_a_link_keeps_order_when_it_becomes_faster() -> None:
     world.inject(Slow("n1", "n2", 0))
     tell(world, "n1", "send")
     world.run_until(100_000)
-    assert heard(world, "n2") == ("61000 n1 saved", "61000 n1 hello")
+    assert heard(world, "n2") == ("1010 n1 saved", "1010 n1 hello")
 
 
 def test_messages_to_oneself_keep_order_when_turns_become_shorter() -> None:
@@ -259,7 +259,7 @@ def test_messages_to_oneself_keep_order_when_turns_become_shorter() -> None:
     world.inject(SlowNode("n1", 0))
     tell(world, "n1", "send")
     world.run_until(50_000)
-    assert heard(world, "n1") == ("10100 n1 saved", "10100 n1 hello")
+    assert heard(world, "n1") == ("5200 n1 saved", "5200 n1 hello")
 
 
 def test_a_partition_loses_packets_under_way() -> None:

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from typing import Any, get_args
 
 from algorithms.machine import Record, Send
-from nodes.later_fields import counted_size
 from nodes.losses import LossCause
+from nodes.network import size_of
 from nodes.observation import Lost, Observation, Turn
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ServiceSpec
@@ -41,7 +41,7 @@ class Traffic:
         """One message to several nodes is measured once."""
         if message is not self._last:
             self._last = message
-            self._size = counted_size(message)
+            self._size = size_of(message)
         name = self._systems[service].message_name(message)
         count = self.sent[service].setdefault(name, [0, 0])
         count[0] += 1

@@ -11,9 +11,6 @@ import pytest
 from algorithms.broker.messages import MetadataQuorum
 from algorithms.machine import Record, Send, TimerFired
 from algorithms.raft.messages import AppendEntries, RequestVote
-from algorithms.ring.commands import RemoveNode
-from nodes import later_fields
-from nodes.later_fields import LaterFields, counted_size
 from nodes.observation import Lost, Turn
 from playground.cli.main import _main
 from playground.runs.checking.traffic import Traffic
@@ -37,22 +34,6 @@ def test_messages_are_counted_and_measured_by_their_type() -> None:
             "RequestVote": {"messages": 1, "bytes": vote},
         }
     }
-
-
-def test_a_field_that_a_message_gains_adds_no_bytes_while_it_has_its_default(monkeypatch):
-    monkeypatch.setattr(later_fields, "_UNCOUNTED", LaterFields(later_fields._counted_fields))
-    monkeypatch.setattr(later_fields, "RECORD_KINDS", [])
-    fields = [*RequestVote.__struct_fields__, ("added", int, 0)]
-    grown = msgspec.defstruct("RequestVote", fields, bases=(Record,), module="algorithms.later", frozen=True)
-    later_fields.RECORD_KINDS.append(grown)
-    released = len(msgspec.msgpack.encode(VOTE))
-    assert counted_size(grown(*msgspec.structs.astuple(VOTE))) == released
-    assert counted_size(grown(*msgspec.structs.astuple(VOTE), 1)) > released
-
-
-def test_the_fields_that_a_release_has_counted_still_count():
-    request = RemoveNode("n1")  # Digests leave its field `force` out.
-    assert counted_size(request) == len(msgspec.msgpack.encode(request))
 
 
 def test_a_message_is_called_what_its_envelope_carries() -> None:
