@@ -12,7 +12,8 @@ and `eviction` removes those that stay dead.
 In the production cluster, the server is `cassandra` with its `connections`, and the client `driver` with its `pool`.
 Where a shared rule differs there, it reads `State.is_cassandra`.
 
-`state` has everything that a server knows, and `versions` what it knows of a key.
+`state` has everything that a server knows, and `versions` what it knows of a key. `commit_log` decides when a write is
+synced.
 
 Nothing here computes a key's place: that is `algorithms.placement`.
 """

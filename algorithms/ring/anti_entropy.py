@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import islice
 
-from algorithms.ring import rules
+from algorithms.ring import commit_log, rules
 from algorithms.ring.exchange import Exchange, Purpose
 from algorithms.ring.merkle import LEAVES, ROOT, SMALL, Tree, children
 from algorithms.ring.messages import (
@@ -303,6 +303,8 @@ def fetch_keys(state: State, source: str, message: FetchKeys) -> None:
     """Store the keys that were offered, and send the ones that were asked for, as many as fit into a message."""
     for key, versions in zip(message.keys, message.versions, strict=True):
         state.repaired += state.join(key, versions, is_stray=message.has_strays)
+    if message.keys:
+        commit_log.sync(state)  # The sender may erase a key that this node has only in its unsynced log.
     keys = _as_many_as_fit(state, message.wanted)
     state.send(source, KeysFetched(message.exchange, message.step, keys, tuple(state.storage.get(key) for key in keys)))
 

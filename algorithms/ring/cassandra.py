@@ -28,7 +28,7 @@ from algorithms.machine import (
     handlers,
 )
 from algorithms.placement.ring import Member
-from algorithms.ring import connections, decommission, epochs, eviction, rules, swim
+from algorithms.ring import commit_log, connections, decommission, epochs, eviction, rules, swim
 from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
 from algorithms.ring.connections import NATIVE, URGENT, Outbound
 from algorithms.ring.machine import RingMachine, boot, on_timer, receive
@@ -290,6 +290,7 @@ class CassandraMachine(RingMachine, WallClock):
         elif self.state.phase == "draining":
             self._drain()
         else:
+            commit_log.sync(self.state)  # A drain ends by flushing the memtables and the commit log.
             self.state.effects += [Answer(request_id, Ok()) for request_id in self._terminations]
 
     def _serve(self) -> None:

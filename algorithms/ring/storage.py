@@ -1,6 +1,6 @@
-"""The keys that a node holds, and those that it remembers as deleted.
+"""The keys that a node holds, how far they are synced, and the keys that it remembers as deleted.
 
-Everything here is on disk, or will be before any message that depends on it leaves. `State.join` and `State.drop` are
+Everything here has been written to disk, and `commit_log` decides when it is synced. `State.join` and `State.drop` are
 the only writers. Positions are sorted and digests computed on demand, because most keys of a large store need neither.
 """
 
@@ -95,6 +95,19 @@ def digest_of(key: str, versions: Versions) -> int:
     """BLAKE2b over the key and its state, as a number in [0, 2**63)."""
     content = _encoder.encode((key, versions))
     return int.from_bytes(blake2b(content, digest_size=8).digest(), "big") >> 1
+
+
+class CommitLog:
+    """The progress of one node's periodic syncs. Times count from the boot (us)."""
+
+    __slots__ = ("has_unsynced", "is_syncing", "synced_at")
+
+    def __init__(self) -> None:
+        self.has_unsynced = False
+        self.is_syncing = False
+        """Whether the periodic sync is in progress, and is the only write for which messages wait."""
+        self.synced_at = 0
+        """When the last completed sync started."""
 
 
 class Tombstones:

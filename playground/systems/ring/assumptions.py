@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from algorithms.units import MS
 from playground.session.language.values import ZONE
 from playground.session.plugin.assumptions import CUTS, STARTS, Assumption, ServiceFacts, data_size
 from playground.status.unavailability import MissingResource
 
 USUAL_REPLICAS = 3
+MARKER_INTERVAL = 100 * MS
+"""How often Cassandra marks the end of its commit log between two periodic syncs."""
 
 
 def _may_mean_datacenters(run: ServiceFacts) -> bool:
@@ -23,6 +26,18 @@ def _rests_on_quorums(run: ServiceFacts) -> bool:
     if run.settings.n == 1 or run.most_hit >= len(run.servers):
         return False
     return MissingResource.REPLICAS in run.lacks or bool(run.hit_by(*CUTS, *STARTS))
+
+
+def _kills_a_quorum(run: ServiceFacts) -> bool:
+    """Return whether W replicas are killed so close together that none may have marked the same write."""
+    if not run.settings.syncs_periodically:
+        return False
+    kills = run.of_kind("kill")
+    for first in kills:
+        together = (hit for hit in kills if 0 <= hit.since - first.since < MARKER_INTERVAL)
+        if len({server for hit in together for server in hit.servers}) >= run.settings.w:
+            return True
+    return False
 
 
 def _level(requests: str, setting: str, *paths: str) -> Assumption:
@@ -56,12 +71,10 @@ ASSUMPTIONS = (
         settings=("ring.replication_factor=5",),
     ),
     Assumption(
-        "commit-log",
-        "Assumes that replicas fsync every write. Cassandra syncs its commit log every 10 s, so it is less "
-        "sensitive to slow disks but can lose writes on power loss",
-        lambda run: run.hit_by("power-loss", "disk slow"),
-        # An acknowledged write survives unless all the replicas that have it lose power.
-        decides=lambda run: run.hit_by("disk slow") or len(run.hit_by("power-loss")) >= run.settings.w,
+        "commit-log-markers",
+        "Assumes that a killed node keeps all its writes. Cassandra replays its commit log only up to the last marker, "
+        "so a kill can lose the last 100 ms of writes",
+        _kills_a_quorum,
     ),
     Assumption(
         "cleanup",

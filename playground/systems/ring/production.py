@@ -48,6 +48,8 @@ PRODUCTION = Production(
         "anti_entropy": Default(False, remark="only an operator runs `nodetool repair`"),
         "manual_repair": Default(True),
         "tombstone_grace": Default(240 * HOUR, "gc_grace_seconds=864000"),
+        "commitlog_sync": Default("periodic", "commitlog_sync"),
+        "commitlog_sync_period": Default(10 * SECOND, "commitlog_sync_period"),
         "operation_timeout": Default(2 * SECOND, "write_request_timeout"),
         "read_timeout": Default(5 * SECOND, "read_request_timeout"),
         "replica_timeout": Default(0, remark="a hint is kept when the write times out"),

@@ -118,6 +118,12 @@ def _speculation_settings(changes: Changes) -> dict[str, Any]:
     return {path: value for path, value in wanted.items() if value != changes.after(path)}
 
 
+def _sync_mode(text: str) -> str:
+    if text.lower() == "group":
+        raise BadInput('cannot be "group", which is not modelled; batch is as durable, but syncs without a delay')
+    raise BadInput(f'cannot be "{brief(text)}"; valid values: periodic, batch')
+
+
 def _rate(text: str) -> int:
     found = re.fullmatch(r"([0-9]{1,12}) ?(\S+)", text)
     if not found or found[2] not in RATES:
@@ -146,6 +152,7 @@ NOTATIONS = {
     "partitioner": _classes("org.apache.cassandra.dht", {"Murmur3Partitioner": "murmur3", "RandomPartitioner": "md5"}),
     "allocate_tokens_for": Notation({"null": 0, "none": 0}),
     "read_repair": Notation({"BLOCKING": True, "NONE": False}, only_words=True),
+    "commitlog_sync": Notation({"batch": "batch", "periodic": "periodic"}, read=_sync_mode, has_own_syntax=True),
     "speculative_retry": Notation(
         {
             **dict.fromkeys(("99p", "99.0p", "99PERCENTILE", "99.0PERCENTILE"), _Percentile(PERCENTILE_99)),
@@ -213,6 +220,7 @@ SPELLING = Spelling(
         "write_consistency_level": "w",
         # Before Cassandra 4.1.
         "max_hint_window_in_ms": "hint_lifetime",
+        "commitlog_sync_period_in_ms": "commitlog_sync_period",
         "hints_flush_period_in_ms": "hint_interval",
         "write_request_timeout_in_ms": "operation_timeout",
         "read_request_timeout_in_ms": "read_timeout",
@@ -225,7 +233,8 @@ SPELLING = Spelling(
         "request_timeout request_timeout_in_ms": (
             "use read_request_timeout, write_request_timeout or the driver's basic.request.timeout"
         ),
-        "commitlog_sync*": "a replica syncs each write before it responds",
+        "commitlog_sync_group_window* commitlog_sync_batch_window*": "use commitlog_sync=batch, which needs no window",
+        "periodic_commitlog_sync_lag_block*": "writes block after 1.5 times commitlog_sync_period, as by default",
         "*read_repair_chance": "Cassandra 4.0 replaced it with read_repair=BLOCKING or NONE",
         "allocate_tokens_for_keyspace": "use allocate_tokens_for_local_replication_factor",
         "initial_token": 'specify tokens as percentages of the ring, as in ring.initial_tokens=["n1=0 50"]',

@@ -168,7 +168,7 @@ def test_a_change_of_weight_moves_keys_only_to_the_node_or_only_from_it(
     ring: HashRing, weight: float, data: st.DataObject
 ) -> None:
     member = data.draw(st.sampled_from(ring.members))
-    after = ring.with_weight(member.name, weight)
+    after = ring.with_node("spare").without_node(member.name).with_node(member.name, weight).without_node("spare")
     for key in KEYS[:200]:
         old, new = ring.owner(key), after.owner(key)
         assert old == new or member.name == (new if weight > member.weight else old)
@@ -176,8 +176,8 @@ def test_a_change_of_weight_moves_keys_only_to_the_node_or_only_from_it(
 
 def test_other_rings_keep_zones_and_settings() -> None:
     ring = HashRing((Member("a", 1.0, "x"), Member("b", 1.0, "y")), 7, "md5", 1.5, zones=False)
-    after = ring.with_node("c", 2.0, "z").with_weight("a", 3.0).without_node("b")
-    assert after == HashRing((Member("a", 3.0, "x"), Member("c", 2.0, "z")), 7, "md5", 1.5, zones=False)
+    after = ring.with_node("c", 2.0, "z").without_node("b")
+    assert after == HashRing((Member("a", 1.0, "x"), Member("c", 2.0, "z")), 7, "md5", 1.5, zones=False)
 
 
 def test_a_node_of_weight_2_takes_twice_the_keys() -> None:
@@ -251,7 +251,7 @@ def test_a_shared_token_belongs_to_the_first_name(monkeypatch: pytest.MonkeyPatc
         (lambda: HashRing(members(("a",)), hash="crc"), 'unknown hash "crc"; valid hashes: blake2b'),
         (lambda: HashRing(members(("a",)), load_bound=1.0), "the load bound must be greater than 1, not 1"),
         (lambda: HashRing(members(("a",)), load_bound=float("nan")), "the load bound must be greater than 1, not nan"),
-        (lambda: HashRing(members(("a", "b"))).with_weight("c", 2), 'unknown node "c"; valid nodes: a, b'),
+        (lambda: HashRing(members(("a", "b"))).without_node("c"), 'unknown node "c"; valid nodes: a, b'),
         (lambda: HashRing(members(names(13))).without_node("x"), "n6 and 3 more"),
     ],
 )

@@ -151,7 +151,7 @@ def test_a_name_with_two_meanings_gets_a_working_line_for_each(setting):
         ("num.io.threads=8", "does not model the Kafka setting"),
         ("zookeeper.session.timeout.ms=18000", "does not model the Kafka setting"),
         ("--quota-backend-bytes=1", "does not model the etcd setting"),
-        ("ring.commitlog_sync=batch", "does not model the Cassandra setting"),
+        ("ring.commitlog_segment_size=32MiB", "does not model the Cassandra setting"),
         ("min.insync.replica=2", 'did you mean "min.insync.replicas"'),
         ("linger.ms=soon", '"linger.ms" must be a non-negative number of milliseconds'),
         ("linger.ms=1,2", "--compare linger.ms=1,2"),

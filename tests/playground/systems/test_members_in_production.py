@@ -18,7 +18,6 @@ from playground.systems.ring.lookup import table
 
 CASSANDRA = 'use production\nset services=["ring"]\nset workload.rate=4\nset ring.preloaded_keys=40\n'
 KAFKA = 'use production\nset services=["broker"]\nset workload.rate=2\n'
-EARLIER = "set production_edition=4\n"
 
 
 def played(script):
@@ -47,8 +46,8 @@ def test_a_decommission_must_leave_as_many_nodes_as_replicas():
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "steps",
-    ["remove node n3 --force", "kill n3\nremove node n3", f"{EARLIER}remove node n3"],
-    ids=["forced", "dead", "earlier edition"],
+    ["remove node n3 --force", "kill n3\nremove node n3"],
+    ids=["forced", "dead"],
 )
 def test_other_removals_may_leave_fewer(steps):
     result = passing(f"{CASSANDRA}set nodes=3\n{steps}\nwait until not member(n3) within 5s")
@@ -67,16 +66,8 @@ def test_the_removal_of_a_dead_node_skips_another_one_which_then_needs_a_repair(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "steps",
-    [
-        EARLIER + TWO_DEAD,
-        "set production_edition=5\nset nodes=6\nkill n5\nwait 1s\nremove node n2\n",
-        "set nodes=6\nset ring.transfer_rate=100\nkill n2\nwait 1s\nremove node n2\nwait 200ms\nkill n5\n",
-    ],
-    ids=["earlier edition", "decommission in edition 5", "dies later"],
-)
-def test_other_removals_wait_for_a_dead_receiver(steps):
+def test_a_removal_waits_for_a_receiver_that_dies_later():
+    steps = "set nodes=6\nset ring.transfer_rate=100\nkill n2\nwait 1s\nremove node n2\nwait 200ms\nkill n5\n"
     passing(f"{CASSANDRA}{steps}expect member(n2) for 25s\nrestart n5\nwait until not member(n2) within 60s")
 
 
@@ -96,9 +87,9 @@ def range_imbalance(settings):
 
 
 @pytest.mark.slow
-def test_tokens_are_allocated_unless_the_setting_or_an_earlier_edition_makes_them_random():
+def test_tokens_are_allocated_unless_the_setting_makes_them_random():
     random = range_imbalance("set allocate_tokens_for_local_replication_factor=null\n")
-    assert range_imbalance("") <= 103 < random == range_imbalance(EARLIER)
+    assert range_imbalance("") <= 103 < random
 
 
 @pytest.mark.slow
@@ -124,11 +115,6 @@ def led_by_lone_broker(steps):
 @pytest.mark.parametrize("steps", ["set num.partitions=60", "add 54 partitions", "topic create more --partitions 54"])
 def test_the_lone_broker_of_a_zone_leads_about_a_third(steps):
     assert 15 <= led_by_lone_broker(steps) <= 24
-
-
-@pytest.mark.slow
-def test_in_an_earlier_edition_all_brokers_lead_equally_many():
-    assert led_by_lone_broker(f"{EARLIER}set num.partitions=60") == 12
 
 
 # ---------------------------------------------------------------- random faults

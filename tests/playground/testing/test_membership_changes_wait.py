@@ -60,7 +60,7 @@ def test_a_program_that_adds_two_nodes_gets_both(add_two):
     [
         "add node on c1; add node on c1; wait 1s",
         "add 2 nodes on c1; wait 1s",
-        "set fault_edition=2; at 1s add node on c1; at 1s add node on c1; wait 1s",
+        "# Written by playground 2.0.0; at 1s add node on c1; at 1s add node on c1; wait 1s",
         RECORDED,
     ],
 )
@@ -78,7 +78,7 @@ def saved_as_toml():
     return read_scenario(as_scenario(session.recording(), "title"), "a", "a.toml")
 
 
-@pytest.mark.parametrize("saved", [lambda: scenario_of(f"set fault_edition=2; {RECORDED}"), saved_as_toml])
+@pytest.mark.parametrize("saved", [lambda: scenario_of(f"# Written by playground 2.0.0; {RECORDED}"), saved_as_toml])
 def test_a_saved_file_repeats_each_change_at_its_recorded_instant(saved):
     run = Run(saved())
     run.play_to(SECOND)

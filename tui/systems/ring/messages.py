@@ -11,6 +11,8 @@ from algorithms.ring.messages import (
     ChangeRequest,
     ClientAck,
     ClientPing,
+    CommitLogSyncDue,
+    CommitLogSynced,
     Compare,
     DeadNodes,
     Differ,
@@ -58,7 +60,7 @@ KINDS: dict[type[Record], Kind] = {
     WhoIsDead: Kind.TABLE, DeadNodes: Kind.TABLE,
     Prepare: Kind.PROPOSAL, Accept: Kind.PROPOSAL, Promise: Kind.AGREEMENT, Accepted: Kind.AGREEMENT,
     Ping: Kind.PING, PingRequest: Kind.PING, Ack: Kind.PING, ClientPing: Kind.PING, ClientAck: Kind.PING,
-    ReplicaBusy: Kind.PING,
+    ReplicaBusy: Kind.PING, CommitLogSyncDue: Kind.PING, CommitLogSynced: Kind.PING,
     TransferProbe: Kind.PING,
     TransferQueued: Kind.PING,
     Reconnect: Kind.PING, Reconnected: Kind.PING, GossipShutdown: Kind.PING, NodeUp: Kind.PING,
@@ -104,8 +106,10 @@ def ring_words(message: Record) -> str:
 
 
 def _range_words(message: Record) -> str:
-    """Messages with which two nodes compare their data."""
+    """Messages with which nodes maintain and compare their data."""
     match message:
+        case CommitLogSyncDue() | CommitLogSynced():
+            return "sync commit log"
         case RepairRequest() | StartRepair():
             return "repair"
         case Compare(paths=paths):

@@ -14,6 +14,7 @@ from algorithms.machine import counted
 from algorithms.ring.versions import Versions
 from algorithms.units import SECOND
 from algorithms.wording import join_with_and
+from playground.checks.findings import Excuse
 from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
@@ -21,6 +22,7 @@ from playground.systems.ring.checks.ledger import Written
 from playground.systems.ring.checks.replicas import time_to_converge
 from playground.systems.ring.checks.sentences import moment, names, version
 from playground.systems.ring.checks.translator import value_text
+from playground.systems.ring.checks.unsynced import excuse_for
 
 ACKNOWLEDGED_WRITES = "acknowledged-writes"
 GUARANTEE = "Dynamo 4.5: R + W > N"
@@ -139,7 +141,7 @@ class Findings:
         if self.unguaranteed:
             size += f" ({self.unguaranteed:,} more with R+W≤N)"
         if self.lost:
-            self.lost.sort(key=_is_due_to_small_quorum)  # Those must not hide a loss that has another cause.
+            self.lost.sort(key=_has_known_weakness)  # Those must not hide a loss that has another cause.
             findings = tuple(map(self._finding, self.lost[:MAX_FINDINGS]))
             detail = f"{self._tell(self.lost)}; {size} [{GUARANTEE}]"
             began_at = tuple(write.acked_at for write in self.lost if write.acked_at)
@@ -162,8 +164,11 @@ class Findings:
     def _finding(self, written: Written) -> Finding:
         sentence = f"{version(written.key, written.version)} was acknowledged and is lost"
         cause = written.dropped or f"it {self._missing(written)}"
-        weakness = SMALL_QUORUM if _is_due_to_small_quorum(written) else ""
         nodes = written.client, written.coordinator
+        if excuse := _unsynced_excuse(written):
+            weakness, cause, leads = excuse
+            return Finding(sentence, written.acked_at, nodes, cause, lasting=True, leads=leads, weakness=weakness)
+        weakness = SMALL_QUORUM if _is_due_to_small_quorum(written) else ""
         return Finding(sentence, written.acked_at, nodes, cause, lasting=True, weakness=weakness)
 
     def _missing(self, written: Written) -> str:
@@ -171,6 +176,16 @@ class Findings:
         where = f"; {names(others)} has it" if others else ""
         homes = names(self.evidence.tables.homes(written.key))
         return f"is not on its replicas {homes}, and neither is a newer write{where}"
+
+
+def _has_known_weakness(lost: Written) -> bool:
+    return _is_due_to_small_quorum(lost) or _unsynced_excuse(lost) is not None
+
+
+def _unsynced_excuse(lost: Written) -> Excuse | None:
+    """Return the faults that took the write before it was synced, unless another write has won over it."""
+    is_overwritten = lost.dropped and not lost.is_on_no_disk
+    return None if is_overwritten else excuse_for([lost])
 
 
 def _is_due_to_small_quorum(lost: Written) -> bool:

@@ -39,7 +39,7 @@ from nodes.faults import Calm, Fault, Kill, PowerLoss, Restart, StopService, Wip
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.search import never
-from playground.checks.verdict import CheckResult, with_guarantees
+from playground.checks.verdict import CheckResult, Lead, with_guarantees
 from playground.systems.ring.checks.acknowledged import ACKNOWLEDGED_WRITES, acknowledged_writes, watch_for_drops
 from playground.systems.ring.checks.durable import DURABLE_COPIES, DurableCopies
 from playground.systems.ring.checks.evidence import Evidence
@@ -54,6 +54,7 @@ from playground.systems.ring.checks.replicas import REPLICAS_CONVERGE, REPLICAS_
 from playground.systems.ring.checks.revivals import Revivals
 from playground.systems.ring.checks.sentences import moment
 from playground.systems.ring.checks.tables import ONE_OWNER
+from playground.systems.ring.checks.unsynced import record_losses
 
 GUARANTEES = {
     ACKNOWLEDGED_WRITES: "every acknowledged write survives, unless a later write replaced it",
@@ -84,6 +85,8 @@ class _DamagedDisk(NamedTuple):
 
     node: str
     description: str
+    at: int
+    is_wiped: bool = False
 
 
 class RingChecker:
@@ -163,7 +166,8 @@ class RingChecker:
             self._fault(observation.fault)
         elif isinstance(observation, Crashed) and observation.node not in self.evidence.clients:
             self.moved.on_process_ended(observation.node)
-            self._damage.append(_DamagedDisk(observation.node, f"{observation.node} crashed ({observation.reason})"))
+            description = f"{observation.node} crashed ({observation.reason})"
+            self._damage.append(_DamagedDisk(observation.node, description, self.evidence.world.now))
 
     def _on_client_turn(self, turn: Turn) -> None:
         """Process a client's turn: the response or command that it received, and the requests that it sent."""
@@ -322,11 +326,11 @@ class RingChecker:
 
         now = evidence.world.now
         if isinstance(fault, WipeDisk):
-            self._damage.append(_DamagedDisk(name, f"{name} was wiped at {moment(now)}"))
+            self._damage.append(_DamagedDisk(name, f"{name} was wiped at {moment(now)}", now, is_wiped=True))
         elif isinstance(fault, PowerLoss):
-            self._damage.append(_DamagedDisk(name, f"{name} lost power at {moment(now)}"))
+            self._damage.append(_DamagedDisk(name, f"{name} lost power at {moment(now)}", now))
         elif disk.full:  # The writes that did not fit on the disk are lost with the process.
-            self._damage.append(_DamagedDisk(name, f"{name} stopped with a full disk at {moment(now)}"))
+            self._damage.append(_DamagedDisk(name, f"{name} stopped with a full disk at {moment(now)}", now))
 
     def _track_healing(self, fault: Fault) -> None:
         """Record whether the cluster is free of faults after `fault`. The fault `Calm` heals all others."""
@@ -345,8 +349,13 @@ class RingChecker:
         """Reread the disks that a fault has affected, and check that the writes on them are still durable."""
         damage = self._damage
         self._damage = []
-        for node, description in damage:
-            keys = self.evidence.holdings.reread(node, self.evidence.world.node(node).disk)
+        evidence = self.evidence
+        for node, description, at, is_wiped in damage:
+            may_lose_unsynced = evidence.settings.syncs_periodically and not is_wiped
+            before = evidence.holdings.held_by(node) if may_lose_unsynced else {}
+            keys = evidence.holdings.reread(node, evidence.world.node(node).disk)
+            if before:
+                record_losses(evidence, before, Lead(at, node, description))
             self.durable.damaged(keys, description)
 
     # ------------------------------------------------------------ periodic checks and verdicts

@@ -30,8 +30,18 @@ class Copies(Part):
 
     def booted(self, name: str, state: State) -> None:
         hints = (hint for target in state.hints.targets() for hint in state.hints.of(target))
+        before = self.cells.get(name, {})
         self.cells[name] = {f"{HINT}{hint.target}/{hint.key}": hint for hint in hints}
         self.cells[name].update((KEY + key, held) for key, held in state.storage.keys.items())
+        if state.settings.syncs_periodically:
+            # A peer may still receive the acknowledgement of a write that a power loss has since erased.
+            for cell, value in before.items():
+                if value != self.cells[name].get(cell) and (held := versions_in(value)):
+                    self._remember_erased(name, cell, held)
+
+    def _remember_erased(self, node: str, cell: str, held: Versions) -> None:
+        earlier = self._erased.get((node, cell), [])
+        self._erased[node, cell] = [held.clock, *(clock for clock in earlier if not within(clock, held.clock))]
 
     def has_had(self, node: str, cell: str, versions: Versions) -> bool:
         """Whether the node has or once had these versions in the cell, or their replacements."""
@@ -75,8 +85,7 @@ class Copies(Part):
         before = self.cells[turn.node].pop(cell, None)
         if (held := versions_in(before)) is None:
             return None
-        earlier = self._erased.get((turn.node, cell), [])
-        self._erased[turn.node, cell] = [held.clock, *(clock for clock in earlier if not within(clock, held.clock))]
+        self._remember_erased(turn.node, cell, held)
         if turn.event == TimerFired("tombstones"):
             return held
         if self.amnesia.happened or _is_expelled(turn):

@@ -3,23 +3,26 @@
 The disks are examined, whether their nodes are up or down, for what would survive a power loss. A lying disk is
 believed until the lie shows (as in `durability`). The check runs when a copy becomes necessary or may disappear: at an
 acknowledgement, when data is erased or overwritten, and when a disk has lost data.
+
+With `commitlog_sync=periodic`, acknowledgements precede the sync, so an unsynced copy counts until it is lost.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from itertools import islice
 
 from algorithms.machine import Erase, Save, counted
 from algorithms.ring.versions import Dot, Versions
 from nodes.disk import Disk
-from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding
+from playground.checks.findings import Findings
+from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.holdings import key_of, versions_in
 from playground.systems.ring.checks.ledger import Written
 from playground.systems.ring.checks.sentences import moment, more, version
 from playground.systems.ring.checks.translator import value_text
+from playground.systems.ring.checks.unsynced import excuse_for
 
 DURABLE_COPIES = "durable-copies"
 
@@ -30,11 +33,10 @@ class DurableCopies:
     def __init__(self, evidence: Evidence) -> None:
         self.evidence = evidence
         self.looked = 0
-        self._violations: dict[tuple[str, Dot], Finding] = {}
+        self._violations: set[tuple[str, Dot]] = set()
+        self._found = Findings(evidence.world)
         self._currently_lost: set[tuple[str, Dot]] = set()
         """The writes that the screen counts as lost. A coordinator or a late message can bring one back."""
-        self._lost_by_forced_removal: dict[tuple[str, Dot], Written] = {}
-        """The lost writes whose only copies were on nodes that were removed by force."""
 
     def acknowledged(self, written: Written) -> None:
         """A client has received the acknowledgement."""
@@ -51,8 +53,10 @@ class DurableCopies:
             self.evidence.harm.regain(len(back))
             for sibling in held.siblings:
                 self.evidence.harm.trace_recovery(key, value_text(sibling))
-            for name in back & self._lost_by_forced_removal.keys():
-                self._lost_by_forced_removal.pop(name).dropped = ""
+            for written in self.evidence.ledger.writes[key].values():
+                if written.is_on_no_disk and (key, written.dot) in back:
+                    written.is_on_no_disk = False
+                    written.dropped = ""
 
     def changed(self, node: str, cell: str, key: str, before: Versions, now: Versions | None) -> None:
         """`node` replaces `before` in this cell by `now` (None: erases it)."""
@@ -82,7 +86,7 @@ class DurableCopies:
                 is_lost = (key, written.dot) in self._currently_lost and not (written.replaced or written.dropped)
                 if is_lost and not any(knows(clock, written.dot) for clock in left):
                     written.dropped = f"no other node had it when {what}"
-                    self._lost_by_forced_removal[key, written.dot] = written
+                    written.is_on_no_disk = True
 
     def _check_durable(self, written: Written, when: str, node: str = "", cell: str = "") -> None:
         """Check that the write is durable in a cell other than this one. (A node writes in order, so earlier writes to
@@ -96,6 +100,8 @@ class DurableCopies:
         for holder, name, held in self.evidence.holdings.cells_of(written.key):
             if (holder, name) == (node, cell) or holder in expelled or not knows(held.clock, written.dot):
                 continue
+            if self.evidence.settings.syncs_periodically:
+                return
             disk = nodes[holder].disk
             if holder == node or _durable_on(disk, service, name, written.dot) or _is_moving(disk, service, written):
                 return
@@ -107,11 +113,23 @@ class DurableCopies:
             f"{moment(written.acked_at)}, has no durable replica on any disk {when}"
         )
         concerned = tuple(filter(None, (node, written.coordinator)))
-        self._violations[written.key, written.dot] = Finding(sentence, self.evidence.world.now, concerned)
+        self._violations.add((written.key, written.dot))
+        excuse = excuse_for([written])
+        self._found.add(DURABLE_COPIES, sentence, concerned, excuse=excuse)
         if not written.dropped:
             self._currently_lost.add((written.key, written.dot))
             self.evidence.harm.lose(1, f"no disk has the latest value of {written.key} any more", *concerned)
             self.evidence.harm.trace_loss(written.key, value_text(written.version), self.evidence.world.now)
+            if excuse:
+                self._mark_lost(written, excuse.cause)
+
+    def _mark_lost(self, written: Written, cause: str) -> None:
+        """Keep a write lost even if its key is written again, unless some disk has a write that replaces it."""
+        cells = self.evidence.holdings.cells_of(written.key)
+        left = [sibling for _, _, held in cells for sibling in held.siblings]
+        if not written.replaced and not self.evidence.covered(written, left):
+            written.dropped = cause
+            written.is_on_no_disk = True
 
     def _was_deleted_and_collected(self, written: Written) -> bool:
         """A delete whose answer was lost leaves the write in the frontier, and takes effect all the same."""
@@ -123,9 +141,10 @@ class DurableCopies:
     def result(self) -> CheckResult:
         """The verdict so far."""
         if self._violations:
-            findings = tuple(islice(self._violations.values(), MAX_FINDINGS))
+            findings = self._found.result(DURABLE_COPIES, "").findings
             return CheckResult(DURABLE_COPIES, "fail", f"{findings[0].sentence}{more(len(self._violations))}", findings)
-        size = f"checked {counted(self.looked, 'time')}; acknowledged writes always had a durable replica"
+        replica = "a replica, synced or not" if self.evidence.settings.syncs_periodically else "a durable replica"
+        size = f"checked {counted(self.looked, 'time')}; acknowledged writes always had {replica}"
         return CheckResult(DURABLE_COPIES, "pass", size)
 
 

@@ -35,6 +35,8 @@ class Evidence:
         """By client whose stamps have let an earlier write win over a later one: how far its clock was ahead (us)."""
         self.has_lost_updates = False
         """Whether last-write-wins has dropped a write for another reason."""
+        self.has_lost_unsynced = False
+        """Whether any node has lost a write before its periodic sync."""
         self.calm_since: int | None = world.now
         """The time since which there are no faults (us); None while there are some."""
         self.last_write: dict[str, int] = {}

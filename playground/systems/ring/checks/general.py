@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from algorithms.machine import Received
+from algorithms.machine import Received, Record
 from algorithms.ring.hints import Hint
 from algorithms.ring.merkle import ROOT, Tree
 from algorithms.ring.messages import (
@@ -33,12 +33,31 @@ from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.holdings import HINT, KEY, versions_in
 
 
+class _Written(Held):
+    """A node's keys and hints, synced or not. The audits check that it has written them."""
+
+    def __init__(self, state: State) -> None:
+        self._state = state
+
+    def cell(self, name: str) -> Record | None:
+        if name.startswith(KEY):
+            return self._state.storage.keys.get(name.removeprefix(KEY))
+        target, _, key = name.removeprefix(HINT).partition("/")
+        return self._state.hints.get(target, key)
+
+
+def _reportable(state: State, synced: Held) -> Held:
+    """Return what a replica may acknowledge or return to a read. Its other claims always need a sync."""
+    return _Written(state) if state.settings.syncs_periodically else synced
+
+
 def _stores(turn: Turn, state: State, disk: Held, stored: Stored) -> str | None:
     store = turn.event.message if type(turn.event) is Received else None
     if type(store) is not Store:
         return None
     if store.epoch < state.ring.epoch:
         return f"that it has stored {store.key} for a write from the outdated epoch {store.epoch}"
+    disk = _reportable(state, disk)
     if store.hint_for in ("", turn.node):
         return _has_stored(state, disk, store.key, store.versions)
     is_passed_on = state.is_cassandra and _may_be_leaving(state, source_of(turn), store.epoch)
@@ -73,7 +92,7 @@ def _knows_all(held: Versions, versions: Versions) -> bool:
 
 
 def _holds(turn: Turn, state: State, disk: Held, answer: Fetched) -> str | None:
-    """The answer to a read has all that the node holds of the key, and nothing that a power loss could take back."""
+    """The answer to a read has all that the node holds of the key, and nothing that is not `_reportable`."""
     fetch = getattr(turn.event, "message", None)
     key = answer.key
     found = answer.versions
@@ -84,6 +103,7 @@ def _holds(turn: Turn, state: State, disk: Held, answer: Fetched) -> str | None:
     for source in (*state.unheard, *state.moving.unheard) if state.moving else state.unheard:
         if fetch.narrowest < source.narrowest and source.span.has(state.storage.position(key)):
             return f"what it holds of {key}, though the former owner {source.owner} may have a newer write"
+    disk = _reportable(state, disk)
     targets = state.hints.targets() if state.reads_hints else []
     if not targets and found is disk.cell(KEY + key):
         return None

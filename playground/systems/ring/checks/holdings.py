@@ -72,6 +72,13 @@ class Holdings:
                 concerned[about] = None
         return list(concerned)
 
+    def held_by(self, node: str) -> dict[str, Versions]:
+        """Return the node's copies and hints, by cell."""
+        cells = {KEY + key: copies[node] for key, copies in self.copies.items() if node in copies}
+        for hints in self.hints.values():
+            cells |= {cell: held for (holder, cell), held in hints.items() if holder == node}
+        return cells
+
     def keys_on(self, node: str) -> list[str]:
         """The keys of which the node has a copy or a hint."""
         keys = {**self.copies, **self.hints}

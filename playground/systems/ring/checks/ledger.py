@@ -14,6 +14,7 @@ from algorithms.ring.messages import ReadRequest, RingResponse, WriteRequest
 from algorithms.ring.preload import LOADER
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import Dot, VectorClock, Version
+from playground.checks.verdict import Lead
 from playground.systems.ring.checks.dots import knows, plus
 from playground.systems.ring.checks.holdings import Holdings
 
@@ -43,7 +44,8 @@ class Written:
 
     __slots__ = (
         "acked_at", "asked_at", "basis", "client", "clock", "coordinator", "dot", "dropped", "first_copy", "forgotten",
-        "guaranteed", "has_failed", "key", "n", "read", "replaced", "stale", "version", "w",
+        "guaranteed", "has_failed", "is_on_no_disk", "key", "lost_unsynced", "n", "read",
+        "replaced", "stale", "version", "w",
     )  # fmt: skip
 
     def __init__(self, client: str, at: int, request: WriteRequest, quorum: Quorum, basis: Basis = Basis.BLIND) -> None:
@@ -66,7 +68,11 @@ class Written:
         self.replaced = False
         """Whether an acknowledged write has replaced it."""
         self.dropped = ""
-        """How it was dropped for a concurrent version or by a forced removal, in words; empty if it was not."""
+        """How it was dropped for a concurrent version or by a fault, in words; empty if it was not."""
+        self.is_on_no_disk = False
+        """Whether it is `dropped` because a fault took its last copy. A late message can still bring it back."""
+        self.lost_unsynced: tuple[Lead, ...] = ()
+        """The faults that took it from a node before that node's periodic sync, oldest first."""
         self.forgotten = ""
         """For a delete whose tombstone was collected: by which home node, and when."""
         self.first_copy = ""

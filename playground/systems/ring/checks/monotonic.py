@@ -17,6 +17,7 @@ from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import PendingRequest, Written, overlap
 from playground.systems.ring.checks.sentences import found, moment, values, version
+from playground.systems.ring.checks.unsynced import excuse_for
 
 MONOTONIC_READS = "monotonic-reads"
 
@@ -71,7 +72,8 @@ class MonotonicReads:
         strict = settings.blocking_read_repair and not settings.sloppy_quorum
         if strict and overlap(now.r, before.r, max(now.n, before.n)):
             nodes = asking.client, before.source, now.source
-            self.found.add(MONOTONIC_READS, sentence, nodes, at=now.at, missed=values(missing.version))
+            excuse = excuse_for([missing])
+            self.found.add(MONOTONIC_READS, sentence, nodes, at=now.at, missed=values(missing.version), excuse=excuse)
 
     def result(self) -> CheckResult:
         """The verdict so far."""

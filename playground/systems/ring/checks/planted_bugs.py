@@ -15,8 +15,8 @@ COLLECTION = Collection(
             source="Cassandra, commitlog_sync: periodic",
             rule=rules.WRITE,
             target="algorithms.ring.writes:store",
-            old="state.send(source, Stored(message.operation, message.key))",
-            new="state.send_at_once(source, Stored(message.operation, message.key))",
+            old="state.send if commit_log.blocks_writes(state) else state.send_at_once",
+            new="state.send_at_once",
             checks=("durable-copies", "acknowledged-writes", "lemmas"),
         ),
         Mutation(

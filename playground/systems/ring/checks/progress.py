@@ -9,6 +9,7 @@ from collections.abc import Container, Iterator
 
 from algorithms.lives import Life
 from algorithms.machine import Record
+from algorithms.ring import commit_log
 from algorithms.ring.machine import NUMBERS
 from algorithms.ring.membership import SUSPECTED
 from algorithms.ring.state import State
@@ -17,7 +18,12 @@ from algorithms.ring.state import State
 def needed_timers(state: State, indirect: Container[int]) -> Iterator[str]:
     """A timer for everything that the node waits for. `indirect` are the probes that it has passed on to helpers."""
     yield from ("probe", "hints", "strays", "tombstones")
-    optional = {"anti_entropy": state.settings.anti_entropy, "flush": state.settings.hint_files}
+    settings = state.settings
+    optional = {
+        "anti_entropy": settings.anti_entropy,
+        "flush": settings.hint_files,
+        commit_log.TIMER: settings.syncs_periodically,
+    }
     yield from (timer for timer, is_on in optional.items() if is_on)
     for number in state.operations:
         yield f"op {number}"

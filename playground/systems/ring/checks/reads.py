@@ -31,6 +31,7 @@ from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import PendingRequest, Written, overlap
 from playground.systems.ring.checks.revivals import Revivals
+from playground.systems.ring.checks.unsynced import excuse_for
 from playground.systems.ring.workload import unpadded
 
 PROBE_KEY = "settled"
@@ -117,7 +118,8 @@ class Reads:
             sentence = _describe_stale_read(read, coordinator, versions, first)
             cause = self._explain_miss(first, coordinator, responders)
             nodes = (read.client, coordinator)
-            self.found.add(check, sentence, nodes, cause, at, missed=sentences.values(first.version))
+            values = sentences.values(first.version)
+            self.found.add(check, sentence, nodes, cause, at, missed=values, excuse=excuse_for(writes))
 
     def count_if_stale(self, asking: PendingRequest, versions: Versions) -> None:
         """Count a stale read for the dashboard, whether or not its quorum guarantees a fresh result.
@@ -250,7 +252,8 @@ class Reads:
                 sentence = f"{read.client} read {_describe_replaced(sibling, written)}"
                 nodes = (read.client, coordinator)
                 cause = self.revivals.cause(sibling.dot, written)
-                self.found.add(NO_RESURRECTION, sentence, nodes, cause, at, missed=sentences.values(written.version))
+                values = sentences.values(written.version)
+                self.found.add(NO_RESURRECTION, sentence, nodes, cause, at, missed=values, excuse=excuse_for([written]))
 
     def _is_resurrection(self, versions: Versions, replacement: Written) -> bool:
         """Return whether a replaced version in this result counts as resurrected.
@@ -296,7 +299,8 @@ class Reads:
                 holders = [node for node, held in evidence.at_home(key).items() if sibling in held.siblings]
                 verb = "hold" if len(holders) > 1 else "holds"
                 sentence = f"{sentences.names(holders)} {verb} {_describe_replaced(sibling, written)}"
-                findings.add(NO_RESURRECTION, sentence, tuple(holders), self.revivals.cause(sibling.dot, written))
+                cause = self.revivals.cause(sibling.dot, written)
+                findings.add(NO_RESURRECTION, sentence, tuple(holders), cause, excuse=excuse_for([written]))
         return findings
 
     def _is_only_hinted(self, written: Written) -> bool:

@@ -12,6 +12,7 @@ from algorithms.ring.settings import RingSettings
 from playground.session.language.values import Ask, Command
 from playground.session.plugin.checking import Checker, Weakness, erases_disks, injects
 from playground.session.spec import ServiceSpec
+from playground.status.words import lasting
 from playground.systems.ring.checks.acknowledged import (
     ACKNOWLEDGED_WRITES,
     SMALL_QUORUM,
@@ -20,6 +21,7 @@ from playground.systems.ring.checks.acknowledged import (
 )
 from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.replicas import waits_for_an_operator
+from playground.systems.ring.checks.unsynced import UNSYNCED
 from playground.systems.ring.language.verbs import RemoveNode
 
 LOSS = ("acknowledged-writes", "fresh-reads", "no-resurrection")
@@ -62,8 +64,7 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         checks = ("replicas-converge", "replicas-placed")
         remedy = 'once it is back, run "repair" (the equivalent of `nodetool repair`)'
         yield Weakness(checks, explanation, "anti_entropy=true", name=MISSED_HINT, real_remedy=remedy)
-    if erases_disks(commands):
-        yield Weakness((*LOSS, "durable-copies"), "quorum writes can be lost if disks lose synced data")
+    yield from _disk_weaknesses(settings, commands)
     if settings.membership == "gossip":
         checks = ("one-owner", "least-moved", "durable-copies", *LOSS)
         yield Weakness(checks, "with gossip, each side of a partition forms its own ring", "membership=agreed")
@@ -72,6 +73,16 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         if settings.hint_files:  # Cassandra's hints take so long that a much shorter outage is enough.
             cause = "does not receive the delete within gc_grace_seconds"
         yield Weakness(LOSS, f"a deleted key reappears if a replica {cause}")
+
+
+def _disk_weaknesses(settings: RingSettings, commands: Sequence[Command]) -> Iterator[Weakness]:
+    if settings.syncs_periodically:
+        period = lasting(settings.commitlog_sync_period)
+        explanation = f"replicas sync their commit log only every {period}, so a power loss can erase recent writes"
+        checks = (*LOSS, "durable-copies", "strict-reads", "monotonic-reads")
+        yield Weakness(checks, explanation, "commitlog_sync=batch", name=UNSYNCED, needs_evidence=True)
+    if erases_disks(commands):
+        yield Weakness((*LOSS, "durable-copies"), "quorum writes can be lost if disks lose synced data")
 
 
 def as_shown(weakness: Weakness, checkers: Sequence[Checker]) -> Weakness | None:
@@ -83,6 +94,9 @@ def as_shown(weakness: Weakness, checkers: Sequence[Checker]) -> Weakness | None
         return None
     if weakness.name == MISSED_HINT and evidence.tables.has_skipped:
         return None  # The skipped node lacks whole ranges, and the same repair mends both.
+    if weakness.name == MISSED_HINT and evidence.has_lost_unsynced:
+        explanation = "a replica that misses a write, or loses it before a sync, stays stale until it is repaired"
+        return weakness._replace(explanation=explanation)
     if weakness.name == LOST_UPDATE and not evidence.has_lost_updates:
         return None
     if weakness.name != WRONG_CLOCK:

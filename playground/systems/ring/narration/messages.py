@@ -176,6 +176,8 @@ SAYINGS: Sayings = {
     ring.Ack: Saying(lambda it: f"Yes, alive.{_gossip(it.news)}", answers=True, routine=True, relayed=_relayed_ack),
     ring.WhoIsDead: Saying("Which nodes are dead?", asks=True),
     ring.DeadNodes: Saying(lambda it: f"I consider {few(sorted(it.nodes), 'node', 3)} dead.", answers=True),
+    ring.CommitLogSyncDue: Saying("My commit log is due for a sync.", routine=True),
+    ring.CommitLogSynced: Saying("My commit log is synced.", routine=True),
     ring.Reconnect: Saying("Let me connect again.", asks=True, routine=True),
     ring.Reconnected: Saying("We are connected again.", answers=True),
     ring.GossipShutdown: Saying("I am shutting down."),

@@ -23,7 +23,7 @@ from collections.abc import Sequence
 from itertools import chain
 from typing import NamedTuple
 
-from algorithms.machine import Asked, Received, Record
+from algorithms.machine import Asked, Received, Record, counted
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.commands import AddNode, Delete, Found, Read, RemoveNode, SetWeight, Write
 from algorithms.ring.machine import RingMachine
@@ -124,6 +124,8 @@ class RingTracer(Tracer):
         """The operation that is being narrated."""
         self._quorum = 0
         """The number of responses that the coordinator needs: R or W."""
+        self._syncs_periodically = False
+        """Whether the replicas acknowledge a write before they sync it."""
         self._responders: dict[str, None] = {}
         """The nodes that have responded to it. This is an entry of `_responders_by_operation`, and not a copy."""
         self._has_succeeded = False
@@ -273,6 +275,7 @@ class RingTracer(Tracer):
         ring = state.hash_ring
         self.position = ring.position(self.key)
         self.replicas = owners
+        self._syncs_periodically = state.settings.syncs_periodically
 
         role = "its replica" if len(owners) == 1 else f"its N={len(owners)} replicas"
         replicas = f"{listed(owners, _MOST_LISTED)}: {role}"
@@ -514,6 +517,8 @@ class WriteTracer(RingTracer):
         """Return the client's result, and a sentence about how durable the write is."""
         if self.trail.has_told(_SUPERSEDED):
             return "ok", "But another version has superseded it."
+        if self._syncs_periodically:
+            return "ok", f"That promises {counted(self._quorum, 'replica')}, not yet synced to disk."
         if self._quorum < 2:
             return "ok", "W=1 promises only one replica on disk."
         return "ok", f"That promises {self._quorum} replicas on disk, enough to survive the loss of {self._quorum - 1}."
@@ -578,7 +583,8 @@ class WriteTracer(RingTracer):
         versions = state.storage.get(self.key)
         if self._is_covered_by(versions):
             if self._is_kept(versions):
-                return Remark(node, f"{self.label} on disk", "good")
+                place = "stored" if state.settings.syncs_periodically else "on disk"
+                return Remark(node, f"{self.label} {place}", "good")
             return Remark(node, "superseded")
 
         if targets := self._hint_targets(node):

@@ -69,7 +69,6 @@ def is_down(result):
         (ETCD + "kill n1 for 1s", "start-time"),
         (ETCD + "set start_time=0s; kill n1 for 1s", ""),
         (ETCD + "lose n1 -> n2 5%; heal; calm", ""),
-        (ETCD + "set production_edition=1; lose n1 -> n2 5%", "no-tcp"),
         ('set services=["raft"]; kill n1 n2', "nodes"),
         ('set services=["raft"]; kill n1 n5', ""),
         (CASSANDRA + "kill n1", ""),
@@ -78,7 +77,8 @@ def is_down(result):
         (CASSANDRA + "set write_consistency=ONE; kill n1 n2", "consistency"),
         (CASSANDRA + "set read_consistency=ONE; kill n1 n2", "consistency"),
         (CASSANDRA + "set nodes=5; kill n1 n2", "consistency keyspace-replicas"),
-        (CASSANDRA + "power-loss all", "commit-log never-compared"),
+        (CASSANDRA + "power-loss all", "never-compared"),
+        (CASSANDRA + "set consistency=QUORUM; set commitlog_sync=batch; kill n1 n2", ""),
         (TWO_SITES + "kill zone dc2", "one-datacenter"),
     ],
 )
@@ -111,15 +111,6 @@ def test_a_measured_start_makes_two_absences_overlap():
     result = run(script)
     assert not is_down(result)
     assert is_down(run(script, said(result)["start-time"].remedy))
-
-
-def test_in_an_earlier_edition_added_nodes_get_their_votes_from_the_advised_line():
-    script = ETCD + "set production_edition=4; add node; add node; {}; wait 2s; kill n1 n2"
-    result = run(script.format("wait 1ms"))
-    assert is_down(result)
-    advised = run(script.format(said(result)["no-vote"].remedy))
-    assert not is_down(advised)
-    assert "no-vote" not in said(advised)
 
 
 def test_the_advised_partition_cuts_the_clients_off_too():
@@ -187,8 +178,7 @@ def test_a_plug_in_may_give_its_differences_by_kind_of_fault(monkeypatch):
         (KAFKA + "kill n1", "topic-defaults", False),
         (KAFKA + "skew n1 +1s", "topic-defaults", True),
         (KAFKA + "set enable.idempotence=false; wait 1s; kill n1", "duplicates", False),
-        (CASSANDRA + "power-loss n1", "commit-log", True),
-        (CASSANDRA + "power-loss n1 n2", "commit-log", False),
+        (CASSANDRA + "kill n1 n2", "commit-log-markers", False),
         (CASSANDRA + "add node", "cleanup", True),
         (CASSANDRA + "add node", "never-compared", True),
     ],

@@ -36,19 +36,19 @@ def test_another_failure_does_not_suggest_the_word(steps):
     assert "refused" not in step.detail
 
 
-PINNED = f"{KEEPER}; set fault_edition=2"
+SAVED = f"# Written by playground 2.0.0; {KEEPER}"
 REQUEST = "keeper: delete /absent on c1"
 
 
 def test_a_saved_session_passes_and_reports_a_request_that_is_rejected_after_its_end():
-    result = result_of(f"{PINNED}; at 1s {REQUEST}; wait 1ms")
+    result = result_of(f"{SAVED}; at 1s {REQUEST}; wait 1ms")
     assert result.verdict == "pass"
     assert [request.outcome for request in result.not_done] == ["refused"]
 
 
 def test_a_saved_session_passes_and_reports_a_trigger_that_has_not_fired():
     steps = "at 1s when n1 saves snapshot kill n1; wait 1ms"
-    result = result_of(f"{PINNED}; {steps}")
+    result = result_of(f"{SAVED}; {steps}")
     assert (result.verdict, [warning.kind for warning in result.shortfalls]) == ("pass", ["unfired"])
     assert result_of(f"{KEEPER}; {steps}").verdict == "fail"
 
@@ -56,10 +56,10 @@ def test_a_saved_session_passes_and_reports_a_trigger_that_has_not_fired():
 @pytest.mark.parametrize(
     "script",
     [
-        f"{PINNED}; at 1s {REQUEST}; wait 1s",
-        f"{PINNED}; at 1s delete /absent; wait 1ms",
-        f"{PINNED}; after 1s {REQUEST}; wait 1ms",
-        f"{PINNED}; at 1s {REQUEST}; expect up(n1); wait 1ms",
+        f"{SAVED}; at 1s {REQUEST}; wait 1s",
+        f"{SAVED}; at 1s delete /absent; wait 1ms",
+        f"{SAVED}; after 1s {REQUEST}; wait 1ms",
+        f"{SAVED}; at 1s {REQUEST}; expect up(n1); wait 1ms",
         f"{KEEPER}; at 1s {REQUEST}; wait 1ms",
     ],
 )

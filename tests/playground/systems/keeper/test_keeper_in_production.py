@@ -12,7 +12,6 @@ from playground.runs.scenarios.scenario import read_scenario, script_scenario
 from playground.session.default_cluster import named_cluster
 from playground.session.production import longest_reaction
 from playground.session.session import Session
-from playground.session.spec import service_of
 from playground.session.timings import cluster_line
 from playground.session.variation import varied
 from playground.status.causes import Reason
@@ -115,9 +114,8 @@ def test_the_checks_of_the_screen_accept_what_was_committed_in_the_head_start():
     assert watcher.violations == ()
 
 
-def test_zookeeper_runs_only_when_it_is_named_and_earlier_editions_keep_their_keeper():
+def test_zookeeper_runs_only_when_it_is_named():
     assert "keeper" not in [each.kind for each in named_cluster("production", "test").services]
-    assert cluster_with("production_edition=3").services == (service_of("keeper"),)
     file = 'title = "t"\nuse = "production"\n[cluster]\nservices = ["zookeeper"]\ntickTime = 500'
     assert read_scenario(file, "t", "t").spec.services == cluster_with("tickTime=500").services
 

@@ -116,7 +116,7 @@ def test_questions_about_znodes(keeper: Session) -> None:
 def test_questions_about_sessions_and_locks(keeper: Session) -> None:
     done(keeper, "lock /l on c1", "lock /l on c2", "get / --watch on c3", "ls / --watch on c3")
     for text in (
-        "sessions(keeper) == 3", "session(c1) == connected", "expired(keeper) == 0", "reign(keeper) == 1",
+        "sessions(keeper) == 3", "session(c1) == connected", "expired(keeper) == 0", "zab-epoch(keeper) == 1",
         "lock-holder(/l) == c1", "believers(/l) == c1", "watches(keeper) == 3", "notified(keeper) == 0",
     ):  # fmt: skip
         assert holds(keeper, text), text
@@ -148,7 +148,7 @@ def test_a_question_about_an_invalid_path_is_refused(keeper: Session) -> None:
 
 def test_questions_have_no_answer_while_all_servers_are_down(keeper: Session) -> None:
     done(keeper, "kill n1 n2 n3 n4 n5")
-    for text in ("znode(/a)", "zxid(keeper) == 0", "lock-holder(/l)", "believers(/l)", "reign(n1) == 1"):
+    for text in ("znode(/a)", "zxid(keeper) == 0", "lock-holder(/l)", "believers(/l)", "zab-epoch(n1) == 1"):
         assert not holds(keeper, text), text
 
 

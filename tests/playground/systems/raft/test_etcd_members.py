@@ -57,7 +57,6 @@ def figures(run):
         ("members n1 n3; remove node n2", 3, "n1 n3"),
         ("kill n3; wait 3s; add node refused; members n1 n2 n4", 3, "n1 n2 n4"),
         ("members n2; wait 3s; members n1 n3 n4 n5", 5, "n1 n3 n4 n5"),
-        ("set production_edition=4; add node; remove node n2", 3, "n1 n2 n3"),
     ],
 )
 def test_the_voters_are_those_that_the_steps_ask_for_in_their_order(steps, nodes, expected):

@@ -52,11 +52,10 @@ def test_a_member_that_shuts_down_answers_its_open_requests_first():
     assert figures.failed + figures.unknown == 0
 
 
-@pytest.mark.parametrize(("edition", "lasts"), [(2, 0), (3, SECOND)])
-def test_a_member_that_shuts_down_exits_a_second_after_it_has_stopped_working(edition, lasts):
-    result = result_of(f"set production_edition={edition}\nshut down follower(raft) for 100ms\nwait 100ms")
+def test_a_member_that_shuts_down_exits_a_second_after_it_has_stopped_working():
+    result = result_of("shut down follower(raft) for 100ms\nwait 100ms")
     (span,) = result.overview.faults
-    assert span.until - span.since == pytest.approx(lasts + 100 * MS, abs=50 * MS)
+    assert span.until - span.since == pytest.approx(SECOND + 100 * MS, abs=50 * MS)
 
 
 def test_a_member_whose_disk_hangs_answers_nothing_until_it_is_mended():
@@ -75,7 +74,6 @@ def test_a_member_that_lost_power_need_not_wait_for_its_peers_read_timeout():
         ("5s", [], 10, 15),
         ("500ms", [], 1, 6),
         ("5s", ["raft.election_timeout_longest=6s", "raft.client.request_timeout=2s"], 6, 2),
-        ("500ms", ["production_edition=1"], 2, 7),
     ],
 )
 def test_an_election_timeout_means_what_the_flag_of_etcd_means(timeout, more, longest, request_timeout):
@@ -102,12 +100,9 @@ PATIENT = f"{FEW}set raft.client.request_timeout=9s\n"
     ("steps", "seconds"),
     [
         ("kill leader(raft)", 7),
-        ("set production_edition=3\nisolate leader(raft)", 7),
         ("disk follower(raft) slow 10m", 7),
-        ("set production_edition=3\nset raft.election_timeout_shortest=500ms\nisolate follower(raft)", 6),
         ("set raft.election_timeout_shortest=500ms\nkill leader(raft)", 6),
         ("pause follower(raft)", 9),
-        ("set production_edition=2\nkill leader(raft)", 9),
     ],
 )
 def test_a_member_that_runs_gives_a_write_up_after_five_seconds_and_two_election_timeouts(steps, seconds):
@@ -155,13 +150,12 @@ def test_a_wiped_member_stays_down_until_the_reports_advice_is_followed(steps):
 @pytest.mark.parametrize(
     "steps",
     [
-        "set production_edition=2\n" + wiping("n3"),
         'set expect.may_fail=["election-safety", "leader-completeness", "state-machine-safety"]\n'
         "kill all\ndisk all wipe\nrestart n2 n3\nwait 3s\nrestart n1\n",
         "kill n3\nraft: members n1 n2\ndisk n3 wipe\nrestart n3\nwait 3s\nraft: members n1 n2 n3\n",
     ],
 )
-def test_it_starts_in_an_older_edition_in_a_new_cluster_and_if_it_is_being_removed(steps):
+def test_it_starts_in_a_new_cluster_and_if_it_is_being_removed(steps):
     result_of(f"{steps}wait 3s\nexpect voter(n1) and voter(n3) and last(n1) > 0 and last(n3) > 0")
 
 

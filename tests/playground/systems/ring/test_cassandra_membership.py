@@ -1,4 +1,4 @@
-"""Cassandra 5.0's rules for range movements, hints and tombstones, each beside edition 5, which lacks it.
+"""Cassandra 5.0's rules for range movements, hints and tombstones.
 
 The sources are `StorageService` (`checkForEndpointCollision`, `decommission`, `unbootstrap`), `HintsService`,
 `AbstractMutationVerbHandler` and `CompactionController`.
@@ -23,7 +23,6 @@ from playground.session.session import Session
 from playground.systems.ring.lookup import servers, table
 
 HEAD = 'use production; set services=["ring"]; set workload.rate=4; set ring.preloaded_keys=60'
-FIFTH = "set production_edition=5; "
 SLOW = "set nodes=6; set ring.transfer_rate=400; "
 """A move takes some seconds."""
 
@@ -89,11 +88,6 @@ def test_a_script_waits_for_one_node_before_the_next_and_reports_that(steps, siz
 
 
 @pytest.mark.slow
-def test_in_edition_5_two_nodes_join_in_one_move():
-    assert passing(f"{FIFTH}add node; add node").most_moving == 2
-
-
-@pytest.mark.slow
 def test_a_count_waits_for_as_long_as_the_move_makes_progress():
     played = passing("set ring.transfer_rate=4; add 2 nodes; expect member(n6)")
     assert played.run.recording_before_settling.until > 40 * SECOND  # Longer than any timeout of production.
@@ -104,7 +98,6 @@ def test_a_count_waits_for_as_long_as_the_move_makes_progress():
 @pytest.mark.parametrize("steps", ["add node; add node", "remove node n1; add node", "remove node n1; remove node n2"])
 def test_without_waiting_a_join_is_rejected_and_so_is_the_decommission_of_a_receiver(steps):
     assert passing(f"{SLOW}{steps} refused").most_moving == 1
-    assert Played(f"{FIFTH}{SLOW}{steps} refused").failed_checks == ["steps"]
 
 
 @pytest.mark.slow
@@ -161,11 +154,6 @@ def test_a_decommission_with_a_dead_receiver_fails_and_does_not_resume(steps):
 
 
 @pytest.mark.slow
-def test_in_edition_5_the_decommission_resumes():
-    assert "n2" not in passing(FIFTH + SLOW + DEAD_RECEIVER["killed"].format("")).members
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["down before", "killed"])
 def test_a_failed_decommission_can_be_expected_and_repeated(name):
     assert "n2" not in passing(f"{SLOW}{DEAD_RECEIVER[name].format(' refused')}; remove node n2").members
@@ -186,9 +174,9 @@ def test_a_decommission_survives_other_faults(steps):
 HINTS_ON_N2 = "set nodes=6; set zones=3; set ring.client.coordinator=n2; set workload.rate=20; kill n3; wait 5s"
 
 
-def hints_after_decommission(edition):
+def hints_after_decommission():
     """The keys for which n2 had hints before, and the keys for which each other node has hints once n2 has left."""
-    session = Session(scenario_of(f"{edition}{HINTS_ON_N2}").spec, 1)
+    session = Session(scenario_of(HINTS_ON_N2).spec, 1)
     session.do("kill n3")
     session.run_until(6 * SECOND)
     before = {hint.key for hint in servers(session.world, "ring")["n2"].hints.of("n3")}
@@ -208,11 +196,10 @@ def hints_after_decommission(edition):
 
 @pytest.mark.slow
 def test_a_decommissioned_node_streams_all_its_hints_to_the_closest_node_that_stays():
-    before, after = hints_after_decommission("")
+    before, after = hints_after_decommission()
     assert len(before) > 16  # More than one batch.
     assert list(after) == ["n5"]  # The other node in its rack.
     assert after["n5"] >= before
-    assert hints_after_decommission(FIFTH)[1] == {}
 
 
 @pytest.mark.slow
@@ -237,7 +224,6 @@ def test_the_invariants_catch_a_node_that_leaves_with_its_hints(monkeypatch):
 def test_a_change_that_has_not_happened_fails_its_step_unless_that_is_expected(steps, change):
     assert Played(steps.format(change)).failed_steps == [change]
     passing(steps.format(f"{change} refused"))
-    passing(FIFTH + steps.format(change))
 
 
 @pytest.mark.slow
@@ -260,11 +246,9 @@ ZOMBIE = "set nodes=3; set gc_grace_seconds=5; put x 1 --w 3; kill n3; wait 1s; 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("edition", "downtime", "returns"), [("", 7, True), ("", 15, True), ("", 1, False), (FIFTH, 7, False)]
-)
-def test_a_deleted_key_returns_if_a_replica_is_down_for_longer_than_the_grace_period(edition, downtime, returns):
-    run = passing(f"{edition}{ZOMBIE.format(downtime)}; wait 1s; repair; wait 2s; get x").run
+@pytest.mark.parametrize(("downtime", "returns"), [(7, True), (15, True), (1, False)])
+def test_a_deleted_key_returns_if_a_replica_is_down_for_longer_than_the_grace_period(downtime, returns):
+    run = passing(f"{ZOMBIE.format(downtime)}; wait 1s; repair; wait 2s; get x").run
     found = run.session.answers.outcome(run.script.asked[-1].request_id)
     assert (found.value is not None) == returns
 
@@ -317,4 +301,4 @@ def lost_deliveries(steps):
 @pytest.mark.parametrize("capacity", ["", "set capacity=300; "])
 def test_every_replica_gets_every_write_during_a_join(capacity):
     steps = f"{capacity}set workload.rate=150; set workload.ring.keys=100000; set workload.ring.skew=0"
-    assert lost_deliveries(steps) == 0 < lost_deliveries(FIFTH + steps)
+    assert lost_deliveries(steps) == 0
