@@ -38,11 +38,12 @@ from playground.debug.travel.branches import Caption
 from playground.debug.travel.script_notes import Preface
 from playground.io.browser import IN_BROWSER
 from playground.io.errors import BUG, BadInput, nearest
+from playground.io.escaping import as_argument
 from playground.io.garbage import freeze_loaded_code, with_short_collections
 from playground.io.terminal import Outlet, say
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import showcase, unlimited_showcase
-from playground.session.failure import Crash, CrashHandler, crash_handler, how_to_see
+from playground.session.failure import Crash, CrashHandler, crash_handler
 from playground.session.origin import Origin
 from playground.session.own_code import hosting, is_hosted
 from playground.session.recording import Recording
@@ -55,7 +56,6 @@ from tui.live.runs import go_to_result, loaded, new_cluster_run, replay_to_end, 
 from tui.live.signals import Ending
 from tui.screens.main import MainScreen
 from tui.screens.restarting import MOST_EARLIER, Replaced, Shown
-from tui.screens.saving import keep_with_results
 from tui.screens.tools import LessonChosen, Loaded
 from tui.terminal.abilities import has_light_background
 from tui.terminal.choice import own_driver
@@ -614,10 +614,12 @@ def _save_after_signal(app: PlaygroundApp, ending: Ending) -> None:
     """Save as on any exit, and also the moment that was shown, whether or not the user has given a command."""
     recording = app.main.run.session.recording()
     _print_if_possible(f"playground: ended by {ending.name}.")
-    with suppress(BadInput):  # `how_to_see` reports it.
-        app.main.tools.saving.record(recording)
+    try:
+        again = f"To replay the run: playground replay {as_argument(str(app.main.tools.saving.record(recording)))}"
+    except BadInput as reason:
+        again = f"The run could not be saved: {reason}"
     _print_if_possible(_save_on_exit(app))
-    _print_if_possible(how_to_see(recording))
+    _print_if_possible(again)
 
 
 def _print_if_possible(text: str) -> None:
@@ -635,8 +637,10 @@ def _crash_handler_with_results(spec: Spec, seed: int | str) -> Iterator[CrashHa
             yield handler
     except Crash as crash:
         if not IN_BROWSER:  # A page downloads its own copy.
+            from playground.debug.stored.saving import keep_with_record
+
             with suppress(BadInput):  # The crash report states that the run could not be saved.
-                keep_with_results(crash.recording)
+                keep_with_record(crash.recording)
         raise
 
 

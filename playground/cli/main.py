@@ -354,7 +354,7 @@ def list_scenarios(json: bool, words: tuple[str, ...] = (), shows_all: bool = Fa
 REPLAY_SECTIONS = {
     "Common options": "--until --as-typed --events",
     "Fault injection": "--plant",
-    "Output": "--history --force",
+    "Output": "--history --json --force",
     "Event log": "--events-to --only --around --routine --ids",
 }
 
@@ -370,6 +370,7 @@ REPLAY_SECTIONS = {
     help="Re-evaluate expressions such as leader(raft) instead of using their recorded values.",
 )
 @click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
+@click.option("--json", "report", metavar="FILE", help="Write the run's report to FILE as JSON, as `run --json` does.")
 @click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @plantable
 @event_options
@@ -378,6 +379,7 @@ def replay(
     until: str | None,
     as_typed: bool,
     history: str | None,
+    report: str | None,
     force: bool,
     events: str | None,
     events_to: str | None,
@@ -392,15 +394,16 @@ def replay(
     `playground share`.
 
     Prints the run's digest (a hash of all its events) and the cluster state. If the replay diverges from the recording,
-    the command reports where and why, shows the saved verdict, history and events, and exits with code 3.
+    the command reports where and why, and shows the saved verdict, notes, history and events. It then exits with
+    code 3, unless another release saved the file and the replay has the same verdict and failed checks.
     """
     from playground.cli.event_options import EventOptions
     from playground.cli.handlers.replay import Options, replay
 
     log = EventOptions.typed(events, file=events_to, only=only, around=around, routine=routine, ids=ids)
-    options = Options(until=until, events=log, history=history, as_typed=as_typed, force=force)
-    report, exit_code = replay(recording, options)
-    say(report)
+    options = Options(until=until, events=log, history=history, report=report, as_typed=as_typed, force=force)
+    text, exit_code = replay(recording, options)
+    say(text)
     return exit_code
 
 
@@ -715,7 +718,9 @@ def _report_bug(error: Exception, arguments: list[str]) -> int:
     description = str(error) if isinstance(error, RunFailed) else f"{type(error).__name__}: {error}"
     tell(f"playground: this is a bug in the playground. {description}")
     if isinstance(error, RunFailed):
-        tell(error.again)
+        from playground.cli.handlers.run_files import how_to_repeat
+
+        tell(how_to_repeat(error))
 
     command = f"playground {as_command(arguments)}"
     if sys.platform == "win32":  # Windows shells have no `NAME=value command` syntax.

@@ -17,6 +17,8 @@ from nodes.world import MachineFailed
 from playground.checks.verdict import CheckResult, Finding
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import as_argument
+from playground.io.release import this_release
+from playground.session.origin import Origin, SavedCheck
 from playground.session.recording import Recording
 from playground.session.saved_files import keep_recording
 from playground.session.spec import Spec
@@ -38,7 +40,8 @@ class Crash(RunFailed):
     @cached_property
     def again(self) -> str:  # type: ignore[override]
         """How to repeat the run. The recording is saved when this is first read."""
-        return how_to_see(self.recording)
+        failed = SavedCheck(EXCEPTION, "fail", False, "pass", str(self), self.recording.until)
+        return how_to_see(self.recording, Origin(this_release(), "fail", (failed,)))
 
     def as_check(self) -> CheckResult:
         """A failed check, whose `rule` tells this crash from one at another place."""
@@ -67,10 +70,10 @@ def crash_handler(spec: Spec, seed: int | str) -> Iterator[CrashHandler]:
         raise Crash(error, handler.recording()) from error
 
 
-def how_to_see(recording: Recording) -> str:
-    """Save the recording. Returns the command that replays it."""
+def how_to_see(recording: Recording, origin: Origin | None = None) -> str:
+    """Save the recording unless a file already has it, and return the command that replays it."""
     try:
-        return f"To replay the run: playground replay {as_argument(str(keep_recording(recording)))}"
+        return f"To replay the run: playground replay {as_argument(str(keep_recording(recording, origin)))}"
     except BadInput as reason:
         return f"The run could not be saved: {reason}"
 

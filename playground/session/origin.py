@@ -1,4 +1,7 @@
-"""What a file says about its run besides the inputs: who saved it, how it went, and what came of it."""
+"""The *record* in a recording: which release saved the run, and what happened in it.
+
+It holds only text and numbers, so it can be shown without the simulator, whatever has become of the run's recipe.
+"""
 
 from __future__ import annotations
 
@@ -46,6 +49,14 @@ class SavedCheck(Struct, frozen=True):
     at: Instant | None = None
 
 
+class SavedNote(Struct, frozen=True):
+    """A note of the user or a caption of a script, with its instant (us) and the number of commands before it."""
+
+    at: Instant
+    commands: Natural
+    text: str
+
+
 class PackedLines(Struct, frozen=True):
     """JSON lines, compressed. `omitted` lines did not fit into `MOST_KEPT`."""
 
@@ -76,7 +87,7 @@ class PackedLines(Struct, frozen=True):
 
 
 class Origin(Struct, frozen=True, omit_defaults=True):
-    """Only `release` is always there: files of 0.1.0 have nothing else, nor has a run that was saved as it crashed.
+    """Only `release` is always there: files of 0.1.0 have nothing else, nor has a run whose cluster did not boot.
 
     The last of the `checkpoints` is the end of the run, with the whole digest.
     """
@@ -97,6 +108,9 @@ class Origin(Struct, frozen=True, omit_defaults=True):
     """Of a failure in a user's code: how to try it again after an edit. `own_code.recipe` reads it."""
     settles_from: Natural | None = None
     """If the run has a settle phase: how many commands came before it. A report's figures end there."""
+    report: PackedLines | None = None
+    """One line: the report that `playground run --json` writes."""
+    notes: tuple[SavedNote, ...] = ()
 
     @property
     def digest(self) -> str:
@@ -106,6 +120,5 @@ class Origin(Struct, frozen=True, omit_defaults=True):
     def short(self) -> Origin:
         """The part that a share line has room for."""
         step = -(-len(self.checkpoints) // CHECKPOINTS_OF_A_LINE) or 1
-        return replace(
-            self, checkpoints=self.checkpoints[::-step][::-1], history=None, events=None, story=None, recipe=""
-        )
+        checkpoints = self.checkpoints[::-step][::-1]
+        return replace(self, checkpoints=checkpoints, history=None, events=None, story=None, recipe="", report=None)

@@ -6,6 +6,7 @@ replaces another file. A file that cannot be written raises BadInput.
 
 from __future__ import annotations
 
+import json
 import os
 import re
 from contextlib import suppress
@@ -15,12 +16,15 @@ from pathlib import Path
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.folders import state_folder
+from playground.io.input_file import RECORDING, read_bytes
 from playground.io.output_file import create, replace
 from playground.session.origin import Origin
 from playground.session.recording import Recording, save
 
 LONGEST_SEED = 40
 """Characters of a seed in a file's name."""
+_ORIGIN_FIELD = b'\n "origin": '
+"""The start of a recording's last field."""
 
 
 def keep_picture(svg: str, recording: Recording) -> Path:
@@ -29,18 +33,24 @@ def keep_picture(svg: str, recording: Recording) -> Path:
 
 
 def keep_recording(recording: Recording, origin: Origin | None = None) -> Path:
-    """Save the run for `playground replay`. Raises BadInput if it cannot be written.
+    """Save the run for `playground replay`, and return its path. Raises BadInput if it cannot be written.
 
-    A file that has the same run already gets the `origin`, if one is given.
+    A file that already has the same run and notes is reused, and keeps its record.
     """
-    content = save(recording, origin)
-    path = _keep(recording, ".json", content)
-    if origin is not None:
-        try:
-            replace(str(path), content, private=True)
-        except OSError as error:
-            raise BadInput(f"{visible(str(path))} cannot be written: {error.strerror}") from None
-    return path
+    return _keep(recording, ".json", save(recording, origin))
+
+
+def has_events(path: Path) -> bool:
+    """Return whether the record in a saved recording is complete. Raises BadInput if the file cannot be read."""
+    return "events" in _origin_in(read_bytes(str(path), RECORDING))
+
+
+def replace_record(path: Path, recording: Recording, origin: Origin) -> None:
+    """Write a file of `keep_recording` again, with this origin. Raises BadInput if it cannot be written."""
+    try:
+        replace(str(path), save(recording, origin), private=True)
+    except OSError as error:
+        raise BadInput(f"{visible(str(path))} cannot be written: {error.strerror}") from None
 
 
 def _keep(recording: Recording, suffix: str, content: bytes) -> Path:
@@ -71,10 +81,19 @@ def keep_new(folder: Path, stem: str, suffix: str, content: bytes) -> Path:
 
 def _has_content(path: Path, content: bytes) -> bool:
     with suppress(OSError):  # Another user's file is not readable.
-        return path.is_file() and _inputs(path.read_bytes()) == _inputs(content)
+        return path.is_file() and _identity(path.read_bytes()) == _identity(content)
     return False
 
 
-def _inputs(content: bytes) -> bytes:
-    """A recording's origin is its last field."""
-    return content.partition(b'\n "origin": ')[0]
+def _identity(content: bytes) -> tuple[bytes, object]:
+    """Return what distinguishes a file. For a recording that is its recipe and its notes, since the rest follows."""
+    return content.partition(_ORIGIN_FIELD)[0], _origin_in(content).get("notes")
+
+
+def _origin_in(content: bytes) -> dict[str, object]:
+    """Return the fields of a recording's origin; none for any other file."""
+    with suppress(ValueError, RecursionError):
+        fields = json.loads(content.partition(_ORIGIN_FIELD)[2].rstrip().removesuffix(b"}"))
+        if isinstance(fields, dict):
+            return fields
+    return {}

@@ -11,13 +11,13 @@ from typing import Any
 import pytest
 
 from playground.checks.evidence import Evidence
+from playground.debug.stored.saving import how_to_replay
 from playground.extras.serving.background import Served, serving
 from playground.extras.serving.remedies import ways_out
 from playground.io.errors import BadInput, mistakes_in
 from playground.runs.playing.evidence import evidence_of, with_evidence_verdict
 from playground.runs.playing.result import RunResult
 from playground.runs.reports.sentences import summary_lines
-from playground.session.failure import how_to_see
 from playground.testing.markers import beside
 
 OPTIONS = ("nodes", "settings", "chaos", "seed", "real_timings", "may_fail", "allow")
@@ -66,7 +66,7 @@ def _checked(
             failed = [f"{check.name}: {check.printable}" for check in result.checks if check.verdict != "pass"]
             remedies = ways_out(result.checks, served.run.session.spec, lambda name: f'may_fail=["{name}"]')
             lines = ("The served cluster failed its checks.", *failed, *summary_lines(result), *remedies)
-            pytest.fail("\n".join((*lines, how_to_see(served.run.recording))), pytrace=False)
+            pytest.fail("\n".join((*lines, how_to_replay(served.run.recording, result))), pytrace=False)
         for sentence in _untested(served):
             warn(UntestedWarning(sentence))
 

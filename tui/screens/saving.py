@@ -3,13 +3,12 @@
 A run leaves when another one replaces it, and on every exit. Each of its branches is then saved as a recording if the
 user has given a command, and each note that is in no file yet is saved in a script.
 
-A recording's inputs are written immediately. Its results (verdict, history and events) and the scripts need a replay,
+A recording's recipe and notes are written immediately. The rest of its record and the scripts need a replay,
 which runs in a job so that no key is lost. The program finishes all these writes before it exits.
 """
 
 from __future__ import annotations
 
-import json
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -24,11 +23,12 @@ from playground.io.browser import IN_BROWSER, download, hint
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
-from playground.io.input_file import RECORDING, read_bytes
 from playground.io.job import Cancelled, Job
 from playground.io.output_file import Output
+from playground.io.release import this_release
 from playground.runs.scenarios.chaos_script import SCRIPT_SUFFIX, is_script
 from playground.session.language.steps import Expect, ExpectFor, Show, Sometimes
+from playground.session.origin import Origin, SavedNote
 from playground.session.recording import Recording
 from playground.session.saved_files import keep_new, keep_recording
 from tui.control.controls import Controls
@@ -114,10 +114,16 @@ class Saving:
             return chosen
         return view.viewpoint.tiles
 
-    def record(self, recording: Recording) -> Path:
-        """Save a recording's inputs, register the write of its results, and return its path. Raises BadInput."""
-        path = keep_recording(recording)
-        self._writes.results.setdefault(path, _Write(partial(_add_results, recording)))
+    def record(self, recording: Recording, branch: Branch | None = None) -> Path:
+        """Save the recipe and the notes of a branch (default: the current one), and return the path. Raises BadInput.
+
+        This also registers the write of the rest of the record.
+        """
+        captions = (branch or self._controls.run.branches.current).captions
+        commands = len(recording.interventions)
+        notes = tuple(SavedNote(*note) for note in captions if note.at <= recording.until and note.commands <= commands)
+        path = keep_recording(recording, Origin(this_release(), notes=notes))
+        self._writes.results.setdefault(path, _Write(partial(_add_results, recording, notes)))
         return path
 
     # ------------------------------------------------------------ on request
@@ -239,7 +245,7 @@ class Saving:
         is_from_link = IN_BROWSER and branches.scenario is None and bool(branches.current.interventions)
         if not is_from_link and not any(branch.typed for branch in branches.all):
             return []
-        paths = (self.record(recording_of(run, branch)) for branch in (branches.current, *branches.all))
+        paths = (self.record(recording_of(run, branch), branch) for branch in (branches.current, *branches.all))
         return list(dict.fromkeys(paths))
 
     def _register_notes(self, subject: str) -> list[_Write]:
@@ -336,22 +342,10 @@ def _next_steps(path: str, is_walkthrough: bool) -> Iterator[str]:
         yield f"To send it as a link: playground share {file}"
 
 
-def keep_with_results(recording: Recording) -> Path:
-    """Save a run with its digests, verdict, history and events, and return its path. Raises BadInput.
+def _add_results(recording: Recording, notes: tuple[SavedNote, ...]) -> _Saved:
+    from playground.debug.stored.saving import keep_with_record
 
-    A file that already has the run keeps its results, which may be those of an earlier release.
-    """
-    from playground.debug.stored.saving import origin_of
-
-    path = keep_recording(recording)
-    stored = json.loads(read_bytes(str(path), RECORDING))
-    if "events" not in stored.get("origin", {}):
-        keep_recording(recording, origin_of(recording))
-    return path
-
-
-def _add_results(recording: Recording) -> _Saved:
-    path = keep_with_results(recording)
+    path = keep_with_record(recording, notes=notes)
     return _Saved(saved(path, f"saved: {path}"))
 
 

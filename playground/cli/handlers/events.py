@@ -43,9 +43,7 @@ class Recorder:
         if self.traffic is None or self._session is None:
             return {}
         elected = {name: timeline.elections for name, timeline in self._session.timelines.items()}
-        # `elections` is the earlier name. The figure of that name leaves out the first leader, and the settle phase.
-        leaders = {"leaders_elected": elected, "elections": elected}
-        return {**leaders, "disk_syncs": self._session.world.syncs, **self.traffic.facts()}
+        return {"leaders_elected": elected, "disk_syncs": self._session.world.syncs, **self.traffic.facts()}
 
 
 def output_events(
@@ -54,19 +52,25 @@ def output_events(
     """Print and write the events that the options choose."""
     end = log.lines[-1].at if log.lines else 0
     first = first_violation(checks)
-    chosen_events(options, together(log.lines, violations(checks, end)), first[1].at if first else None, spec, file)
+    lines = together(log.lines, violations(checks, end))
+    services = [service.name for service in spec.services]
+    chosen_events(options, lines, first[1].at if first else None, services, (*spec.nodes, *spec.clients), file)
 
 
 def chosen_events(
-    options: EventOptions, lines: list[LogLine], violated_at: int | None, spec: Spec, file: Output | None
+    options: EventOptions,
+    lines: list[LogLine],
+    violated_at: int | None,
+    services: Sequence[str],
+    nodes: Sequence[str],
+    file: Output | None,
 ) -> None:
     """Like `output_events`, for lines that have the violations among them."""
     if options.around is not None:
         if violated_at is None:
             tell("--around matched no events because no check reported a violation with a timestamp")
         lines = around(lines, violated_at, options.time()) if violated_at is not None else []
-    services = [service.name for service in spec.services]
-    selection = Selection((options.only or "").split(","), services, (*spec.nodes, *spec.clients))
+    selection = Selection((options.only or "").split(","), services, nodes)
     lines = [line for line in lines if selection(line)]
     if file is not None:
         file.write(json_lines(lines))

@@ -11,10 +11,10 @@ import click
 from msgspec.structs import replace
 
 from playground.debug.stored.comparing import Divergence, applicable, compare, is_known, unverified, with_advice
-from playground.debug.stored.telling import account, whole_account, without_programs
+from playground.debug.stored.telling import account, unplayable_account, whole_account
 from playground.debug.travel.sharing import stored_or_scenario
 from playground.debug.violations import expectations_of
-from playground.io.errors import ANOTHER_RUN, BadInput, NothingFails
+from playground.io.errors import ANOTHER_RUN, BadInput, NothingFails, RunFailed
 from playground.io.escaping import brief
 from playground.io.terminal import tell
 from playground.runs.playing.run import Run
@@ -24,7 +24,7 @@ from playground.runs.scenarios.what_if import edited
 from playground.session.language import read_duration
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.planted_bugs.mutation import planted_now
-from playground.session.recording import ProgramUnavailable, Recording, StoredRun
+from playground.session.recording import Recording, StoredRun, Unplayable
 
 TODAY = "What follows is today's run from the same seed and commands."
 
@@ -115,11 +115,8 @@ def opened(
     If it diverges by the time `until`, standard error gets the account of the saved run, after a `label` and before
     the sentence `follows`. `settings` are those with which it will be `varied`.
     """
-    try:
+    with _showing_the_record():
         found = stored_or_scenario(argument, settings)
-    except ProgramUnavailable as error:
-        tell("\n".join(without_programs(error)))
-        raise click.exceptions.Exit(ANOTHER_RUN) from None
     if isinstance(found, Scenario):
         if not settings:  # They may make the run smaller.
             announce_cost([found])
@@ -128,14 +125,31 @@ def opened(
     if seed not in (None, run.seed):
         return OpenRun(replace(run, seed=seed))
     end = run.until if until is None else read_duration(until)
-    divergence = compare(found, end, ReplayProgress(min(end, run.until)))
+    with _showing_the_record(found):
+        divergence = compare(found, end, ReplayProgress(min(end, run.until)))
     if divergence is None:
         if warning := unverified(found):
             tell(f"{label}{warning}")
         return OpenRun(run, found)
+    tell("\n".join((f"{label}{divergence}", *account(found.record, divergence))))
     run, ending = applicable(run)
-    tell("\n".join(filter(None, (f"{label}{divergence}", *account(found, divergence), follows, follows and ending))))
+    if follows:
+        tell(f"{follows}\n{ending}".rstrip())
     return OpenRun(run, found, divergence, ending=ending)
+
+
+@contextmanager
+def _showing_the_record(stored: StoredRun | None = None) -> Iterator[None]:
+    """Print a file's record if the block cannot read or replay its recipe."""
+    try:
+        yield
+    except Unplayable as error:
+        tell("\n".join(unplayable_account(error)))
+        raise click.exceptions.Exit(ANOTHER_RUN) from None
+    except RunFailed:
+        if stored is not None and stored.origin.verdict:
+            tell("\n".join(account(stored.record, None)))
+        raise
 
 
 def to_play(stored: StoredRun) -> Recording:

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cached_property
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
@@ -13,22 +16,24 @@ from playground.cli.handlers.events import Recorder, chosen_events, output_event
 from playground.cli.handlers.opening import ReplayProgress, to_play
 from playground.debug.stored.as_typed import AsTyped
 from playground.debug.stored.comparing import Comparison, Divergence, applicable, compare, unverified
-from playground.debug.stored.saving import of_the_systems, verdict_of
-from playground.debug.stored.telling import about, account, saved_events, verdict_lines, without_programs
+from playground.debug.stored.saving import of_the_systems, report_line
+from playground.debug.stored.telling import about, account, note_lines, saved_events, unplayable_account, verdict_lines
+from playground.debug.stored.verdicts import TodaysVerdict, todays_verdict
 from playground.debug.travel.sharing import read_stored
 from playground.io.errors import ANOTHER_RUN, BadInput, RunFailed
 from playground.io.escaping import visible
 from playground.io.output_file import Output, outputs
 from playground.io.release import this_release
 from playground.io.terminal import tell
-from playground.runs.playing.result import LIVENESS, STEPS
 from playground.runs.playing.run import Run
 from playground.session.failure import crash_handler
 from playground.session.language import read_duration
 from playground.session.plugin.registry import system_of
-from playground.session.recording import ProgramUnavailable, Recording, StoredRun
+from playground.session.recording import RunRecord, StoredRun, Unplayable
 
 HISTORY = "--history"
+REPORT = "--json"
+EVENTS = "--events"
 
 
 class Options(NamedTuple):
@@ -37,6 +42,7 @@ class Options(NamedTuple):
     history: str | None = None
     as_typed: bool = False
     force: bool = False
+    report: str | None = None
 
 
 class ReplayReport(NamedTuple):
@@ -49,69 +55,107 @@ class ReplayReport(NamedTuple):
 def replay(argument: str, options: Options) -> ReplayReport:
     """Repeat a recording or a share line, and compare it with the saved run. Raises BadInput and RunFailed."""
     options.events.check()
-    try:
-        stored = read_stored(argument)
-        unavailable = None
-    except ProgramUnavailable as error:
-        stored = error.stored
-        unavailable = error
-    recording = to_play(stored)
-    end = _end(options.until) if options.until else recording.until
-    paths = {FILE: options.events.file, HISTORY: options.history}
+    until = _end(options.until) if options.until else None
+    paths = {FILE: options.events.file, HISTORY: options.history, REPORT: options.report}
     files = outputs(paths, options.force, (argument,))
-    if (
-        options.as_typed
-        and not any(intervention.typed for intervention in recording.interventions)
-        and not stored.origin.verdict
-    ):
-        tell("playground: this file does not contain the commands as they were typed; using their recorded values")
-    work = _Replay(stored, recording, end, options)
-    if unavailable is not None:
-        work.divergence = Divergence(0, 0, str(unavailable))
-        work.write(files)
-        return ReplayReport("\n".join(without_programs(unavailable)), ANOTHER_RUN)
-    work.play()
-    work.write(files)
-    return ReplayReport("\n".join(work.lines()), ANOTHER_RUN if work.divergence else 0)
+    try:
+        work = _Replay(read_stored(argument), until, options, files)
+        work.play()
+    except Unplayable as error:
+        _report_missing(_write_saved(error.record, until, options.events, files))
+        return ReplayReport("\n".join(unplayable_account(error)), ANOTHER_RUN)
+    work.write()
+    return ReplayReport("\n".join(work.lines()), work.exit_code())
+
+
+def _wanted(events: EventOptions, files: dict[str, Output]) -> list[str]:
+    """Return the options among EVENTS, HISTORY and REPORT that the user has given."""
+    wanted = [EVENTS] if events.wanted else []
+    return wanted + [option for option in (HISTORY, REPORT) if option in files]
+
+
+def _write_saved(record: RunRecord, until: int | None, events: EventOptions, files: dict[str, Output]) -> list[str]:
+    """Output the requested parts of a file's record. Return the options for which the file has nothing."""
+    origin = record.origin
+    written = []
+    if events.wanted and origin.events is not None:
+        tell("These events were read from the saved run's file.")
+        lines = [line for line in saved_events(record) if until is None or line.at <= until]
+        violated_at = min((check.at for check in origin.checks if check.at is not None), default=None)
+        chosen_events(events, lines, violated_at, [*record.kinds], record.nodes, files.get(FILE))
+        written.append(EVENTS)
+    if HISTORY in files and origin.history is not None:
+        files[HISTORY].write(origin.history.content("the saved history"))
+        if origin.history.omitted:
+            tell(f"The last {origin.history.omitted:,} history lines exceeded the size limit and were not saved.")
+        written.append(HISTORY)
+    if REPORT in files and _write_saved_report(record, files[REPORT]):
+        written.append(REPORT)
+    return [option for option in _wanted(events, files) if option not in written]
+
+
+def _write_saved_report(record: RunRecord, file: Output) -> bool:
+    """Write the report in a file's record. Return False if it has none."""
+    report = record.origin.report
+    if report is None or report.omitted:
+        return False
+    file.write(report.content("the saved report"))
+    return True
+
+
+def _report_missing(options: list[str]) -> None:
+    for option in options:
+        tell(f"playground: {option} has no output, because the file does not contain that part of the saved run")
 
 
 class _Replay:
-    def __init__(self, stored: StoredRun, recording: Recording, end: int, options: Options) -> None:
+    """One replay of a stored run, up to the time `until` or else to its end."""
+
+    def __init__(self, stored: StoredRun, until: int | None, options: Options, files: dict[str, Output]) -> None:
         self._stored = stored
-        self._recording = recording.up_to(end)
-        self._end = end
+        self._end = stored.recording.until if until is None else until
+        self._is_whole = self._end == stored.recording.until
+        self._recording = to_play(stored).up_to(self._end)
         self._options = options
-        self._recorder = Recorder(recording.spec) if options.events.wanted else None
+        self._files = files
+        self._recorder = Recorder(self._recording.spec) if options.events.wanted else None
         self._running: Run | None = None
         """None if the run could not be played to its end."""
         self._changes: list[str] = []
-        self.divergence: Divergence | None = None
+        self._divergence: Divergence | None = None
 
     def play(self) -> None:
-        """Digests are taken at checkpoints, so a replay to another end than the saved one is compared by itself."""
+        """Replay and compare. If a bug ends the replay, the saved run is still output."""
+        has_typed_commands = any(intervention.typed for intervention in self._stored.recording.interventions)
+        if self._options.as_typed and not has_typed_commands and not self._stored.origin.verdict:
+            tell("playground: this file does not contain the commands as they were typed; using their recorded values")
+
         comparison = Comparison(self._stored)
-        is_whole = self._end == self._stored.recording.until
-        if not is_whole:
-            self.divergence = compare(
-                self._stored, self._end, ReplayProgress(min(self._end, self._stored.recording.until))
-            )
-        observers = (comparison.observe, *(self._recorder.observers if self._recorder else ()))
-        spec = self._recording.spec
-        seed = self._recording.seed
         try:
-            with crash_handler(spec, seed) as handler, comparison.watching():
-                running = Run.of(self._recording, observers=observers)
-                comparison.world = running.session.world
-                handler.recording = running.session.recording
-                self._drive(running)
-                self._running = running
+            self._play(comparison)
         except RunFailed:
-            if found := comparison.divergence if is_whole else self.divergence:
-                tell("\n".join((str(found), *account(self._stored, found))))
+            divergence = comparison.divergence if self._is_whole else self._divergence
+            if divergence is not None:
+                tell(str(divergence))
+            if divergence is not None or self._stored.origin.verdict:
+                tell("\n".join(account(self._stored.record, divergence)))
+                _write_saved(self._stored.record, self._end, self._options.events, self._files)
             raise
-        if is_whole or self._running is None:
-            self.divergence = self.divergence or comparison.finish()
+        if self._is_whole or self._running is None:
+            self._divergence = self._divergence or comparison.finish()
         self._blame_selectors()
+
+    def _play(self, comparison: Comparison) -> None:
+        if not self._is_whole:  # Digests are taken at checkpoints, so another end needs a comparison of its own.
+            progress = ReplayProgress(min(self._end, self._stored.recording.until))
+            self._divergence = compare(self._stored, self._end, progress)
+        observers = (comparison.observe, *(self._recorder.observers if self._recorder else ()))
+        with crash_handler(self._recording.spec, self._recording.seed) as handler, comparison.watching():
+            running = Run.of(self._recording, observers=observers)
+            comparison.world = running.session.world
+            handler.recording = running.session.recording
+            self._drive(running)
+            self._running = running
 
     def _drive(self, running: Run) -> None:
         if self._recorder is not None:
@@ -128,48 +172,53 @@ class _Replay:
     def _blame_selectors(self) -> None:
         """The comparison does not know of selectors, and without digests it cannot see what they have changed."""
         why = "its commands, as they were typed, evaluate differently"
-        if self._changes and self.divergence is None:
-            self.divergence = Divergence(0, self._end, why)
-        elif self._changes and self.divergence and self._stored.origin.release == this_release():
-            self.divergence = self.divergence._replace(why=why)
+        if self._changes and self._divergence is None:
+            self._divergence = Divergence(0, self._end, why)
+        elif self._changes and self._divergence and self._stored.origin.release == this_release():
+            self._divergence = self._divergence._replace(why=why)
 
-    @property
-    def _shows_saved(self) -> bool:
-        """Whether the file's own history and events are the ones to hand out."""
-        return self.divergence is not None and (self._running is None or not self._options.as_typed)
-
-    def write(self, files: dict[str, Output]) -> None:
-        """Hand out the events and the history: those of the saved run, wherever the file has them."""
-        origin = self._stored.origin
-        spec = self._recording.spec
+    def write(self) -> None:
+        """Output the events, the history and the report: those of the saved run, wherever the file has them."""
+        record = self._stored.record
+        events = self._options.events
         running = self._running
-        if self._options.events.wanted and self._shows_saved and origin.events is not None:
-            tell("These events were read from the saved run's file.")
-            lines = [line for line in saved_events(origin, spec.services) if line.at <= self._end]
-            at = min((check.at for check in origin.checks if check.at is not None), default=None)
-            chosen_events(self._options.events, lines, at, spec, files.get(FILE))
-        elif self._recorder is not None and running is not None:
+        if running is None:
+            _report_missing(_write_saved(record, self._end, events, self._files))
+            return
+
+        wanted = _wanted(events, self._files)
+        if self._divergence is not None and not self._options.as_typed:
+            wanted = _write_saved(record, self._end, events, self._files)
+        # The saved report also has the steps and the expectations, which a replay does not know.
+        is_saved_run = self._divergence is None and self._is_whole
+        if is_saved_run and REPORT in wanted and _write_saved_report(record, self._files[REPORT]):
+            wanted.remove(REPORT)
+        self._write_todays(running, wanted)
+
+    def _write_todays(self, running: Run, wanted: list[str]) -> None:
+        if EVENTS in wanted and self._recorder is not None:
             self._warn("These events are")
-            output_events(self._options.events, self._recorder.log, running.result().checks, spec, files.get(FILE))
-        if HISTORY in files and self._shows_saved and origin.history is not None:
-            files[HISTORY].write(origin.history.content("the saved history"))
-            if origin.history.omitted:
-                tell(f"The last {origin.history.omitted:,} history lines exceeded the size limit and were not saved.")
-        elif HISTORY in files and running is not None:
+            checks = running.result().checks
+            output_events(self._options.events, self._recorder.log, checks, self._recording.spec, self._files.get(FILE))
+        if HISTORY in wanted:
             self._warn("This history is")
-            files[HISTORY].write(f"{line}\n".encode() for line in write_histories(running.histories))
+            self._files[HISTORY].write(f"{line}\n".encode() for line in write_histories(running.histories))
+        if REPORT in wanted:
+            tell("This report was computed from today's run, and not read from the file.")
+            result = running.with_overview(running.result())
+            self._files[REPORT].write(report_line(replace(result, checks=tuple(of_the_systems(result.checks)))))
 
     def _warn(self, subject: str) -> None:
-        if self.divergence is not None:
+        if self._divergence is not None:
             tell(f"{subject} from today's run, which is not the saved one.")
 
     def lines(self) -> Iterator[str]:
-        """The report."""
+        """Yield the report."""
         origin = self._stored.origin
         running = self._running
-        if self.divergence is not None:
-            yield str(self.divergence)
-            yield from account(self._stored, self.divergence)
+        if self._divergence is not None:
+            yield str(self._divergence)
+            yield from account(self._stored.record, self._divergence)
             if running is None:
                 yield applicable(self._recording).ending
                 yield "--as-typed skips the commands that no longer apply."
@@ -180,26 +229,44 @@ class _Replay:
         elif warning := unverified(self._stored):
             yield warning
         assert running is not None, "Only a run that has diverged may end early."
-        if self.divergence is None and origin.verdict and self._end == self._stored.recording.until:
-            first, *others = verdict_lines(origin.verdict, origin.checks)
-            yield f"This is the saved run ({about(self._stored)}); its {first}"
-            yield from (f"  {line}" for line in others)
-            yield from self._second_opinion(running)
+
+        if self._divergence is None and origin.verdict and self._is_whole:
+            yield from self._as_saved()
         yield from _state(running)
-        if self.divergence is not None:
-            yield from (f"  {line}" for line in verdict_lines(*verdict_of(of_the_systems(running.result().checks))))
+        if self._divergence is not None:
+            yield from (f"  {line}" for line in verdict_lines(self._today.verdict, self._today.checks))
+            if self._is_of_another_release:
+                yield self._today.comparison
         yield f"digest {running.digest}"
 
-    def _second_opinion(self, running: Run) -> Iterator[str]:
-        """Another release may have corrected a check, or added one, and so give another verdict."""
+    def _as_saved(self) -> Iterator[str]:
+        """Describe a replay that equals the saved run. Another release may have had other checks."""
         origin = self._stored.origin
-        if origin.release == this_release():
-            return
-        verdict, checks = verdict_of(of_the_systems(running.result().checks))
-        before = {check.name for check in origin.checks if check.held is False} - {LIVENESS, STEPS}
-        if before != {check.name for check in checks if check.held is False}:
+        first, *others = verdict_lines(origin.verdict, origin.checks)
+        yield f"This is the saved run ({about(self._stored.record)}); its {first}"
+        yield from (f"  {line}" for line in others)
+        yield from note_lines(origin)
+        if self._is_of_another_release and not self._today.has_same_failures:
             yield "Today's checks give another verdict:"
-            yield from (f"  {line}" for line in verdict_lines(verdict, checks))
+            yield from (f"  {line}" for line in verdict_lines(self._today.verdict, self._today.checks))
+
+    @property
+    def _is_of_another_release(self) -> bool:
+        """Whether another release has saved a verdict with which that of the replay can be compared."""
+        origin = self._stored.origin
+        return origin.release != this_release() and bool(origin.verdict) and self._is_whole and bool(self._running)
+
+    @cached_property
+    def _today(self) -> TodaysVerdict:
+        assert self._running is not None, "Only a replay that has reached its end has a verdict."
+        return todays_verdict(self._running, self._stored.origin)
+
+    def exit_code(self) -> int:
+        """Return 0 for the saved run or, if another release saved it, for the same verdict and failed checks."""
+        if not self._is_of_another_release:
+            return ANOTHER_RUN if self._divergence else 0
+        is_same = self._today.is_same if self._divergence else self._today.has_same_failures
+        return 0 if is_same else ANOTHER_RUN
 
 
 def _state(running: Run) -> Iterator[str]:
@@ -219,8 +286,3 @@ def _end(until: str) -> int:
     if end < 0:
         raise BadInput(f"a run starts at 0s, so it cannot stop at {until}")
     return end
-
-
-def replay_file(path: str, until: str | None, events: EventOptions = NO_EVENTS) -> str:
-    """Repeat a recording. Returns its digest and the state of the servers."""
-    return replay(path, Options(until, events)).text

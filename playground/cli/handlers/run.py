@@ -334,9 +334,8 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
         event_counts = recorders.events.numbers()
     wall_seconds = time.perf_counter() - started_at
 
-    if recorders.notes is not None:
-        saved_run = save(run.recording, recorders.notes.origin(run, result))
-        outputs["--save"].write(saved_run + b"\n")
+    if "--save" in outputs:
+        outputs["--save"].write(recorders.recording_with_record(run, result))
 
     determinism_lines: Sequence[str] = ()
     if recorders.first_run is not None and not interrupted:
@@ -377,6 +376,7 @@ def _simulate(scenario: Scenario, options: Options, outputs: dict[str, Output], 
         saved_after_an_error(
             lambda: run,
             outputs,
+            recorders.origin_after_error,
             {FILE: lambda: write_unchecked_events(recorders.events, run, options, outputs)},
         ),
     ):
@@ -447,12 +447,16 @@ def _save_unrepeatable_failure(run: Run, result: RunResult, outputs: dict[str, O
     if is_reproducible:
         return ""
 
+    from playground.debug.stored.saving import origin_of
     from playground.extras.own_code.saving import written
 
     try:
         node = node_of(run.scenario.spec)
-        save_file = outputs.get("--save")
-        path = save_file.path if save_file else written(save(run.recording), output=None, node=node, suffix=".json")
+        if save_file := outputs.get("--save"):
+            path = save_file.path
+        else:
+            content = save(run.recording, origin_of(run.recording, result))
+            path = written(content, output=None, node=node, suffix=".json")
     except BadInput:  # The recording could not be saved, so suggest running again with `--save`.
         return f"{result.repeat} --save run.json"
     return f"playground why {as_argument(path)}"

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from functools import partial
 
 from nodes.world import Unsimulable
 from playground.checks.histories.history import NotDone
 from playground.checks.histories.lines import write_histories
-from playground.io.errors import BadInput
+from playground.io.errors import BadInput, RunFailed
 from playground.io.output_file import Output
 from playground.io.terminal import tell
 from playground.runs.playing.run import Run
 from playground.runs.reports.sentences import seconds
+from playground.session.failure import Crash
+from playground.session.origin import Origin
 from playground.session.recording import save
 
 
@@ -21,26 +24,41 @@ def history_of(run: Run, not_done: tuple[NotDone, ...]) -> bytes:
     return "".join(f"{line}\n" for line in write_histories(run.histories, not_done)).encode()
 
 
+def how_to_repeat(error: RunFailed) -> str:
+    """Return how to repeat a run that a bug has ended. A crashed run is first saved with its history and events."""
+    from playground.debug.stored.saving import keep_with_record
+
+    if isinstance(error, Crash):
+        with suppress(Exception):  # The bug may affect the replay too, and must still be reported.
+            keep_with_record(error.recording)
+    return error.again
+
+
 @contextmanager
 def saved_after_an_error(
-    find_run: Callable[[], Run | None], files: Mapping[str, Output], more: Mapping[str, Callable[[], None]] = {}
+    find_run: Callable[[], Run | None],
+    files: Mapping[str, Output],
+    origin_after: Callable[[Run, Exception], Origin],
+    more: Mapping[str, Callable[[], None]] = {},
 ) -> Iterator[None]:
     """If the run cannot go on, write `--save` and `--history` up to that moment. `more` writes further files.
 
-    A mistake in the input writes nothing, so that the files of an earlier run remain.
+    `origin_after` creates the record. Invalid input writes nothing, so that the files of an earlier run remain.
     """
     try:
         yield
     except Exception as error:
         is_mistake = isinstance(error, BadInput) and not isinstance(error, Unsimulable)
         if not is_mistake and (run := find_run()) is not None:
-            _write(run, files, more)
+            _write(run, files, partial(origin_after, run, error), more)
         raise
 
 
-def _write(run: Run, files: Mapping[str, Output], more: Mapping[str, Callable[[], None]]) -> None:
+def _write(
+    run: Run, files: Mapping[str, Output], origin: Callable[[], Origin], more: Mapping[str, Callable[[], None]]
+) -> None:
     writers = {
-        "--save": lambda: files["--save"].write(save(run.recording) + b"\n"),
+        "--save": lambda: files["--save"].write(save(run.recording, origin()) + b"\n"),
         "--history": lambda: files["--history"].write(history_of(run, run.script.not_done())),
         **more,
     }

@@ -22,12 +22,14 @@ from playground.io.output_file import Output
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
+from playground.session.origin import Origin, SavedNote
+from playground.session.recording import save
 from playground.session.spec import Spec
 
 if TYPE_CHECKING:
     from playground.cli.handlers.events import Recorder
     from playground.debug.determinism import FirstRun
-    from playground.debug.stored.saving import Notes
+    from playground.debug.stored.saving import OriginRecorder
 
 
 class Recorders:
@@ -36,8 +38,8 @@ class Recorders:
     def __init__(self, scenario: Scenario, options: Options, outputs: dict[str, Output]) -> None:
         self.events: Recorder | None = None
         """The recorder of the event log, for `--events` and `--json`."""
-        self.notes: Notes | None = None
-        """The collector of the metadata that `--save` stores with the recording."""
+        self.origin: OriginRecorder | None = None
+        """The collector of the record that `--save` stores."""
         self.first_run: FirstRun | None = None
         """The record of this run that `--verify-determinism` compares with a second run."""
         self.observers: list[Observer | Watch] = []
@@ -52,8 +54,8 @@ class Recorders:
             from playground.debug.stored import saving
 
             seed = scenario.seed if options.seed is None else options.seed
-            self.notes = saving.Notes(scenario.drawn_for_seed(seed).spec)
-            self.observers += self.notes.observers
+            self.origin = saving.OriginRecorder(scenario.drawn_for_seed(seed).spec)
+            self.observers += self.origin.observers
 
         self.observers += options.observers
 
@@ -67,8 +69,23 @@ class Recorders:
         """Attach the recorders to the run's session, which did not exist when they were created."""
         if self.events is not None:
             self.events.follow(run.session)
-        if self.notes is not None:
-            self.notes.follow(run.session)
+        if self.origin is not None:
+            self.origin.follow(run.session)
+
+    def recording_with_record(self, run: Run, result: RunResult) -> bytes:
+        """Return the content of the file of `--save`. A script's captions become its notes."""
+        from playground.runs.scenarios.script_comments import commentary_of
+        from playground.teaching.walkthroughs.stops import stops_at
+
+        assert self.origin is not None, "--save was given, and nothing was recorded"
+        captions = commentary_of(run.scenario.script_text).captions if run.has_ended else ()
+        notes = tuple(SavedNote(*stop.position, stop.text) for stop in stops_at(captions, run))
+        return save(run.recording, msgspec.structs.replace(self.origin.origin(run, result), notes=notes)) + b"\n"
+
+    def origin_after_error(self, run: Run, error: Exception) -> Origin:
+        """Return the record of a run that an error has aborted before its checks."""
+        assert self.origin is not None, "--save was given, and nothing was recorded"
+        return self.origin.origin_after_error(run, error)
 
 
 def write_events(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from playground.cli.handlers.loading import load_argument
 from playground.io.errors import BadInput
@@ -15,6 +16,10 @@ from playground.session.own_code import OPTIONS, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
 from playground.session.set_option import apply_set_options
 from playground.session.spec import Spec
+
+if TYPE_CHECKING:
+    from playground.session.origin import Origin
+    from playground.session.recording import Recording
 
 SCRIPTING = ("faults", "time", "nemesis_interval", "server_latency", "recovery")
 """The keys of `--with` that ask for a scenario's steps or random faults."""
@@ -134,13 +139,27 @@ def open_recording(run: str, why: bool, check: str, seed: int | None = None, set
             recording, violation = fatal_moment(found.run, check, found.expect)
             return show(recording=recording, violation=violation)
         if isinstance(found.run, Recording):
-            return show(recording=found.run, origin=found.stored and found.stored.origin)
+            return _show_saved(found.run, found.stored.origin if found.stored else None)
         return _show_finished(found.run)
+
+
+def _show_saved(recording: Recording, origin: Origin | None) -> int:
+    """Show the result of a recording, with its notes. Returns the exit code."""
+    from playground.debug.travel.branches import Caption
+    from playground.debug.travel.script_notes import Preface
+    from playground.io.escaping import visible
+    from tui.app import ScriptComments
+    from tui.app import play as show
+
+    if origin is None or not origin.notes:
+        return show(recording=recording, origin=origin)
+    captions = [Caption(note.at, note.commands, visible(note.text)) for note in origin.notes]
+    return show(recording=recording, origin=origin, comments=ScriptComments(Preface(), captions))
 
 
 def _show_finished(scenario: Scenario) -> int:
     """Run a scenario and show its result, with a script's captions as notes. Returns the exit code."""
-    from playground.debug.stored.saving import Notes
+    from playground.debug.stored.saving import OriginRecorder
     from playground.debug.travel.branches import Caption
     from playground.debug.travel.script_notes import Preface
     from playground.runs.playing.run import played
@@ -149,9 +168,9 @@ def _show_finished(scenario: Scenario) -> int:
     from tui.app import ScriptComments
     from tui.app import play as show
 
-    notes = Notes(scenario.spec, whole=False)
-    run = played(scenario, notes.observers)
-    origin = notes.origin(run, run.result())
+    recorder = OriginRecorder(scenario.spec, whole=False)
+    run = played(scenario, recorder.observers)
+    origin = recorder.origin(run, run.result())
     stops = stops_at(commentary_of(scenario.script_text).captions, run)
     captions = [Caption(*stop.position, stop.text) for stop in stops]
     return show(recording=run.recording, origin=origin, comments=ScriptComments(Preface.of(scenario), captions))

@@ -18,7 +18,7 @@ import msgspec
 
 from algorithms.units import SECOND
 from playground.cli.handlers.run_files import history_of, saved_after_an_error
-from playground.debug.stored.saving import origin_of
+from playground.debug.stored.saving import how_to_replay, origin_of
 from playground.extras.serving.chaos import chaos_for
 from playground.extras.serving.cluster import allowing, names_a_cluster, served_scenario
 from playground.extras.serving.control_port import ControlPort
@@ -43,7 +43,6 @@ from playground.runs.playing.run import Run
 from playground.runs.reports.json_report import as_json
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.scenario import Scenario
-from playground.session.failure import how_to_see
 from playground.session.language import read_duration
 from playground.session.language.grammar import LONGEST_SENTENCE
 from playground.session.plugin.running import Done
@@ -101,7 +100,7 @@ def serve_cluster(what: Sequence[str], options: Options) -> int:
     with ExitStack() as stack:
         drivers = Drivers(stack, options.program or (), chaos, options.control_port)
         code = 0
-        stack.enter_context(saved_after_an_error(lambda: drivers.run, files))
+        stack.enter_context(saved_after_an_error(lambda: drivers.run, files, lambda run, _: origin_of(run.recording)))
         if options.headless or options.json or options.duration is not None or not can_show_screen():
             run = _serve_headless(scenario, binding, options, drivers)
         else:
@@ -281,7 +280,7 @@ def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Outpu
                 f"The recording is {len(content) // MB} MB, but playground replay is limited to {RECORDING // MB} MB."
             )
     elif result.verdict != "pass" and not result.gaps:
-        again = how_to_see(run.recording)
+        again = how_to_replay(run.recording, own)
     if options.json:
         say_json(as_json(result, wall_seconds, {"connections": server.ports.accepted}).decode())
     else:

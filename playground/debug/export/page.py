@@ -13,7 +13,7 @@ from playground.checks.verdict import CheckResult
 from playground.debug.export.film import MOST_TILES_OF_A_CLIP, film
 from playground.debug.export.packing import CELLS_SCRIPT, packed
 from playground.debug.replicas import Replicas
-from playground.debug.stored.saving import Notes, of_the_systems
+from playground.debug.stored.saving import OriginRecorder, of_the_systems
 from playground.debug.stored.telling import about
 from playground.debug.travel.sharing import as_line
 from playground.io.errors import BadInput
@@ -87,7 +87,7 @@ def page(
 def _origin(name: str, stored: StoredRun) -> tuple[str, str]:
     """A line for people, and the checkpoints as JSON for programs."""
     data = msgspec.json.encode({"plant": stored.recording.plant, **msgspec.to_builtins(stored.origin)}).decode()
-    text = f"{name}: played by {about(stored)}; verdict {stored.origin.verdict}; digest {stored.origin.digest}"
+    text = f"{name}: played by {about(stored.record)}; verdict {stored.origin.verdict}; digest {stored.origin.digest}"
     return text, visible_json(data)
 
 
@@ -135,11 +135,11 @@ class _CheckedRun(NamedTuple):
 
 
 def _checked(run: Recording | Scenario, saved: Origin | None) -> _CheckedRun:
-    notes = Notes((run.drawn_for_seed(run.seed) if isinstance(run, Scenario) else run).spec, whole=False)
-    with Run.guarded(run, observers=notes.observers) as running:
+    recorder = OriginRecorder((run.drawn_for_seed(run.seed) if isinstance(run, Scenario) else run).spec, whole=False)
+    with Run.guarded(run, observers=recorder.observers) as running:
         result = earned(running, running.play().result())
         if isinstance(run, Scenario):
-            origin = notes.origin(running, result)
+            origin = recorder.origin(running, result)
             return _CheckedRun(
                 running.recording, running.recording_before_settling, result, list(result.checks), origin
             )
@@ -147,7 +147,7 @@ def _checked(run: Recording | Scenario, saved: Origin | None) -> _CheckedRun:
         ending = Ending.of_recording(run, saved)
         steps = ending.recording
         result = replace(result, background=in_background(ending.scenario, steps.interventions, checks))
-        return _CheckedRun(run, steps, result, checks, notes.origin(running, result, checks))
+        return _CheckedRun(run, steps, result, checks, recorder.origin(running, result, checks))
 
 
 def _verdict(check: CheckResult) -> str:

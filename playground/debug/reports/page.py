@@ -21,7 +21,7 @@ from playground.debug.reports.group_plot import lag_plot, page_lanes
 from playground.debug.reports.holdings_plot import holdings_plot
 from playground.debug.reports.latency_plot import LatencyPlot, fault_lanes
 from playground.debug.reports.trace import Excerpt, RunTrace, traced
-from playground.debug.stored.saving import Notes, origin_of
+from playground.debug.stored.saving import OriginRecorder, origin_of
 from playground.debug.travel.sharing import as_line, settings_tables
 from playground.io.pages import render
 from playground.runs.commands.fault_spans import FaultSpan
@@ -69,12 +69,12 @@ def chapter(
     check, finding = first_violation(result.checks) or (None, Finding(""))
     service, focus = _focus(running, result, check, finding)
     spans = running.fault_spans()[:MOST_COMMANDS]
-    notes = Notes(recording.spec, whole=False)
-    trace = observed or traced(running, notes, service, _moment(focus, spans, recording), check is not None)
+    recorder = OriginRecorder(recording.spec, whole=False)
+    trace = observed or traced(running, recorder, service, _moment(focus, spans, recording), check is not None)
 
     line = ""
     if is_replayable:
-        origin = origin_of(recording, result, whole=False) if observed else notes.origin(running, result)
+        origin = origin_of(recording, result, whole=False) if observed else recorder.origin(running, result)
         line = as_line(recording, origin)
 
     # A page has room for the services that a brief report omits.

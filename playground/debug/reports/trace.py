@@ -15,7 +15,7 @@ from algorithms.machine import Note
 from nodes.observation import Observation, Observer, Turn, Watch
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.roles import Roles
-from playground.debug.stored.saving import Notes
+from playground.debug.stored.saving import OriginRecorder
 from playground.debug.travel.keyframes import Keyframe
 from playground.runs.playing.run import Run
 from playground.session.events.run_log import RunLog
@@ -119,11 +119,11 @@ class Excerpt:
         self.roles.look_at_all(self._session.world, [self._service])
 
 
-def traced(running: Run, notes: Notes, service: str, moment: int, is_logged: bool) -> RunTrace | Excerpt:
-    """Play the run once more, also for the `notes`. The other arguments matter if it is long, as in `Excerpt`."""
+def traced(running: Run, recorder: OriginRecorder, service: str, moment: int, is_logged: bool) -> RunTrace | Excerpt:
+    """Play the run once more, also for the `recorder`. The other arguments matter if it is long, as in `Excerpt`."""
     if running.session.world.turns <= 3 * STRETCH:
-        return RunTrace.again(running, notes.observers)
-    return Excerpt(running, notes.observers, service, moment, is_logged)
+        return RunTrace.again(running, recorder.observers)
+    return Excerpt(running, recorder.observers, service, moment, is_logged)
 
 
 def _booting(running: Run) -> Callable[[Observers], Session]:

@@ -20,7 +20,7 @@ from playground.session.digest import Digest
 from playground.session.failure import crash_handler
 from playground.session.planted_bugs.catalogue import planted_bugs, with_bug
 from playground.session.planted_bugs.mutation import planted_now
-from playground.session.recording import Recording, StoredRun
+from playground.session.recording import Recording, StoredRun, Unplayable
 from playground.session.session import Session
 
 STRIDE = 100_000
@@ -76,10 +76,13 @@ class Comparison:
         with with_bug(bug if is_known(bug) else None):
             try:
                 yield
-            except BadInput:
+            except BadInput as error:
+                has_record = bool(self._stored.origin.verdict)
                 if self.world is None:
+                    if has_record:
+                        raise Unplayable(str(error), self._stored.record) from None
                     raise
-                if self._digest_lags():
+                if has_record or self._digest_lags():
                     self._diverge(self.world.now)
                 if self.divergence is None:
                     raise
@@ -127,7 +130,7 @@ class Comparison:
         if changes := changes_since(self._stored):
             return changes
         if self._saved_by != this_release():
-            why = f"it was saved by another release ({self._saved_by}), and this one ({this_release()}) acts otherwise"
+            why = f"it was saved by another release ({self._saved_by}), and {this_release()} behaves differently"
             advice = [f"Such {PLANT_ADVICE}"] if _may_lack_its_bug(self._stored) else []
             return ". ".join((why, *_since(self._stored), *advice))
         return "the file was changed after it was saved, or a program in the run does not act the same way twice"

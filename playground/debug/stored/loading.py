@@ -12,7 +12,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.planted_bugs.mutation import planted_now
-from playground.session.recording import Recording
+from playground.session.recording import Recording, Unplayable
 
 NOT_SAVED = "not the saved run"
 
@@ -26,6 +26,13 @@ class Playable(NamedTuple):
 
 def playable(argument: str) -> Playable:
     """The run that an argument names, if it can be played in this process. Raises BadInput."""
+    try:
+        return _playable(argument)
+    except Unplayable as error:
+        raise BadInput(f"{error}" + hint('; "playground replay FILE" shows the saved results', "")) from None
+
+
+def _playable(argument: str) -> Playable:
     found = stored_or_scenario(argument)
     if isinstance(found, Scenario):
         return Playable(found)

@@ -1,10 +1,11 @@
-"""Writes down how a run went and which programs it ran, for the file that stores it."""
+"""Creates the record of a run, its `Origin`, for the file that stores it."""
 
 from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -18,15 +19,26 @@ from playground.io.escaping import brief
 from playground.io.release import this_release
 from playground.runs.playing.result import LIVENESS, STEPS, RunResult, outcome_of
 from playground.runs.playing.run import Run, played
+from playground.runs.reports.json_report import as_json
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.digest import Digest
 from playground.session.events.lines import json_lines
 from playground.session.events.run_log import RunLog, together, violations
-from playground.session.failure import Crash
-from playground.session.origin import MOST_CHECKPOINTS, PREFIX, Checkpoint, Origin, PackedLines, SavedCheck, Verdict
+from playground.session.failure import EXCEPTION, Crash, how_to_see
+from playground.session.origin import (
+    MOST_CHECKPOINTS,
+    PREFIX,
+    Checkpoint,
+    Origin,
+    PackedLines,
+    SavedCheck,
+    SavedNote,
+    Verdict,
+)
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.plugin.registry import system_of
 from playground.session.recording import Recording, StoredRun
+from playground.session.saved_files import has_events, keep_recording, replace_record
 from playground.session.session import Session
 from playground.session.spec import Spec
 
@@ -58,10 +70,10 @@ class Checkpoints:
         return *earlier, Checkpoint(self._count, end, self._digest.hexdigest())
 
 
-class Notes:
-    """What is noted of a run while it goes on. Give it the `observers`, and then `follow` its session.
+class OriginRecorder:
+    """The collector of a run's record. Give the run its `observers`, and then `follow` the run's session.
 
-    Unless `whole`, the history and the event log are left out, as they are in a share line.
+    Unless `whole`, the history, the event log and the report are omitted, as they are in a share line.
     """
 
     def __init__(self, spec: Spec, whole: bool = True) -> None:
@@ -80,27 +92,38 @@ class Notes:
         checks = result.checks if checks is None else checks
         end = running.session.world.now
         running.session.run_until(end)  # A replay finishes the last instant, which Ctrl-C may have cut short.
-        history = events = None
+        files, libraries = fingerprint_of(running.session.spec)
+        checkpoints = self._checkpoints.up_to(end)
+        origin = Origin(this_release(), *verdict_of(checks), checkpoints, files=files, libraries=libraries)
         if self._log is not None:
             history = _packed_history(running, result.not_done)
             events = _packed_events(self._log, checks, end)
-        programs = fingerprint_of(running.session.spec)
-        origin = Origin(this_release(), *verdict_of(checks), self._checkpoints.up_to(end), history, events, *programs)
+            report = PackedLines.of([report_line(replace(result, checks=tuple(checks)))])
+            origin = replace(origin, history=history, events=events, report=report)
         given = len(result.faults) + len(result.requests)
         has_settled = result.digest == running.digest and given < len(running.session.interventions)
         return replace(origin, settles_from=given) if has_settled else origin
 
-    def origin_after_crash(self, running: Run, crash: Crash) -> Origin:
-        """Return the results up to an exception. They have no digests, because the run's last instant is incomplete."""
-        checks = [crash.as_check()]
+    def origin_after_error(self, running: Run, error: Exception) -> Origin:
+        """Return the record up to an exception. It has no digests, because the run's last instant is incomplete."""
+        if isinstance(error, BadInput | RunFailed) and not isinstance(error, Crash):
+            checks = [CheckResult(EXCEPTION, "unknown", f"the run could not continue: {error}")]
+        else:
+            crash = error if isinstance(error, Crash) else Crash(error, running.recording)
+            checks = [crash.as_check()]
         origin = Origin(this_release(), *verdict_of(checks))
         if self._log is not None:
             # The exception may have come from the event log or the history, and the run must be saved all the same.
             with suppress(Exception):
-                origin = replace(origin, events=_packed_events(self._log, checks, crash.recording.until))
+                origin = replace(origin, events=_packed_events(self._log, checks, running.session.world.now))
             with suppress(Exception):
                 origin = replace(origin, history=_packed_history(running, ()))
         return origin
+
+
+def report_line(result: RunResult) -> bytes:
+    """Encode a result like `playground run --json`, with a wall time of 0, so that equal runs give equal files."""
+    return as_json(result, wall_seconds=0) + b"\n"
 
 
 def _packed_history(running: Run, not_done: Iterable[NotDone]) -> PackedLines:
@@ -120,27 +143,44 @@ def origin_of(recording: Recording, result: RunResult | None = None, whole: bool
 
     A run that ends in an exception must still be saved. Its verdict is "fail", unless it did not even start.
     """
-    notes = Notes(recording.spec, whole)
+    recorder = OriginRecorder(recording.spec, whole)
     running: Run | None = None
     try:
-        with with_bug(recording.plant), Run.guarded(recording, observers=notes.observers) as running:
-            notes.follow(running.session)
+        with with_bug(recording.plant), Run.guarded(recording, observers=recorder.observers) as running:
+            recorder.follow(running.session)
             running.play()
             if result is not None:
-                return notes.origin(running, result)
-            result = running.result()
-            return notes.origin(running, result, of_the_systems(result.checks))
-    except Crash as crash:
-        return Origin(this_release()) if running is None else notes.origin_after_crash(running, crash)
-    except (BadInput, RunFailed):
-        return Origin(this_release())
+                return recorder.origin(running, result)
+            result = running.with_overview(running.result()) if whole else running.result()
+            return recorder.origin(running, result, of_the_systems(result.checks))
+    except (BadInput, RunFailed) as error:
+        return Origin(this_release()) if running is None else recorder.origin_after_error(running, error)
+
+
+def keep_with_record(recording: Recording, result: RunResult | None = None, notes: tuple[SavedNote, ...] = ()) -> Path:
+    """Save a run among the user's files, and return its path. `result` is as in `origin_of`. Raises BadInput.
+
+    The recipe and the notes are written first, because the replay for the record may be interrupted. A file that
+    already has the run keeps its record, which may be that of an earlier release.
+    """
+    path = keep_recording(recording, Origin(this_release(), notes=notes))
+    if not has_events(path):
+        replace_record(path, recording, replace(origin_of(recording, result), notes=notes))
+    return path
+
+
+def how_to_replay(recording: Recording, result: RunResult | None = None) -> str:
+    """Save a run with its record, and return the command that replays it, or why it could not be saved."""
+    with suppress(BadInput):  # `how_to_see` reports it.
+        keep_with_record(recording, result)
+    return how_to_see(recording)
 
 
 def stored_run_of(scenario: Scenario) -> StoredRun:
     """Play the scenario, for its recording and what a share line says about it. Raises BadInput."""
-    notes = Notes(scenario.spec, whole=False)
-    running = played(scenario, notes.observers)
-    return StoredRun(running.recording, notes.origin(running, running.result()))
+    recorder = OriginRecorder(scenario.spec, whole=False)
+    running = played(scenario, recorder.observers)
+    return StoredRun(running.recording, recorder.origin(running, running.result()))
 
 
 def of_the_systems(checks: Sequence[CheckResult]) -> list[CheckResult]:

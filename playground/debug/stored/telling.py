@@ -1,4 +1,4 @@
-"""A saved run in words, from its file alone: the verdict, the clients' history and the events.
+"""A saved run in words, from its file alone: the verdict, the commands, the notes, the history and the events.
 
 The file may be a stranger's, so its texts are escaped and none of them begins a line.
 """
@@ -20,8 +20,7 @@ from playground.session.events.common_sentences import AS_SAVED
 from playground.session.events.lines import text_lines
 from playground.session.events.log_line import LogLine, Sort
 from playground.session.origin import Instant, Natural, Origin, PackedLines, SavedCheck
-from playground.session.recording import ProgramUnavailable, StoredRun
-from playground.session.spec import ServiceSpec
+from playground.session.recording import RunRecord, StoredRun, Unplayable
 
 SHOWN = 12
 """Lines of the history, and of the events, in a short account."""
@@ -56,32 +55,54 @@ class _Entry(msgspec.Struct):
     time: Natural = 0
 
 
-def account(stored: StoredRun, divergence: Divergence | None, most: int = SHOWN) -> Iterator[str]:
+class _Summary(msgspec.Struct, frozen=True):
+    """The field `report` of a JSON report."""
+
+    headline: tuple[str, ...] = ()
+
+
+class _Report(msgspec.Struct):
+    """The part of a JSON report that an account shows."""
+
+    report: _Summary = _Summary()
+
+
+def account(record: RunRecord, divergence: Divergence | None, most: int = SHOWN) -> Iterator[str]:
     """The lines that stand for a run that cannot be repeated.
 
-    Of the history and the events they have `most` each: those that lead to the first violation, or else those that
-    follow the divergence, or else the last. Raises BadInput if the file is damaged.
+    Of the commands, the history and the events they have `most` each: those that lead to the first violation, or else
+    those that follow the divergence, or else the last. Raises BadInput if the file is damaged.
     """
-    origin = stored.origin
+    origin = record.origin
     if not origin.verdict:
         yield "The file holds only the cluster, the seed and the commands, so the saved run cannot be shown."
+        yield from note_lines(origin)
         return
-    yield f"The saved run ({about(stored)}):"
+    yield f"The saved run ({about(record)}):"
     yield from (f"  {line}" for line in verdict_lines(origin.verdict, origin.checks))
-    yield f"  saved digest {origin.digest}"
+    if origin.digest:
+        yield f"  saved digest {origin.digest}"
+    if origin.report is not None and not origin.report.omitted:
+        yield from (f"  {brief(line, LONGEST_LINE)}" for line in _headline(origin.report))
+        yield from filter(None, [hint("  replay --json FILE writes the saved report", "")])
+    yield from note_lines(origin)
     failed_at = min((check.at for check in origin.checks if check.at is not None), default=None)
-    otherwise = stored.recording.until if divergence is None else divergence.earliest
+    otherwise = record.until if divergence is None else divergence.earliest
     moment, before = (otherwise, 0) if failed_at is None else (failed_at, most)
+    if record.commands:
+        commands = _near([*record.commands], [command.at for command in record.commands], moment, most, most)
+        yield _heading("commands", len(commands), len(record.commands), "the file lists")
+        yield from (f"  {_timed(command.at, command.text)}" for command in commands)
     if origin.history is not None:
         entries = sorted(_decoded(origin.history, _Entry, "the saved history"), key=lambda entry: entry.time)
         shown = _near(entries, [entry.time // 1_000 for entry in entries], moment, before, most)
         yield _heading("history", len(shown), len(entries) + origin.history.omitted, "replay --history FILE writes")
         yield from (f"  {_entry_text(entry)}" for entry in shown)
     if origin.events is not None:
-        events = saved_events(origin, stored.recording.spec.services)
+        events = saved_events(record)
         chosen = _near(events, [event.at for event in events], moment, before, most)
         yield _heading("events", len(chosen), len(events) + origin.events.omitted, "replay --events prints")
-        lines = text_lines(chosen, len(stored.recording.spec.services), rules=False)
+        lines = text_lines(chosen, len(record.kinds), rules=False)
         yield from (f"  {brief(line, LONGEST_LINE)}" for line in lines)
 
 
@@ -93,21 +114,36 @@ class Account(tuple[str, ...]):
 
 def whole_account(stored: StoredRun, divergence: Divergence, ending: str = "") -> Account:
     """The sentence about the divergence, and an `account` for a page or a window that scrolls."""
-    lines = Account((f"{divergence} {ending}".rstrip(), *account(stored, divergence, SCROLLED)))
+    lines = Account((f"{divergence} {ending}".rstrip(), *account(stored.record, divergence, SCROLLED)))
     lines.diverges_at = divergence.earliest
     return lines
 
 
-def without_programs(error: ProgramUnavailable) -> Iterator[str]:
+def unplayable_account(error: Unplayable) -> Iterator[str]:
     """Why the run cannot be repeated here, and the `account` of it."""
-    yield f"The run cannot be repeated here. {error}."
-    yield from account(error.stored, None)
+    yield f"The run cannot be repeated here. {visible(str(error))}."
+    yield from account(error.record, None)
 
 
-def about(stored: StoredRun) -> str:
+def about(record: RunRecord) -> str:
     """Who saved the run, and with which planted bug."""
-    bug = stored.recording.plant
-    return f"playground {stored.origin.release}" + (f", with the planted bug {brief(bug)}" if bug else "")
+    bug = record.plant
+    return f"playground {record.origin.release}" + (f", with the planted bug {brief(bug)}" if bug else "")
+
+
+def note_lines(origin: Origin) -> Iterator[str]:
+    """Yield the saved notes under a heading, or nothing if there are none."""
+    if origin.notes:
+        yield "  notes:"
+        yield from (f"  {_timed(note.at, note.text)}" for note in origin.notes)
+
+
+def _timed(at: int, text: str) -> str:
+    return f"{at / 1e6:>11.6f}  {brief(text, LONGEST_LINE)}"
+
+
+def _headline(report: PackedLines) -> tuple[str, ...]:
+    return tuple(line for saved in _decoded(report, _Report, "the saved report") for line in saved.report.headline)
 
 
 def verdict_lines(verdict: str, checks: Sequence[SavedCheck]) -> Iterator[str]:
@@ -118,10 +154,10 @@ def verdict_lines(verdict: str, checks: Sequence[SavedCheck]) -> Iterator[str]:
         yield f"{'?' if check.held is None else '✗'} {brief(check.name)}{expected}: {brief(check.detail, LONGEST_LINE)}"
 
 
-def saved_events(origin: Origin, services: Sequence[ServiceSpec] = ()) -> list[LogLine]:
+def saved_events(record: RunRecord) -> list[LogLine]:
     """The event log that the file has kept. Raises BadInput if it is damaged."""
     sorts = {sort.value: sort for sort in Sort}
-    kinds = {service.name: service.kind for service in services}
+    origin = record.origin
     return [
         LogLine(
             0,
@@ -133,7 +169,7 @@ def saved_events(origin: Origin, services: Sequence[ServiceSpec] = ()) -> list[L
             service=visible(event.service),
             rule=visible(event.rule),
             messages=event.messages,
-            system=kinds.get(event.service, ""),
+            system=record.kinds.get(event.service, ""),
             words=_as_saved(event),
         )
         for event in (_decoded(origin.events, _Event, "the saved event log") if origin.events else ())

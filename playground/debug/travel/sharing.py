@@ -43,11 +43,6 @@ def as_line(run: Recording, origin: Origin | None = None) -> str:
     return f"playground{VERSION}:{urlsafe_b64encode(packed).decode().rstrip('=')}"
 
 
-def from_line(line: str) -> Recording:
-    """The recording in a line, without its origin. Raises BadInput."""
-    return read_line(line).recording
-
-
 def read_line(line: str) -> StoredRun:
     """Read what `as_line` wrote, also after a mail program has wrapped it. Raises BadInput."""
     found = LINE.fullmatch(line)

@@ -9,10 +9,12 @@ the run, it returns a *note*: one sentence, without a full stop, for the caller 
     scenarios       the tables of a TOML scenario, and its steps
     recordings      the JSON of a recording or a share line, and the recipe of a saved failure
     workloads       workloads that have the fields of other systems
+    pickles         a pickled `RunResult`
 
 To retire a setting or to change a default, add a row to `retired`.
 """
 
+from playground.session.migrations.pickles import read_pickled_result
 from playground.session.migrations.recordings import migrate_failure_recipe, migrate_origin, migrate_recording
 from playground.session.migrations.scenarios import migrate_scenario, migrate_step, was_saved_by_a_release
 from playground.session.migrations.settings import (
@@ -36,6 +38,7 @@ __all__ = [
     "migrate_scenario",
     "migrate_settings",
     "migrate_step",
+    "read_pickled_result",
     "was_saved_by_a_release",
     "without_foreign_fields",
 ]

@@ -21,6 +21,7 @@ from playground.session.migrations.retired import (
     drop_from_cluster,
     drop_from_service,
     former_defaults,
+    imposed_for_real_clients,
     note_on,
     tables_in,
 )
@@ -74,16 +75,15 @@ def _migrate_service(service: dict[str, Any], writer: Release, *, has_gateways: 
     name = str(service.get("name"))
     server_defaults = former_defaults(system, writer, of_clients=False)
     client_defaults = former_defaults(system, writer, of_clients=True)
-    is_kafka_for_real_clients = system == "broker" and has_gateways
-    if is_kafka_for_real_clients:
+    if system == "broker" and has_gateways:
         client_defaults["kafka_version"] = "2.3"  # The only version that was served before the setting existed.
 
     dropped = []
     for settings in tables_in([service.get("settings")]):
         dropped += drop_from_service(settings, system, name)
         _fill_in(settings, server_defaults)
-        if is_kafka_for_real_clients and writer.is_before("2.0.0"):
-            settings["strict_min_isr"] = True  # Real clients had this rule whatever the setting said.
+        if has_gateways:
+            settings |= imposed_for_real_clients(system, writer)
     for settings in _client_settings(service):
         dropped += drop_from_service(settings, system, f"{name}.client")
         _fill_in(settings, client_defaults)

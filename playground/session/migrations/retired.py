@@ -60,6 +60,15 @@ RENAMED_PRESETS = {
 FORMER_DASHBOARD = (*RENAMED_PRESETS["screen"][1], "workload.ring.get=0", "workload.ring.skew=0")
 """How the preset `dashboard` differed before 2.0.0: it had no capacity, and the ring's clients only wrote."""
 
+UNBOUNDED_TIMEOUTS = re.compile(r"group[._]consumer[._](session[._]timeout|heartbeat[._]interval)")
+"""The keys that `production` accepted with any value for as long as it had editions. It now has Kafka's bounds."""
+NO_BOUNDS = {
+    f"group_consumer_{bound}_{timeout}": "0s"
+    for bound in ("min", "max")
+    for timeout in ("session_timeout", "heartbeat_interval")
+}
+"""The broker's settings that lift those bounds."""
+
 _ZERO = re.compile(r"0+[a-z]*")
 _MOST_NAMED = 3
 
@@ -85,6 +94,15 @@ def former_defaults(system: str, release: Release, *, of_clients: bool) -> dict[
     """Return the settings of a system's servers, or of its clients, that had another default in `release`."""
     rows = (row for row in FORMER_DEFAULTS if row.system == system and row.is_for_clients == of_clients)
     return {row.key: row.value for row in rows if release.is_before(row.changed_in)}
+
+
+def imposed_for_real_clients(system: str, release: Release) -> dict[str, Any]:
+    """Return the values that a cluster with gateways had in `release`, whatever its file says."""
+    if system == "broker" and release.is_before("2.0.0") and not release.is_before("0.5.0"):
+        return {"strict_min_isr": True}
+    if system == "keeper" and release.is_before("2.0.0") and not release.is_before("0.4.0"):
+        return {"kill_resets_connections": True}
+    return {}
 
 
 class Dropped(NamedTuple):

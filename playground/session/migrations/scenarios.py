@@ -8,12 +8,16 @@ from typing import Any
 
 from playground.io.release import Release, writer_of
 from playground.session.migrations.retired import (
+    NO_BOUNDS,
     PIN,
+    PRODUCTION_EDITION,
     RUNTIME_EDITION,
+    UNBOUNDED_TIMEOUTS,
     Dropped,
     drop_from_cluster,
     drop_from_service,
     former_defaults,
+    imposed_for_real_clients,
     note_on,
 )
 from playground.session.plugin.catalogue import BUILT_IN, HOSTS, kind_called
@@ -48,12 +52,15 @@ def migrate_scenario(document: dict[str, Any], writer: Release | None = None) ->
     if not isinstance(cluster, dict):
         return ""
 
+    is_pinned = PRODUCTION_EDITION in cluster and "use" in document
     dropped = drop_from_cluster(cluster)
     if writer is not None and "use" not in document:
         _fill_in_former_defaults(cluster, writer)
     for name, service in cluster.items():
         if isinstance(service, dict):
             dropped += _migrate_service(service, name, writer)
+            if is_pinned and any(map(UNBOUNDED_TIMEOUTS.search, service)):
+                cluster[name] = NO_BOUNDS | service
     return note_on(dropped)
 
 
@@ -69,6 +76,8 @@ def _fill_in_former_defaults(cluster: dict[str, Any], writer: Release) -> None:
             continue
         system = _system_of(service, str(name))
         service = former_defaults(system, writer, of_clients=False) | service
+        if cluster.get("gateways"):
+            service |= imposed_for_real_clients(system, writer)
         client = service.get("client", {})
         if isinstance(client, dict) and (defaults := former_defaults(system, writer, of_clients=True)):
             service["client"] = defaults | client

@@ -9,11 +9,13 @@ from typing import Any
 
 from playground.session.migrations.retired import (
     FORMER_DASHBOARD,
+    NO_BOUNDS,
     NO_LONGER_ZERO,
     PIN,
     PRODUCTION_EDITION,
     RENAMED_PRESETS,
     RETIRED_IN_SYSTEM,
+    UNBOUNDED_TIMEOUTS,
     Dropped,
     drop_from_cluster,
     drop_from_service,
@@ -33,6 +35,9 @@ def migrate_settings(settings: Iterable[str], kinds: Mapping[str, str] | None = 
             dropped += retired
         else:
             kept.append(setting)
+    is_pinned = any(setting.path == PRODUCTION_EDITION for setting in dropped)
+    if is_pinned and any(UNBOUNDED_TIMEOUTS.search(setting.partition("=")[0]) for setting in kept):
+        kept = [*(f"broker.{key}={value}" for key, value in NO_BOUNDS.items()), *kept]
     return kept, note_on(dropped)
 
 

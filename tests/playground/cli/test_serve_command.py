@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import redis
 
-from playground.cli.handlers.replay import replay_file
+from playground.cli.handlers.replay import Options, replay
 from playground.cli.main import app
 from playground.io.errors import BadInput
 
@@ -32,7 +32,7 @@ def test_it_serves_obeys_its_input_and_reports_after_a_signal(tmp_path: Path) ->
             process.terminate()
         report = json.loads(process.communicate()[0])
     assert (process.returncode, report["verdict"], report["stats"]["connections"]) == (0, "pass", 1)
-    assert replay_file(saved, None).endswith(report["digest"])
+    assert replay(saved, Options()).text.endswith(report["digest"])
 
 
 @pytest.mark.parametrize(

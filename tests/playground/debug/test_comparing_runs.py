@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from playground.debug.travel.comparison import divergence, median_interval, with_settings
 from playground.debug.travel.differences import recorded_and_measured
 from playground.debug.travel.keyframes import VALUE, Draft, Keyframe, Keyframes, parts_of
-from playground.debug.travel.sharing import as_line, as_scenario, from_line, named, played
+from playground.debug.travel.sharing import as_line, as_scenario, named, played, read_line
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import load, read_scenario
 from playground.session.recording import Intervention, Recording
@@ -25,19 +25,19 @@ RUN = Recording(Spec(), 7, (Intervention(SECOND, "kill n1"),), 2 * SECOND)
 
 def test_a_line_survives_being_wrapped() -> None:
     line = as_line(RUN)
-    assert from_line(line) == named(f"{line[:70]}\n {line[70:]}\n") == RUN
+    assert read_line(line).recording == named(f"{line[:70]}\n {line[70:]}\n") == RUN
 
 
 @pytest.mark.slow
 @given(st.integers(0, 500), st.text(max_size=3))
 def test_a_line_that_is_cut_short_is_refused(length: int, end: str) -> None:
     with pytest.raises(BadInput):
-        from_line(as_line(RUN)[:length] + end)
+        read_line(as_line(RUN)[:length] + end)
 
 
 def test_a_line_of_a_newer_playground_is_refused_as_that() -> None:
     with pytest.raises(BadInput, match="version 2"):
-        from_line("playground2:abc")
+        read_line("playground2:abc")
 
 
 @pytest.mark.slow

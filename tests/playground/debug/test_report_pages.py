@@ -13,7 +13,7 @@ from playground.cli.main import _main
 from playground.debug.reports import trace
 from playground.debug.reports.page import chapter
 from playground.debug.stored.saving import origin_of
-from playground.debug.travel.sharing import as_line, from_line
+from playground.debug.travel.sharing import as_line, read_line
 from playground.session.digest import Digest
 from playground.session.session import replay
 
@@ -46,7 +46,7 @@ def test_a_page_has_every_part_and_its_line_repeats_the_run() -> None:
     assert "check failed, as the scenario expects. It verifies that some server" in page.partition("<h2>Checks")[2]
     assert "as it must here" not in page
     assert "cannot be placed" in page.partition("<h2>Operations")[2].partition("</svg>")[0]
-    replay(from_line(re.findall("playground open (.*)</pre>", page)[0]), observers=(digest.observe,))
+    replay(read_line(re.findall("playground open (.*)</pre>", page)[0]).recording, observers=(digest.observe,))
     assert digest.hexdigest() in page
 
 

@@ -8,7 +8,7 @@ from helpers.measured import report, scenario_of
 from helpers.tiers import cases
 
 from algorithms.units import SECOND
-from playground.debug.stored.saving import Notes, stored_run_of
+from playground.debug.stored.saving import OriginRecorder, stored_run_of
 from playground.debug.travel.keyframes import Keyframes
 from playground.runs.narration.story import service_monitor
 from playground.runs.playing.run import played
@@ -85,8 +85,8 @@ def assert_same_result(conclusion, result):
 
 def assert_one_story(text):
     scenario = scenario_of(text)
-    notes = Notes(scenario.spec, whole=False)
-    running = played(scenario, notes.observers)
+    recorder = OriginRecorder(scenario.spec, whole=False)
+    running = played(scenario, recorder.observers)
     result = running.result()
     with closing(scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED))) as run:
         run.run_to(result.overview.until)
@@ -95,7 +95,7 @@ def assert_one_story(text):
         assert_same_on_tiles(run, result.overview)
         assert_same_in_what_if(run, result.overview)
     assert_same_result(conclude(run.finale.ending), result)
-    saved = read(save(running.recording, notes.origin(running, result)), "run.json")
+    saved = read(save(running.recording, recorder.origin(running, result)), "run.json")
     assert_same_result(conclude(Ending.of_recording(*saved)), result)
 
 
