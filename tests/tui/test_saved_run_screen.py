@@ -32,7 +32,7 @@ async def test_the_key_s_and_share_keep_digests_and_what_was_typed(tmp_path):
         answer(app, "share")
         line = app.clipboard.removeprefix("playground open ")
     (file,) = (tmp_path / "cluster-playground" / "saved").iterdir()
-    recording, origin = read(file.read_bytes(), "")
+    recording, origin, _ = read(file.read_bytes(), "")
     assert recording.interventions[0].typed == "kill leader(raft)"
     assert b"leader" in origin.events.content("")
     assert read_line(line).origin.digest == origin.digest

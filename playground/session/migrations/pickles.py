@@ -51,6 +51,7 @@ _FIELDS = {
     "HandOver": "item old new belongings",
     "LoadWindow": "since until asked served retried latency utilization busiest passing_on bulk transfers shed",
     "Misread": "group kind count cause in_healing",
+    "Missing": "node state peers",
     "Move": "since until before after gained total pending hand_overs by_modulo is_open leaving changes",
     "Outage": "since until is_open shards shard_count only cause first_cause phases varies",
     "Overload": "since until servers is_open is_backlog",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import html
 import json
 import re
+import shutil
 import zlib
 from base64 import b64encode, urlsafe_b64encode
 from pathlib import Path
@@ -53,7 +54,7 @@ def edit(change, file="run.json"):
 @pytest.mark.slow
 def test_a_recording_holds_its_release_verdict_and_typed_commands():
     digest = saved(STALE, "--history", "history.jsonl", "--events-to", "events.jsonl")
-    recording, found = read(Path("run.json").read_bytes(), "run.json")
+    recording, found, _ = read(Path("run.json").read_bytes(), "run.json")
     assert (found.release, found.digest, found.verdict) == (this_release(), digest, "pass")
     assert [(each.name, each.held, each.expected) for each in found.checks] == [("linearizable", False, "fail")]
     assert 32 <= len(found.checkpoints) <= 64
@@ -160,7 +161,7 @@ def stale(tmp_path_factory):
 def test_every_command_says_that_it_has_another_run(stale, form, command):
     with other_random_numbers():
         ran = playground(*OPENERS[command](stale[form]))
-    assert ran.code == 3
+    assert ran.code == (0 if command == "replay" else 3)  # Only a whole replay has a verdict, and it is the same.
     assert ANOTHER in ran.both
     assert "whose random choices cannot be reproduced" in ran.both
     assert "✗ linearizable (an expected failure): at 1.465 s" in ran.both
@@ -176,10 +177,10 @@ def test_what_outlasts_the_terminal_says_so_too(stale):
             assert ANOTHER in playground("trace", stale["file"], "--until", "600ms", "--format", form).out
         playground("export", stale["file"], "--html", "page.html")
         line = playground("share", stale["file"]).out
-        assert playground("replay", line).code == 3
+        assert ANOTHER in playground("replay", line).out
     assert ANOTHER in Path("page.html").read_text(encoding="utf-8")
     assert "c2/0: get x 1 (ok)" in Path("page.html").read_text(encoding="utf-8")
-    assert playground("replay", line).code == 0
+    assert ANOTHER not in playground("replay", line).out
 
 
 @pytest.mark.slow
@@ -205,7 +206,7 @@ def test_the_saved_history_and_events_are_handed_out_instead_of_todays():
 def test_other_code_with_the_same_run_is_no_divergence(stale):
     with other_code():
         ran = playground("replay", stale["file"])
-    assert (ran.code, "otherwise" in ran.out) == (0, False)
+    assert (ran.code, ANOTHER in ran.out) == (0, False)
 
 
 @pytest.mark.slow
@@ -216,6 +217,7 @@ def test_a_check_that_has_changed_its_mind_is_reported_beside_the_saved_verdict(
     with other_code():
         ran = playground("replay", "run.json")
     assert "its verdict: pass\nToday's checks give another verdict:\n  verdict: fail\n  ✗ linearizable" in ran.out
+    assert ran.code == 3
 
 
 @patches_the_simulator
@@ -226,20 +228,40 @@ def test_the_place_of_a_divergence_is_between_two_checkpoints(stale):
         assert playground("share", stale["file"], "--at", "300ms").code == 0
     first, last = map(float, re.search(r"between (\S+) s and (\S+) s", ran.out).groups())
     assert 0.5 < first < last < 0.8
-    assert f"saved by another release ({this_release()}), and this one ({VERSION}+0000beef) acts otherwise" in ran.out
+    assert f"saved by another release ({this_release()}), and {VERSION}+0000beef behaves differently" in ran.out
+
+
+LOST_WRITE = {"name": "lost-write", "verdict": "fail", "held": False, "expected": "pass", "detail": "x was lost"}
 
 
 @pytest.mark.slow
 @patches_the_simulator
-@pytest.mark.parametrize(("version", "is_named"), [("0.1.0", True), (VERSION, False)])
-def test_a_divergence_names_only_later_corrections_of_the_runs_systems(version, is_named):
-    saved(STALE)
-    edit(lambda found: found["origin"]["release"].update(version=version))
-    with other_code(600_000):
+@pytest.mark.parametrize(
+    ("change", "code", "words"),
+    [
+        ({}, 0, "are the same as in the saved run"),
+        ({"verdict": "undecided"}, 3, "The verdict was undecided, and is now pass."),
+        ({"checks": []}, 3, "Newly failing: linearizable."),
+        ({"verdict": "fail", "checks": [LOST_WRITE]}, 3, "No longer failing: lost-write."),
+        ({"verdict": "fail", "checks": [LOST_WRITE | {"name": "liveness"}]}, 3, "Not repeated by a replay: liveness."),
+    ],
+)
+def test_another_run_succeeds_only_with_the_saved_verdict_and_failed_checks(stale, change, code, words):
+    shutil.copy(stale["file"], "run.json")
+    edit(lambda found: found["origin"].update(change))
+    with other_code(late_from=600_000):
+        ran = playground("replay", "run.json")
+    assert (ran.code, ran.out.startswith(ANOTHER), words in ran.out) == (code, True, True), ran.both
+
+
+@pytest.mark.slow
+@patches_the_simulator
+def test_a_divergence_names_the_retired_settings_that_had_an_effect(stale):
+    shutil.copy(stale["file"], "run.json")
+    edit(lambda found: found["spec"].update(fault_edition=1, protocol_edition=1, production_edition=1))
+    with other_code(late_from=600_000):
         first = playground("replay", "run.json").out.splitlines()[0]
-    assert ("Bugs have since been corrected in raft (changes of members; " in first) == is_named
-    assert "Redis" not in first
-    assert "broker" not in first
+    assert re.findall(r"\w+_edition=\d", first) == ["fault_edition=1"]
 
 
 @pytest.mark.slow
@@ -254,7 +276,7 @@ def test_as_typed_chooses_its_nodes_anew(steps):
         session = Session(Spec(), 1)
         session.run_until(1_000_000)
         ran = playground("replay", "run.json", "--as-typed")
-    assert ran.code == 3
+    assert ANOTHER in ran.out
     assert re.findall(r'is now "(.*)"', ran.out) == [f"{verb} {session.leader('raft')}" for verb in ("kill", "restart")]
 
 
@@ -266,11 +288,69 @@ def test_a_command_that_another_run_cannot_take_is_no_bad_input():
     recording = session.recording()
     impossible = msgspec.structs.replace(recording, interventions=(Intervention(1_000_000, "kill n9"),))
     Path("run.json").write_bytes(save(impossible, origin_of(recording)))
-    assert playground("replay", "run.json").code == 2
+    assert playground("replay", "run.json").code == 3
     with other_random_numbers():
         for command in ("replay", "why", "export"):
             ran = playground(command, "run.json", *(("--html", "page.html") if command == "export" else ()))
             assert (ran.code, "verdict: pass" in ran.both) == (3, True)
+
+
+# ---------------------------------------------------------------- the record without its recipe
+
+NOTE = "The leader crashes <now>."
+SCRIPT = f'set services=["raft"]\nset nodes=3\nwait 400ms\n# {NOTE}\nkill leader(raft)\nwait 400ms\n'
+PARTS = {"--history": "history.jsonl", "--events-to": "events.jsonl", "--json": "report.json"}
+BREAKAGES = {
+    "an unknown system": lambda found: found["spec"]["services"][0].update(kind="gone"),
+    "a setting of another type": lambda found: found["spec"]["services"][0]["settings"].update(pre_vote="maybe"),
+    "an invalid cluster": lambda found: found["spec"].update(zone_aware=False),
+    "an unknown command": lambda found: found["interventions"][0].update(text="smite n1"),
+}
+
+
+def with_parts(folder):
+    return [argument for option, name in PARTS.items() for argument in (option, Path(folder, name))]
+
+
+@pytest.fixture(scope="module")
+def scripted(tmp_path_factory):
+    """The directory with a script's recording, and with the history, events and report of the same run."""
+    folder = tmp_path_factory.mktemp("scripted")
+    (folder / "crash.chaos").write_text(SCRIPT)
+    ran = playground("run", folder / "crash.chaos", "--save", folder / "run.json", *with_parts(folder))
+    assert ran.code == 0, ran.both
+    return folder
+
+
+def assert_parts_are_those_of(folder):
+    for name in ("history.jsonl", "events.jsonl"):
+        assert Path(name).read_bytes().rstrip() == (folder / name).read_bytes().rstrip()
+    then, now = (json.loads(Path(place, "report.json").read_bytes()) for place in (folder, "."))
+    assert now["stats"].items() <= then["stats"].items()  # Only `--json` counts the traffic.
+    assert now | {"stats": {}, "wall_seconds": 0} == then | {"stats": {}, "wall_seconds": 0}
+
+
+@pytest.mark.slow
+def test_a_recording_has_the_report_and_the_notes_of_its_script(scripted):
+    ran = playground("replay", scripted / "run.json", *with_parts("."))
+    assert (ran.code, f"0.400000  {NOTE}" in ran.out) == (0, True), ran.both
+    assert_parts_are_those_of(scripted)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("breakage", BREAKAGES)
+def test_the_whole_record_is_output_although_the_recipe_cannot_run(scripted, breakage):
+    shutil.copy(scripted / "run.json", "run.json")
+    edit(BREAKAGES[breakage])
+    for ran in (playground("replay", "run.json", *with_parts(".")), playground("why", "run.json")):
+        assert (ran.code, "verdict: pass" in ran.both, NOTE in ran.both) == (3, True, True), ran.both
+    assert_parts_are_those_of(scripted)
+
+
+def test_an_invalid_recipe_without_a_record_is_invalid_input():
+    Path("run.json").write_bytes(save(Recording(Spec(), 1, (), 0)))
+    edit(BREAKAGES["an unknown system"])
+    assert playground("replay", "run.json").code == 2
 
 
 # ---------------------------------------------------------------- files from strangers
