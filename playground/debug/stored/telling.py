@@ -20,6 +20,7 @@ from playground.session.events.common_sentences import AS_SAVED
 from playground.session.events.lines import text_lines
 from playground.session.events.log_line import LogLine, Sort
 from playground.session.origin import Instant, Natural, Origin, PackedLines, SavedCheck
+from playground.session.plugin.registry import system_of
 from playground.session.recording import RunRecord, StoredRun, Unplayable
 
 SHOWN = 12
@@ -158,6 +159,7 @@ def saved_events(record: RunRecord) -> list[LogLine]:
     """The event log that the file has kept. Raises BadInput if it is damaged."""
     sorts = {sort.value: sort for sort in Sort}
     origin = record.origin
+    kinds = {service: kind for service, kind in record.kinds.items() if _is_installed(kind)}
     return [
         LogLine(
             0,
@@ -169,11 +171,20 @@ def saved_events(record: RunRecord) -> list[LogLine]:
             service=visible(event.service),
             rule=visible(event.rule),
             messages=event.messages,
-            system=record.kinds.get(event.service, ""),
+            system=kinds.get(event.service, ""),
             words=_as_saved(event),
         )
         for event in (_decoded(origin.events, _Event, "the saved event log") if origin.events else ())
     ]
+
+
+def _is_installed(kind: str) -> bool:
+    """Return whether this playground has the system, which only helps to tell its routine events from the others."""
+    try:
+        system_of(kind)
+    except BadInput:
+        return False
+    return True
 
 
 def _as_saved(event: _Event) -> Words | None:
