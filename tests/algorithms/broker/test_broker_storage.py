@@ -41,11 +41,10 @@ def test_the_log_is_synced_with_every_so_many_records():
     assert [syncs(talk.produce(*values)) for values in ("ab", "c", "d", "e", "fg")] == [False, True, False, False, True]
 
 
-@pytest.mark.parametrize(("rolls", "flushes"), [(True, True), (True, False), (False, True)])
-def test_with_kafkas_rules_the_log_is_synced_when_a_segment_is_closed(rolls, flushes):
-    talk = leading(segment_bytes=ONE_BATCH, retention_rolls_segment=rolls, flush_on_roll=flushes)
+def test_the_log_is_synced_when_a_segment_is_closed():
+    talk = leading(segment_bytes=ONE_BATCH)
     assert not syncs(talk.produce("a"))
-    assert syncs(talk.produce("b")) is (rolls and flushes)
+    assert syncs(talk.produce("b"))
 
 
 def test_a_checkpoint_is_written_only_if_it_has_changed():
@@ -107,27 +106,23 @@ def test_the_policy_of_the_topic_decides_how_its_log_is_cleaned(policy, start, l
     assert (talk.replica.log.start_offset, offsets(talk)) == (start, left)
 
 
-@pytest.mark.parametrize(("rolls", "start"), [(False, 0), (True, 3)])
-def test_only_with_kafkas_rules_retention_empties_a_quiet_log(rolls, start):
-    talk = with_three(TopicConfig(retention_time=SECOND), retention_rolls_segment=rolls)
-    assert syncs(talk.at(9 * SECOND).fire("retention")) is rolls
-    assert (talk.replica.log.start_offset, len(offsets(talk))) == (start, 3 - start)
+def test_retention_empties_an_idle_log():
+    talk = with_three(TopicConfig(retention_time=SECOND))
+    assert syncs(talk.at(9 * SECOND).fire("retention"))
+    assert (talk.replica.log.start_offset, offsets(talk)) == (3, [])
     assert not syncs(talk.fire("retention"))
 
 
 def test_retention_that_leaves_records_does_not_close_their_segment():
-    talk = with_three(TopicConfig(retention_time=SECOND, segment_bytes=ONE_BATCH), retention_rolls_segment=True)
+    talk = with_three(TopicConfig(retention_time=SECOND, segment_bytes=ONE_BATCH))
     talk.at(3 * SECOND).fire("retention")
     assert [each.base_offset for each in talk.replica.log.segments] == [1, 2]
 
 
-@pytest.mark.parametrize(
-    ("size", "text", "is_exact", "start"),
-    [(1, "0", True, 3), (1, "0", False, 2), (1, "1", True, 2), (999, "0", True, 0)],
-)
-def test_a_real_clients_retention_bytes_of_0_keeps_nothing(size, text, is_exact, start):
+@pytest.mark.parametrize(("size", "text", "start"), [(1, "0", 3), (1, "1", 2), (999, "0", 0)])
+def test_a_real_clients_retention_bytes_of_0_keeps_nothing(size, text, start):
     config = ExternalTopicConfig(retention_bytes=size, segment_bytes=ONE_BATCH, unused=(("retention.bytes", text),))
-    talk = with_three(config, exact_cleaning=is_exact, retention_rolls_segment=True)
+    talk = with_three(config)
     talk.fire("retention")
     assert talk.replica.log.start_offset == start
 
@@ -136,7 +131,7 @@ def test_a_real_clients_retention_bytes_of_0_keeps_nothing(size, text, is_exact,
 def test_a_record_replaces_nothing_before_the_minimal_compaction_lag(now, left):
     lag = (("min.compaction.lag.ms", "1000"),)
     talk = with_three(
-        ExternalTopicConfig(cleanup_policy="compact", segment_bytes=ONE_BATCH, unused=lag), exact_cleaning=True
+        ExternalTopicConfig(cleanup_policy="compact", segment_bytes=ONE_BATCH, unused=lag)
     )
     talk.at(now).fire("retention")
     assert offsets(talk) == left
@@ -145,7 +140,7 @@ def test_a_record_replaces_nothing_before_the_minimal_compaction_lag(now, left):
 @pytest.mark.parametrize(("policy", "time"), [("compact", 5 * MS), ("delete", SECOND)])
 def test_the_maximal_compaction_lag_closes_the_segments_of_a_compacted_topic_sooner(policy, time):
     config = ExternalTopicConfig(cleanup_policy=policy, segment_time=SECOND, unused=(("max.compaction.lag.ms", "5"),))
-    assert leading(config, exact_cleaning=True).replica.log.roll.segment_time == time
+    assert leading(config).replica.log.roll.segment_time == time
 
 
 def test_a_follower_compacts_its_own_log():
@@ -157,7 +152,7 @@ def test_a_follower_compacts_its_own_log():
 
 
 def test_a_broker_boots_with_a_log_whose_records_were_all_deleted():
-    machine = BrokerMachine("n1", NODES, BrokerSettings(exact_cleaning=True, cleanup_policy="compact"))
+    machine = BrokerMachine("n1", NODES, BrokerSettings(cleanup_policy="compact"))
     checkpoint = Cell("checkpoint orders-0", Checkpoint(ORDERS, 5, 5, ()))
     machine.handle(Started(Saved((checkpoint,), (Journal("log orders-0", 4, ()),))), 0)
     log = machine.state.replicas[ORDERS].log
@@ -197,7 +192,7 @@ def test_new_settings_of_a_topic_apply_to_its_logs():
 def test_a_compaction_lag_does_not_let_an_open_transaction_replace_a_record():
     lag = (("min.compaction.lag.ms", "1"),)
     talk = leading(
-        ExternalTopicConfig(cleanup_policy="compact", segment_bytes=ONE_BATCH, unused=lag), exact_cleaning=True
+        ExternalTopicConfig(cleanup_policy="compact", segment_bytes=ONE_BATCH, unused=lag)
     )
     talk.produce("k")
     talk.produce("k", producer_id=7, producer_epoch=0, base_sequence=0, is_transactional=True)

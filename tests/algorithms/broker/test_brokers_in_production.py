@@ -25,16 +25,16 @@ from playground.systems.broker.settings import REAL_TIMINGS
 SERVERS = BrokerSettings(**values_of(PRODUCTION.settings))
 CLIENT = BrokerClientSettings(**values_of(PRODUCTION.client))
 SESSION, HEARTBEAT = SERVERS.broker_session_timeout, SERVERS.broker_heartbeat_interval
-WITHOUT_AND_WITH_TCP = pytest.mark.parametrize("edition", [1, 2])
+WITHOUT_AND_WITH_TCP = pytest.mark.parametrize("has_tcp", [False, True])
 
 
 class Cluster:
     """Three brokers. `victim` leads `partition` and is not the controller, and c1 is connected to it."""
 
-    def __init__(self, edition=2, **client):
+    def __init__(self, has_tcp=True, **client):
         service = ServiceSpec("broker", "broker", SERVERS, replace(CLIENT, **client))
         self.turns = []
-        spec = Spec(nodes=("n1", "n2", "n3"), clients=("c1", "c2"), services=(service,), production_edition=edition)
+        spec = Spec(nodes=("n1", "n2", "n3"), clients=("c1", "c2"), services=(service,), production=has_tcp)
         self.session = Session(spec, 1, (lambda seen: self.turns.append(seen) if type(seen) is Turn else None,))
         self.world = self.session.world
         self.wait(4 * SECOND)
@@ -80,16 +80,16 @@ def test_a_wait_doubles_up_to_its_limit_with_a_fifth_of_jitter():
 
 
 @WITHOUT_AND_WITH_TCP
-def test_a_client_follows_a_killed_leaders_successor_as_soon_as_there_is_one(edition):
-    cluster = Cluster(edition)
+def test_a_client_follows_a_killed_leaders_successor_as_soon_as_there_is_one(has_tcp):
+    cluster = Cluster(has_tcp)
     cluster.session.do(f"kill {cluster.victim}")
     latest = SESSION + SESSION // 8 + CLIENT.retry_backoff_max + 100 * MS
     assert SESSION - HEARTBEAT < cluster.time_to_produce() < latest
 
 
 @WITHOUT_AND_WITH_TCP
-def test_a_killed_broker_refuses_a_client_that_has_missed_the_reset(edition):
-    cluster = Cluster(edition)
+def test_a_killed_broker_refuses_a_client_that_has_missed_the_reset(has_tcp):
+    cluster = Cluster(has_tcp)
     for command in (f"cut {cluster.victim} c1", f"kill {cluster.victim}", "heal"):
         cluster.session.do(command)
     assert cluster.time_to_produce() < CLIENT.request_timeout // 2
@@ -97,8 +97,8 @@ def test_a_killed_broker_refuses_a_client_that_has_missed_the_reset(edition):
 
 @pytest.mark.parametrize("faults", [["pause"], ["power off"], ["kill", "power off"]])
 @WITHOUT_AND_WITH_TCP
-def test_a_silent_leader_costs_a_request_timeout(edition, faults):
-    cluster = Cluster(edition)
+def test_a_silent_leader_costs_a_request_timeout(has_tcp, faults):
+    cluster = Cluster(has_tcp)
     cluster.session.do(f"cut {cluster.victim} c1")
     for command in (*(f"{fault} {cluster.victim}" for fault in faults), "heal"):
         cluster.session.do(command)
@@ -107,8 +107,8 @@ def test_a_silent_leader_costs_a_request_timeout(edition, faults):
 
 @pytest.mark.parametrize("link", ["c1 -> {}", "{} -> c1"])
 @WITHOUT_AND_WITH_TCP
-def test_a_lost_request_or_answer_is_repeated_soon_and_takes_effect_once(edition, link):
-    cluster = Cluster(edition, acks="1")
+def test_a_lost_request_or_answer_is_repeated_soon_and_takes_effect_once(has_tcp, link):
+    cluster = Cluster(has_tcp, acks="1")
     cluster.session.do(f"cut {link.format(cluster.victim)}")
     request = cluster.produce()
     cluster.wait(100 * MS)
@@ -118,8 +118,8 @@ def test_a_lost_request_or_answer_is_repeated_soon_and_takes_effect_once(edition
 
 
 @WITHOUT_AND_WITH_TCP
-def test_a_write_that_cannot_be_committed_holds_up_the_later_ones_of_its_connection(edition):
-    cluster = Cluster(edition)
+def test_a_write_that_cannot_be_committed_holds_up_the_later_ones_of_its_connection(has_tcp):
+    cluster = Cluster(has_tcp)
     follower = cluster.image.partitions[cluster.partition].replicas[1]
     cluster.session.do(f"pause {follower}")
     cluster.produce()
@@ -147,10 +147,10 @@ def test_a_broker_that_waits_to_register_holds_up_no_other_leader():
     assert cluster.time_to_produce(other) < HEARTBEAT
 
 
-@pytest.mark.parametrize(("edition", "long_poll"), [(1, 0), (2, SERVERS.replica_fetch_wait_max)])
-def test_a_controlled_shutdown_waits_for_the_heartbeats_of_the_others_but_clients_do_not(edition, long_poll):
+@pytest.mark.parametrize(("has_tcp", "long_poll"), [(False, 0), (True, SERVERS.replica_fetch_wait_max)])
+def test_a_controlled_shutdown_waits_for_the_heartbeats_of_the_others_but_clients_do_not(has_tcp, long_poll):
     """Over TCP, a follower ends its long poll at the new leader before it asks for the partition."""
-    cluster = Cluster(edition)
+    cluster = Cluster(has_tcp)
     cluster.wait(HEARTBEAT // 4)
     cluster.world.inject(ShutDown(cluster.victim))
     assert cluster.time_to_produce() < long_poll + SERVERS.controller_heartbeat_interval // 4
@@ -265,9 +265,9 @@ def test_the_seed_decides_when_heartbeats_are_due_and_a_group_stays_in_step(tmp_
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("edition", "is_fair"), [(3, False), (4, True)])
-def test_a_slow_consumer_drains_its_fetches_in_order_and_fetches_only_from_drained_brokers(edition, is_fair):
-    cluster = Cluster(edition, max_poll_records=1, process_time=200 * MS)
+@WITHOUT_AND_WITH_TCP
+def test_a_slow_consumer_drains_its_fetches_in_order_and_fetches_only_from_drained_brokers(has_tcp):
+    cluster = Cluster(has_tcp, max_poll_records=1, process_time=200 * MS)
     cluster.session.do("consume orders on c2")
     cluster.wait(SECOND)
     for _ in range(20):  # Each partition alone gets more than the consumer can process.
@@ -290,4 +290,4 @@ def test_a_slow_consumer_drains_its_fetches_in_order_and_fetches_only_from_drain
                 case Send(target, FetchRequest()):
                     asked_early += any(leaders[partition] == target for _, partition in buffered)
     assert buffered
-    assert (overtaken == 0, asked_early == 0) == (is_fair, is_fair)
+    assert (overtaken, asked_early) == (0, 0)

@@ -10,7 +10,7 @@ from helpers.tiers import cases
 
 from algorithms.broker.storage import LOG
 from algorithms.units import MS, SECOND
-from playground.figures.measure.moves import added_up, stopped_items
+from playground.figures.measure.moves import added_up
 from playground.status.holdings import Held
 
 RING = 'set services=["ring"]; '
@@ -176,7 +176,8 @@ def test_the_busiest_server_has_the_share_of_the_requests_that_its_design_gives_
 def test_an_eager_rebalance_stops_all_partitions_and_a_cooperative_one_those_that_move(strategy, moved, stopped):
     figures = figures_of(BROKER + f"set partition.assignment.strategy={strategy}; add consumer; wait 2s")
     move = added_up(figures.moves)
-    assert (move.joined, move.moved, len(stopped_items(move))) == (["c3"], moved, stopped)
+    without_owner = {handover.item for handover in move.hand_overs if not handover.new}
+    assert (move.joined, move.moved, len(without_owner)) == (["c3"], moved, stopped)
 
 
 @pytest.mark.slow

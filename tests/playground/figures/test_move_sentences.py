@@ -5,12 +5,16 @@ import re
 import pytest
 from helpers.measured import script
 
-from playground.figures.words.moves import move_sentences
+from playground.figures.words.moves import MoveOptions, dated_moves, with_time
 from playground.figures.words.outages import instant
 
 
-def text_of(figures, **keywords):
-    return " ".join(move_sentences(figures, figures.moves, range(10**9), **keywords))
+def sentences_of(figures, moves, time, **options):
+    return map(with_time, dated_moves(figures, moves, time, MoveOptions(**options)))
+
+
+def text_of(figures, **options):
+    return " ".join(sentences_of(figures, figures.moves, range(10**9), **options))
 
 
 def test_the_comparison_with_modulo_can_be_omitted():
@@ -40,7 +44,7 @@ def test_each_leader_change_has_its_own_time(later):
         if handover.new not in ("", handover.old)
     ]
     stated = []
-    for sentence in move_sentences(figures, moves, range(0)):
+    for sentence in sentences_of(figures, moves, range(0)):
         for node, partitions in re.findall(r"(n\d) now leads ((?:orders/\d(?:, | and )?)+)", sentence):
             at = re.search(r"[\d.]+ s", sentence)[0]
             stated += [(at, node, partition) for partition in re.findall(r"orders/\d", partitions)]

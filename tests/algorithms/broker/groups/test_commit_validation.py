@@ -1,4 +1,4 @@
-"""Which commits a coordinator takes from real clients, and how long it waits for their replicas (KIP-447, KIP-1251)."""
+"""Which commits a coordinator accepts, and how long it waits for their replicas (KIP-447, KIP-1251)."""
 
 import pytest
 from helpers.broker.consumer_protocol_talk import ID, Coordinator, t
@@ -13,7 +13,6 @@ from algorithms.broker.metadata import PartitionRecord, RemoveTopicRecord, Topic
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Send
 
-FULL = BrokerSettings(full_commit_validation=True)
 REAL = ExternalOffset(t(0)[0], 3, metadata="mine")
 
 
@@ -34,29 +33,20 @@ def of(*numbers):
 
 
 @pytest.mark.parametrize(
-    ("settings", "generation", "member", "error"),
-    [
-        (FULL, -1, "c1.1", Error.ILLEGAL_GENERATION),
-        (FULL, -2, "", Error.UNKNOWN_MEMBER_ID),
-        (FULL, 0, "c1.1", Error.ILLEGAL_GENERATION),
-        (None, -1, "c1.1", Error.UNKNOWN_MEMBER_ID),
-        (None, -2, "c1.1", Error.ILLEGAL_GENERATION),
-    ],
+    ("generation", "member", "error"),
+    [(-1, "c1.1", Error.ILLEGAL_GENERATION), (-2, "", Error.UNKNOWN_MEMBER_ID), (0, "c1.1", Error.ILLEGAL_GENERATION)],
 )
-def test_with_full_validation_a_commit_without_a_generation_is_checked_if_it_names_a_member(
-    settings, generation, member, error
-):
-    assert commit(GroupTalk(settings).with_one(), generation, member).error is error
+def test_a_commit_without_a_generation_is_checked_if_it_names_a_member(generation, member, error):
+    assert commit(GroupTalk().with_one(), generation, member).error is error
 
 
 @pytest.mark.parametrize(("generation", "error"), [(-2, Error.NONE), (0, Error.UNKNOWN_MEMBER_ID)])
-def test_with_full_validation_any_negative_generation_commits_to_an_empty_group(generation, error):
-    assert commit(GroupTalk(FULL), generation).error is error
+def test_any_negative_generation_commits_to_an_empty_group(generation, error):
+    assert commit(GroupTalk(), generation).error is error
 
 
-@pytest.mark.parametrize(("settings", "error"), [(FULL, Error.UNKNOWN_MEMBER_ID), (None, Error.NONE)])
-def test_with_full_validation_a_dynamic_member_cannot_name_an_instance(settings, error):
-    assert commit(GroupTalk(settings).with_one(), 1, instance="i1").error is error
+def test_a_dynamic_member_cannot_name_an_instance():
+    assert commit(GroupTalk().with_one(), 1, instance="i1").error is Error.UNKNOWN_MEMBER_ID
 
 
 def test_only_a_client_that_understands_it_is_told_that_its_group_does_not_exist():
@@ -126,18 +116,18 @@ def test_a_second_copy_of_the_last_commit_and_an_earlier_number_of_another_clien
     ],
 )
 def test_an_earlier_epoch_commits_for_partitions_that_the_member_has_had_since(member, epoch, partitions, error):
-    assert commit(Coordinator(settings=FULL).halved(), epoch, member, offsets=of(*partitions)).error is error
+    assert commit(Coordinator().halved(), epoch, member, offsets=of(*partitions)).error is error
 
 
 def test_a_partition_that_is_being_given_up_keeps_the_epoch_in_which_it_was_assigned():
-    talk = Coordinator(settings=FULL).halved()
+    talk = Coordinator().halved()
     talk.says("c1", 2, topics=("other",))
     assert commit(talk, 1, offsets=of(0)).error is Error.NONE
 
 
 def test_a_producer_hears_of_a_stale_member_epoch_as_an_illegal_generation():
     talk = Coordinator().halved()
-    assert commit_in_transaction(talk, 1, of(0)).error is Error.ILLEGAL_GENERATION
+    assert commit_in_transaction(talk, 1, of(2)).error is Error.ILLEGAL_GENERATION
     assert commit_in_transaction(talk, 2, of(0)).error is Error.NONE
 
 
@@ -179,14 +169,16 @@ def test_a_commit_does_not_wait_for_the_longer_timeout_of_an_earlier_write():
     assert timers(talk.commit("c1", -1, at_offset(4))) == {}
 
 
-def test_without_a_timeout_a_commit_waits_for_ever():
-    talk = GroupTalk(isr=("n1", "n2"))
-    assert timers(talk.commit("c1", -1, at_offset(3))) == {}
-    assert talk.at(99 * SECOND).fire("expire") == []
-
-
-def test_a_commit_counts_if_the_isr_shrinks_below_the_minimum_while_it_waits():
+def test_a_commit_times_out_if_the_isr_shrinks_below_the_minimum_while_it_waits():
     talk = GroupTalk(isr=("n1", "n2"), min_isr=2)
+    timeout = talk.state.settings.offsets_commit_timeout
+    assert timers(talk.commit("c1", -1, at_offset(3))) == {"expire": timeout}
+    assert errors(talk.decide(PartitionRecord(OFFSETS, ("n1", "n2"), ("n1",), "n1", 0, 1))) == []
+    assert errors(talk.at(timeout).fire("expire")) == [Error.COORDINATOR_NOT_AVAILABLE]
+
+
+def test_without_a_strict_minimum_such_a_commit_counts():
+    talk = GroupTalk(BrokerSettings(strict_min_isr=False), isr=("n1", "n2"), min_isr=2)
     talk.commit("c1", -1, at_offset(3))
     assert errors(talk.decide(PartitionRecord(OFFSETS, ("n1", "n2"), ("n1",), "n1", 0, 1))) == [Error.NONE]
 
@@ -200,8 +192,8 @@ def test_a_commit_does_not_count_if_its_topic_is_deleted_while_it_waits():
     assert found(talk.fetch()) == [{}]
 
 
-def test_with_full_validation_a_producer_that_names_no_member_may_still_commit():
-    assert commit_in_transaction(GroupTalk(FULL).with_one(), -1, (at_offset(3),), member="").error is Error.NONE
+def test_a_producer_that_names_no_member_may_still_commit():
+    assert commit_in_transaction(GroupTalk().with_one(), -1, (at_offset(3),), member="").error is Error.NONE
 
 
 def test_a_coordinator_that_has_missed_a_deletion_loads_no_offset_of_the_deleted_topic():

@@ -161,10 +161,6 @@ def test_a_member_of_another_generation_may_not_commit_in_a_transaction() -> Non
     assert errors(talk.commit_in_transaction("c2", 1, at_offset(7)), "c2") == [Error.UNKNOWN_MEMBER_ID]
 
 
-def test_a_producer_that_does_not_name_its_member_may_commit() -> None:
-    assert errors(GroupTalk().with_one().commit_in_transaction("c1", -1, at_offset(7))) == [Error.NONE]
-
-
 def test_a_late_commit_of_an_ended_transaction_is_rejected() -> None:
     talk = GroupTalk().with_one()
     talk.commit_in_transaction("c1", 1, at_offset(7))

@@ -1,13 +1,13 @@
 """Classic members in a group that a member of the consumer protocol has converted (KIP-848)."""
 
 import pytest
-from helpers.broker.consumer_protocol_talk import Coordinator, t
+from helpers.broker.consumer_protocol_talk import ID, Coordinator, t
 from helpers.broker.group_talk import OFFSETS, REBALANCE, errors, generations, responses, shares
 from helpers.broker.talk import SECOND
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import JoinGroupRequest, LeaveGroupRequest, OffsetCommitRequest
-from algorithms.broker.messages.group import GroupProtocol, Subscription
+from algorithms.broker.messages.group import CommittedOffset, GroupProtocol, Subscription
 from algorithms.broker.metadata import PartitionRecord
 
 LONG = 60 * SECOND
@@ -84,9 +84,11 @@ def test_only_a_classic_member_in_its_own_epoch_and_with_its_own_instance_id_is_
     assert errors(send(talk, "c2", 1), "c2") == [Error.UNKNOWN_MEMBER_ID]
 
 
-def test_a_classic_member_commits_only_in_its_own_epoch():
+def test_a_classic_member_cannot_commit_in_an_epoch_before_it_got_the_partition():
     talk = halved()
-    answers = [errors(talk.hear("c1", OffsetCommitRequest("c1.1", 90, "g", each, "c1.1", "", ()))) for each in (1, 2)]
+    offsets = (CommittedOffset(t(2)[0], 3, topic_id=ID),)
+    requests = [OffsetCommitRequest("c1.1", 90, "g", epoch, "c1.1", "", offsets) for epoch in (1, 2)]
+    answers = [errors(talk.hear("c1", request)) for request in requests]
     assert answers == [[Error.ILLEGAL_GENERATION], [Error.NONE]]
 
 

@@ -113,11 +113,12 @@ def test_a_returning_member_tries_again_if_its_id_cannot_be_written() -> None:
     assert errors(talk.set_leader("n2", 1, ("n2",)), "c2") == [Error.NOT_COORDINATOR]
 
 
-def test_a_returning_member_with_another_subscription_starts_a_rebalance() -> None:
+def test_a_returning_member_with_another_subscription_keeps_its_old_partitions() -> None:
+    """Kafka compares only the assignor."""
     talk = two_static()
     wants = (GroupProtocol("range", Subscription(("orders", "payments"))),)
-    assert responses(talk.join("c2", instance="i2", protocols=wants, life=2), "c2") == []
-    assert talk.group.state == "PreparingRebalance"
+    assert generations(talk.join("c2", instance="i2", protocols=wants, life=2), "c2") == [(1, 0)]
+    assert shares(talk.sync("c2", 1, "i2", life=2), "c2") == [(OTHER,)]
 
 
 # ---------------------------------------------------------------- while something is under way
@@ -170,8 +171,8 @@ def test_a_follower_that_restarts_before_it_has_given_up_a_partition_starts_the_
 
 
 @pytest.mark.parametrize(("assignor", "state"), [("range", "Stable"), ("sticky", "CompletingRebalance")])
-def test_by_kafkas_rule_only_another_assignor_makes_a_returning_member_start_a_rebalance(assignor, state):
-    talk = GroupTalk(BrokerSettings(static_rejoin_ignores_topics=True))
+def test_only_another_assignor_makes_a_returning_member_start_a_rebalance(assignor, state):
+    talk = GroupTalk()
     both = tuple(GroupProtocol(each, Subscription(("orders",))) for each in ("range", "sticky"))
     talk.join("c1", instance="i1", protocols=both)
     talk.let_time_pass(DELAY)
@@ -181,8 +182,8 @@ def test_by_kafkas_rule_only_another_assignor_makes_a_returning_member_start_a_r
 
 
 @pytest.mark.parametrize("instance", ["", "i3"])
-def test_by_kafkas_rule_a_new_member_still_starts_a_rebalance(instance):
-    talk = GroupTalk(BrokerSettings(static_rejoin_ignores_topics=True)).with_one()
+def test_a_new_member_still_starts_a_rebalance(instance):
+    talk = GroupTalk().with_one()
     talk.join("c3", instance=instance)
     assert talk.group.state == "PreparingRebalance"
 
@@ -208,8 +209,8 @@ def test_a_member_id_that_is_replaced_while_it_is_written_is_not_answered() -> N
     assert [each.member_id for each in responses(talk.replicate(), "c2")] == ["i2-c2.3"]
 
 
-def test_with_full_validation_a_static_member_is_known_by_its_instance_id() -> None:
-    talk = GroupTalk(BrokerSettings(full_commit_validation=True))
+def test_a_static_member_is_known_by_its_instance_id() -> None:
+    talk = GroupTalk()
     talk.join("c1", instance="i1")
     talk.let_time_pass(DELAY)
     assert errors(talk.beat("c1", 1, "i1")) == [Error.NONE]

@@ -121,10 +121,11 @@ def test_retention_by_size_drops_segments_while_the_rest_is_large_enough() -> No
     assert retention_start(log, 0, 0, 2 * a_segment, upto=6) == 2
 
 
-def test_retention_never_passes_the_high_watermark_nor_the_active_segment() -> None:
+def test_retention_never_passes_the_high_watermark() -> None:
     log = log_of([(str(number), "v") for number in range(6)])
     assert retention_start(log, 1_000, 1, 0, upto=3) == 2
-    assert retention_start(log, 1_000, 1, 0, upto=6) == 4
+    assert retention_start(log, 1_000, 1, 0, upto=5) == 4
+    assert retention_start(log, 1_000, 1, 0, upto=6) == 6
 
 
 KEYS = st.lists(st.tuples(st.sampled_from("abc"), st.one_of(st.none(), st.text("xyz", max_size=2))), max_size=20)
@@ -212,13 +213,13 @@ def test_without_a_bound_retention_deletes_nothing() -> None:
     assert retention_start(log_of([("k", "v")] * 6), 99, 0, 0, 6) == 0
 
 
-@pytest.mark.parametrize(("with_empty", "now", "start"), [(False, 99, 0), (True, 99, 2), (True, 0, 0)])
-def test_a_segment_that_compaction_has_emptied_goes_with_the_next_one(with_empty, now, start):
+@pytest.mark.parametrize(("now", "start"), [(99, 2), (0, 0)])
+def test_a_segment_that_compaction_has_emptied_goes_with_the_next_one(now, start):
     log = log_of([])
     for batch in (RecordBatch((), 0, 0, last_offset_delta=0), RecordBatch((KeyValue("k", "v"),), 1, 0)):
         log.append(batch, False)
         log.start_segment()
-    assert retention_start(log, now, 10, 0, 2, with_empty=with_empty) == start
+    assert retention_start(log, now, 10, 0, 2) == start
 
 
 def test_a_young_segment_protects_the_old_ones_behind_it() -> None:
@@ -226,4 +227,4 @@ def test_a_young_segment_protects_the_old_ones_behind_it() -> None:
     for offset, timestamp in enumerate((99, 0)):
         log.append(RecordBatch((KeyValue("k", "v", timestamp),), offset, 0), False)
         log.start_segment()
-    assert retention_start(log, 99, 10, 0, 2, with_empty=True) == 0
+    assert retention_start(log, 99, 10, 0, 2) == 0

@@ -14,6 +14,7 @@ from algorithms.broker.messages import (
     FetchResponse,
     OffsetForLeaderEpochRequest,
     OffsetForLeaderEpochResponse,
+    TransferDone,
 )
 from algorithms.broker.messages.data import EpochAsked, EpochEnd, EpochEndOffset, FetchedPartition, FetchPartition
 from algorithms.broker.metadata import PartitionRecord, RemoveTopicRecord
@@ -283,18 +284,28 @@ def test_with_kip_101_an_empty_log_needs_no_question_and_a_refused_one_is_asked_
 
 
 @pytest.mark.parametrize(
-    ("adding", "throttle", "records", "is_held"),
-    [("n1", 1_000, "d", True), ("n3", 1_000, "d", False), ("n1", 0, "d", False), ("n1", 1_000, "", False)],
+    ("adding", "throttle", "high_watermark", "is_held"),
+    [("n1", 10, 9, True), ("n3", 10, 9, False), ("n1", 0, 9, False), ("n1", 1_000, 9, False), ("n1", 10, 4, False)],
 )
-def test_a_replica_that_a_reassignment_adds_fetches_no_faster_than_its_throttle(adding, throttle, records, is_held):
+def test_a_new_replica_stops_fetching_while_it_is_behind_and_over_its_quota(adding, throttle, high_watermark, is_held):
     talk = follower()
     talk.decide(PartitionRecord(ORDERS, NODES, ("n2",), "n2", 0, 1, adding=(adding,), throttle=throttle))
-    batches = tuple(batch(each, base=3, epoch=0) for each in records)
-    effects = talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 3, 3, 0, batches))
-    assert (asked(effects) == [], "throttle n2" in timers(effects)) == (is_held, is_held)
+    record = batch("d", base=3, epoch=0)
+    effects = talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, high_watermark, 3, 0, (record,)))
+    assert (asked(effects) == []) == is_held
     if is_held:
-        assert timers(effects)["throttle n2"] == batch_size(batches[0]) * MS
-        assert len(asked(talk.at(SECOND).fire("throttle n2"))) == 1
+        within_quota_at = batch_size(record) * SECOND // throttle
+        assert asked(talk.at(within_quota_at - 1).fire("fetcher n2")) == []
+        assert len(asked(talk.at(within_quota_at).fire("fetcher n2"))) == 1
+
+
+def test_a_follower_stores_its_last_old_records_before_the_fetch_that_lets_it_join_the_isr() -> None:
+    talk = Talk(BrokerSettings(catch_up_records=10))
+    talk.topic()
+    talk.partition(leader="n2", isr=("n2",))
+    whole_log = FetchedPartition(ORDERS, Error.NONE, 1, 1, 0, (batch("a", base=0, epoch=0),))
+    assert asked(talk.leader_answers("n2", whole_log)) == []
+    assert [part.fetch_offset for part in asked(talk.hear("n1", TransferDone()))] == [1]
 
 
 def test_a_change_of_the_isr_alone_does_not_replace_the_open_fetch() -> None:

@@ -132,8 +132,15 @@ def test_acks_1_needs_no_in_sync_replicas() -> None:
     assert [each.error for each in produced(talk.produce("a", acks=1))] == [Error.NONE]
 
 
-def test_a_write_during_which_the_isr_shrinks_below_the_minimum_gets_that_error() -> None:
+def test_a_write_during_which_the_isr_shrinks_below_the_minimum_times_out() -> None:
     talk = leader(TopicConfig(min_insync_replicas=2))
+    talk.produce("a")
+    assert produced(talk.partition(isr=("n1",), partition_epoch=1)) == []
+    assert [each.error for each in produced(talk.at(SECOND).fire("expire"))] == [Error.REQUEST_TIMED_OUT]
+
+
+def test_without_a_strict_minimum_such_a_write_is_committed_and_gets_an_error() -> None:
+    talk = leader(TopicConfig(min_insync_replicas=2), BrokerSettings(strict_min_isr=False))
     talk.produce("a")
     effects = talk.partition(isr=("n1",), partition_epoch=1)
     assert [each.error for each in produced(effects)] == [Error.NOT_ENOUGH_REPLICAS_AFTER_APPEND]
@@ -611,8 +618,8 @@ def test_a_follower_that_is_always_one_fetch_behind_does_not_lag() -> None:
     assert talk.replica.leading.proposed is None
 
 
-def test_with_a_strict_minimum_nothing_is_committed_below_it() -> None:
-    talk = leading(min_insync_replicas=2, strict_min_isr=True)
+def test_nothing_is_committed_below_the_minimum() -> None:
+    talk = leading(min_insync_replicas=2)
     talk.produce("a", acks=1)
     assert talk.replica.high_watermark == 0
 

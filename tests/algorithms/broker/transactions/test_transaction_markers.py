@@ -211,6 +211,7 @@ def test_a_partition_that_another_broker_leads_is_not_described() -> None:
 def test_below_the_minimum_a_marker_that_the_log_has_is_confirmed_and_a_fenced_one_stays_fenced() -> None:
     talk = leader(min_isr=2, isr=("n1", "n2"))
     mark(talk, coordinator_epoch=1)
+    talk.follower_fetches("n2", talk.replica.log.end_offset)
     talk.partition(isr=("n1",), partition_epoch=1)
     assert results(mark(talk, coordinator_epoch=1)) == [(ORDERS, Error.NONE)]
     assert results(mark(talk, epoch=2)) == [(ORDERS, Error.TRANSACTION_COORDINATOR_FENCED)]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from helpers.measured import scenario_of
 
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import read_scenario
@@ -26,6 +27,7 @@ def spec(text: str) -> Spec:
         ('[cluster.broker]\nreplica_fetch_timeout = "400ms"', "must be at least replica_fetch_wait_max"),
         ('[cluster.broker]\nbroker_session_timeout = "100ms"', "heartbeat interval must be shorter"),
         ('[cluster.broker]\ntruncation = "none"', "truncation"),
+        ("[cluster.broker]\noffsets_commit_timeout = 0", "offsets_commit_timeout"),
         ("[cluster.broker]\nmin_insync = 2", 'did you mean "min_insync_replicas"'),
         ("[cluster.broker.client]\nmax_in_flight = 6", "which allows 5 batches"),
         ('[cluster.broker.client]\nacks = "1"\ntransactional_id = "a"', "a transactional producer needs acks"),
@@ -43,6 +45,43 @@ def test_what_makes_no_sense_is_refused(text: str, sentence: str) -> None:
         spec(text)
     assert sentence in str(caught.value)
     assert "\n" not in str(caught.value)
+
+
+def production(*settings: str) -> Spec:
+    lines = ("use production", 'set services=["broker"]', *(f"set {setting}" for setting in settings), "wait 1s")
+    return scenario_of("\n".join(lines)).spec
+
+
+@pytest.mark.parametrize(
+    ("name", "side", "valid", "invalid"),
+    [
+        ("session.timeout.ms", "min", 45_000, 44_999),
+        ("session.timeout.ms", "max", 60_000, 60_001),
+        ("heartbeat.interval.ms", "min", 5_000, 4_999),
+        ("heartbeat.interval.ms", "max", 15_000, 15_001),
+    ],
+)
+def test_production_has_kafkas_bounds_on_the_times_of_kip_848(name: str, side: str, valid: int, invalid: int) -> None:
+    """The values are the defaults of GroupCoordinatorConfig."""
+    key = f"group.consumer.{name}"
+    bound = f"group.consumer.{side}.{name}"
+    production(f"{key}={valid}")
+    production(f"{key}={invalid}", f"{bound}={invalid}")
+    with pytest.raises(BadInput, match=bound):
+        production(f"{key}={invalid}")
+
+
+def test_a_cluster_with_short_timeouts_has_only_the_bounds_that_it_sets() -> None:
+    short = '[cluster.broker]\ngroup_consumer_session_timeout = "400ms"\ngroup_consumer_heartbeat_interval = "50ms"\n'
+    spec(short)
+    with pytest.raises(BadInput, match=r"group\.consumer\.min\.session"):
+        spec(short + 'group_consumer_min_session_timeout = "1s"')
+
+
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_kafkas_name_for_the_throttle_leads_to_the_throttle(role: str) -> None:
+    with pytest.raises(BadInput, match="--throttle"):
+        production(f"{role}.replication.throttled.rate=500")
 
 
 def test_one_client_can_have_its_own_settings() -> None:

@@ -74,9 +74,15 @@ def test_the_partitions_that_a_broker_sends_or_receives_share_its_quota(sources,
 
 
 @pytest.mark.slow
-def test_other_presets_have_the_quotas_on_request():
-    cluster = f"{DEMO}\nset broker.throttle_per_broker=true"
-    assert moves_take(["n1"] * 2, ["n4"] * 2, [RATE] * 2, cluster) == pytest.approx(2, abs=0.35)
+def test_the_default_cluster_has_the_same_quotas():
+    assert moves_take(["n1"] * 2, ["n4"] * 2, [RATE] * 2, DEMO) == pytest.approx(2, abs=0.35)
+
+
+@pytest.mark.slow
+def test_a_replica_that_has_caught_up_is_not_throttled_though_producers_exceed_the_rate():
+    figures = figures_of(DEMO, "wait 1s", "reassign orders/0 n1 n2 n4 --throttle 300B/s", "load 5", "wait 1s")
+    (move,) = [move for move in figures.moves if move.kind.is_data]
+    assert not move.is_open
 
 
 @pytest.mark.slow
@@ -100,8 +106,9 @@ def test_transfer_throttle_does_not_change_the_restart_of_a_broker(cluster):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("change", ["add node", "remove node n4"])
-def test_a_membership_change_sets_no_throttle(change):
-    run, _ = run_of(PRODUCTION, "set nodes=4", "wait 1s", change, "wait 2s")
+@pytest.mark.parametrize("cluster", [PRODUCTION, DEMO])
+def test_a_membership_change_sets_no_throttle(cluster, change):
+    run, _ = run_of(cluster, "set nodes=4", "wait 1s", change, "wait 2s")
     reassignments = [command.text for command in run.recording.interventions if "reassign" in command.text]
     assert reassignments
     assert not [text for text in reassignments if "--throttle" in text]
