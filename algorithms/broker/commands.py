@@ -229,7 +229,7 @@ class Reassign(Record, frozen=True):
     """Move the partition to `replicas`, the first of which is its preferred leader; none: cancel the move under way
     (KIP-455).
 
-    `throttle` limits the bytes a second that the new replicas fetch (KIP-73); 0: no limit.
+    `throttle` is each broker's replication quota in bytes per second (KIP-73); 0: no limit.
     """
 
     partition: TopicPartition

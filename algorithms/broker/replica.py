@@ -236,7 +236,7 @@ class Fetcher:
         self.asking: dict[TopicPartition, None] = {}
         """The partitions that first need to know where their epoch ends (OffsetForLeaderEpoch)."""
         self.waiting_until: dict[TopicPartition, int] = {}
-        """The partitions that back off, or are throttled, until this local time."""
+        """The partitions that back off until this local time."""
         self.behind: dict[TopicPartition, None] = {}
         """The partitions that are catching up. They are tracked only with `catch_up_records`."""
         self.is_caught_up: dict[TopicPartition, bool] = {}

@@ -218,11 +218,12 @@ def _delete_segments(state: State, replica: Replica) -> None:
     size = retained_bytes(state, topic)
     start = retention_start(log, state.clock, time, size, replica.high_watermark)
     if start > log.start_offset:
+        is_by_age = retention_start(log, state.clock, time, 0, replica.high_watermark) == start
         if start == log.end_offset:
             log.start_segment()  # A log always has a segment (UnifiedLog.deleteSegments).
             _flush(state, replica)
         begin_at(state, replica, start)
-        state.explain(rules.RETENTION, partition=replica.partition, offset=start)
+        state.explain(rules.RETENTION, partition=replica.partition, offset=start, is_by_age=is_by_age)
 
 
 def begin_at(state: State, replica: Replica, offset: int) -> None:

@@ -142,8 +142,6 @@ class GroupHistory(NamedTuple):
     """The longest time that a member's application takes for one record."""
     lag: LagHistory = LagHistory()
     anomalies: Sequence[DeliveryAnomaly] = ()
-    has_skipped_wait: bool = False
-    """Whether a member has rebalanced during a batch, or without its listener, as `rebalance_in_poll` was off."""
 
     def pauses(self, now: int) -> list[Pause]:
         """Return the pauses of all lanes, in the order of their starts."""

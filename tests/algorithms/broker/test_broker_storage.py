@@ -130,9 +130,7 @@ def test_a_real_clients_retention_bytes_of_0_keeps_nothing(size, text, start):
 @pytest.mark.parametrize(("now", "left"), [(3 * SECOND - 1, [0, 1, 2]), (3 * SECOND, [1, 2])])
 def test_a_record_replaces_nothing_before_the_minimal_compaction_lag(now, left):
     lag = (("min.compaction.lag.ms", "1000"),)
-    talk = with_three(
-        ExternalTopicConfig(cleanup_policy="compact", segment_bytes=ONE_BATCH, unused=lag)
-    )
+    talk = with_three(ExternalTopicConfig(cleanup_policy="compact", segment_bytes=ONE_BATCH, unused=lag))
     talk.at(now).fire("retention")
     assert offsets(talk) == left
 
@@ -191,9 +189,7 @@ def test_new_settings_of_a_topic_apply_to_its_logs():
 
 def test_a_compaction_lag_does_not_let_an_open_transaction_replace_a_record():
     lag = (("min.compaction.lag.ms", "1"),)
-    talk = leading(
-        ExternalTopicConfig(cleanup_policy="compact", segment_bytes=ONE_BATCH, unused=lag)
-    )
+    talk = leading(ExternalTopicConfig(cleanup_policy="compact", segment_bytes=ONE_BATCH, unused=lag))
     talk.produce("k")
     talk.produce("k", producer_id=7, producer_epoch=0, base_sequence=0, is_transactional=True)
     talk.produce("other")

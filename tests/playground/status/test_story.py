@@ -170,6 +170,21 @@ def test_a_group_that_falls_behind_is_told_with_the_cause(fault, cause):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("settings", "limit"),
+    [
+        ((("retention_bytes", 64), ("segment_bytes", 64)), "retention.bytes"),
+        ((("retention_time", SECOND), ("segment_bytes", 64)), "retention.ms"),
+    ],
+)
+def test_retention_is_told_once_and_only_when_it_deletes_unread_records(settings, limit):
+    session, monitor = watched(spec_of("broker", settings))
+    assert not [line for line in after(session, monitor, "heal", 3 * SECOND)["broker"] if "Retention" in line]
+    (line,) = [line for line in after(session, monitor, "kill c1 c2", 5 * SECOND)["broker"] if "Retention" in line]
+    assert limit in line
+
+
+@pytest.mark.slow
 def test_a_rebalance_that_cannot_end_is_told_with_its_cause():
     """With `strict_min_isr`, the new coordinator would not get as far as a rebalance."""
     session, monitor = watched(spec_of("broker", (("strict_min_isr", False),)), 2 * SECOND)

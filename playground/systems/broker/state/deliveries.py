@@ -16,6 +16,7 @@ from algorithms.broker import rules
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client.positions import UNKNOWN
 from algorithms.broker.commands import CommitOffsets, Consumed, Poll, Polled, Seek, StoreOffset, Transacted
+from algorithms.broker.state import State
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition, write_partition
 from algorithms.broker.view import ConsumedPartition
 from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unknown
@@ -48,13 +49,10 @@ class Gap(NamedTuple):
 
 
 class Deletion(NamedTuple):
-    """A broker has deleted the records before `offset`. Unless somebody asked for that, it went by the two limits."""
+    """A broker has deleted the records before `offset`. `limit` names the retention that did; empty on request."""
 
     offset: int
-    at: int
-    is_on_request: bool
-    retention_time: int
-    retention_bytes: int
+    limit: str
 
 
 class Reader(NamedTuple):
@@ -92,6 +90,15 @@ class Progress:
     replays: list[DeliveryAnomaly] = field(default_factory=list)
     before_start: Gap | None = None
     """The offsets before `first`, if the group had no committed offset and started at the end of the log."""
+
+
+def retention_limit(broker: State, note: Note) -> str:
+    """Name the limit that made a broker delete segments, with its value. `note` cites `rules.RETENTION`."""
+    assert note.words is not None, "The broker's notes are made from rules."
+    topic = note.words.values["partition"].topic
+    if note.words.values["is_by_age"]:
+        return f"retention.ms: {lasting(int(broker.topic_setting(topic, 'retention_time')))}"
+    return f"retention.bytes: {write_bytes(int(broker.topic_setting(topic, 'retention_bytes')))}"
 
 
 def _reset_to(policy: str) -> str:
@@ -196,16 +203,9 @@ class GroupDeliveries:
         if note.rule == rules.EXPIRED_OFFSETS.id:
             self._expired.add(values["group"])
             return
-        partition = values["partition"]
-        state = brokers(self._world, turn.service)[turn.node]
-        deletion = Deletion(
-            offset=values["offset"],
-            at=turn.at,
-            is_on_request=note.rule == rules.DELETE_RECORDS.id,
-            retention_time=int(state.topic_setting(partition.topic, "retention_time")),
-            retention_bytes=int(state.topic_setting(partition.topic, "retention_bytes")),
-        )
-        self._deletions.setdefault(partition, []).append(deletion)
+        broker = brokers(self._world, turn.service)[turn.node]
+        limit = retention_limit(broker, note) if note.rule == rules.RETENTION.id else ""
+        self._deletions.setdefault(values["partition"], []).append(Deletion(values["offset"], limit))
 
     def _take_commit(self, name: str, result: Record) -> None:
         del self._commits[name]
@@ -328,13 +328,7 @@ class GroupDeliveries:
         cause = "they were deleted before they were read"
         deletions = self._deletions.get(record.partition, ())
         deletion = next((deletion for deletion in deletions if deletion.offset > record.offset), None)
-        if deletion is None or deletion.is_on_request:
-            return cause
-        # A record is stamped a little before it is acknowledged.
-        is_young = deletion.at - record.at < deletion.retention_time - self._timeline.slow_threshold
-        if deletion.retention_bytes and (is_young or deletion.retention_time <= 0):
-            return f"{cause} (retention.bytes: {write_bytes(deletion.retention_bytes)})"
-        return f"{cause} (retention.ms: {lasting(deletion.retention_time)})"
+        return f"{cause} ({deletion.limit})" if deletion and deletion.limit else cause
 
     # ------------------------------------------------------------ counting
 

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.machine import BrokerMachine
-from algorithms.broker.replica import NEVER, Following, LeaderState
+from algorithms.broker.replica import NEVER, LeaderState
 from algorithms.broker.replication.throttling import rates_of
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition, write_partition
@@ -57,29 +57,13 @@ def _throttled_replicas(timeline: Past, leader: str, partition: TopicPartition) 
 
     throttled = []
     for follower, progress in replica.leading.followers.items():
-        is_in_sync = follower in replica.leading.in_sync_replicas
-        is_awaited = is_in_sync or progress.has_caught_up
+        is_awaited = progress.has_caught_up and follower not in replica.leading.in_sync_replicas
         if not is_awaited or progress.log_end_offset > replica.high_watermark or not servers.talk(leader, follower):
             continue
         has_quota = follower in record.adding and any(rates_of(record, broker.settings))
-        is_lagging = broker.now - progress.last_caught_up >= timeline.slow_threshold
-        is_held_by_quota = has_quota and is_lagging and not is_in_sync
-        own = servers.world.machine(follower, servers.service)
-        if is_held_by_quota or (isinstance(own, BrokerMachine) and _pauses_after_fetch(own.state, partition, progress)):
+        if has_quota and broker.now - progress.last_caught_up >= timeline.slow_threshold:
             throttled.append(Missing(follower, NEW_REPLICA))
     return tuple(throttled)
-
-
-def _pauses_after_fetch(follower: State, partition: TopicPartition, progress: Following) -> bool:
-    """Return whether a throttle without quotas keeps a follower from reporting the records that it has fetched.
-
-    The partition then also misses the long poll that starts during the pause, even if the reassignment ends meanwhile.
-    """
-    replica = follower.replicas.get(partition)
-    if replica is None or replica.log.end_offset <= progress.log_end_offset or replica.leader not in follower.fetchers:
-        return False
-    paused_until = follower.fetchers[replica.leader].waiting_until.get(partition)
-    return paused_until is not None and follower.now < paused_until + follower.settings.replica_fetch_wait_max
 
 
 def awaited_fetches(timeline: Past) -> Iterator[Bottleneck]:

@@ -84,7 +84,7 @@ def test_a_fenced_commit_in_a_transaction_keeps_its_error_whatever_else_is_wrong
     talk.replicate()
     talk.number = 200
     talk.commit_in_transaction("c1", 1, at_offset(5), epoch=3)
-    talk.set_leader("n1", 1)
+    talk.decide(PartitionRecord(OFFSETS, ("n1", "n2"), ("n1",), "n1", 0, 1))
     offsets = (at_offset(3), CommittedOffset(OTHER, 3, topic_id=9))
     assert commit_in_transaction(talk, 0, offsets).error is Error.ILLEGAL_GENERATION
     assert commit(talk, 0, offsets=offsets).error is Error.ILLEGAL_GENERATION

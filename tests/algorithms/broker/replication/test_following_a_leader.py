@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from helpers.broker.talk import MS, NODES, ORDERS, SECOND, Talk, batch, sent, timers
+from helpers.broker.talk import NODES, ORDERS, SECOND, Talk, batch, sent, timers
 from helpers.raft.server_talk import cites
 
 from algorithms.broker import rules

@@ -8,19 +8,21 @@ from algorithms.broker import rules
 from algorithms.broker.groups.group import COMPLETING, EMPTY, PREPARING, STABLE, Group
 from algorithms.broker.messages.consumer_group import ConsumerGroup, partitions_of
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import counted
+from algorithms.machine import Note, counted
 from nodes.observation import Turn
 from playground.status.backlog import NEVER_READ
 from playground.status.story import Narrator, cites
 from playground.status.values import Health, LineKind
 from playground.status.words import lasting, listed, they
-from playground.systems.broker.lookup import client_of
+from playground.systems.broker.lookup import brokers, client_of
+from playground.systems.broker.state.deliveries import retention_limit
 from playground.systems.broker.state.groups import CANNOT_REBALANCE, GroupState
 from playground.systems.broker.state.service import BrokerState
 
 CUES = (
     rules.REBALANCE, rules.GENERATION, rules.STABLE_GROUP, rules.EMPTY_GROUP, rules.COORDINATE,
     rules.GROUP_EPOCH, rules.MEMBER_SESSION, rules.NOT_REVOKED, rules.TARGET, rules.RELEASE, rules.RECONCILED,
+    rules.RETENTION,
 )  # fmt: skip
 
 COOPERATIVE = "cooperative_sticky"
@@ -46,6 +48,8 @@ class GroupAccount:
         """With the consumer protocol: the last assignment epoch, and what each client had yet to give up."""
         self.revoking: dict[str, tuple[TopicPartition, ...]] = {}
         self.is_behind = self.cannot_rebalance = False
+        self.is_overtaken = False
+        """Whether retention has deleted records that it had not read, and it has not moved past them yet."""
         self.skipped: Counter[str] = Counter()
         """By cause: the records that the group has skipped."""
         self.skipped_when_behind = 0
@@ -85,6 +89,7 @@ class GroupNarrator:
             known.epoch = group_state.home.leader_epoch
             skipped = self._skipped_by(group.name)
             self._tell_lag(state, group_state, known, skipped.total())
+            self._tell_deleted(state, group_state, known, turn)
             self._tell_skipped(group_state, known, skipped)
             self._tell_absent(state, group, known)
             self._tell_members(state, group, known, turn)
@@ -103,6 +108,23 @@ class GroupNarrator:
             if (anomaly.group, anomaly.kind) == (group, NEVER_READ):
                 skipped[anomaly.cause] += anomaly.records
         return skipped
+
+    def _tell_deleted(self, state: BrokerState, group: GroupState, known: GroupAccount, turn: Turn | None) -> None:
+        """Report when retention starts to delete unread records. A stopped group skips them only much later."""
+        is_retention = turn is not None and cites(turn, rules.RETENTION)
+        if not (is_retention or known.is_overtaken):
+            return
+        overtaken = [partition for partition, at in group.positions.items() if at < state.ends[partition][0]]
+        if known.is_overtaken or turn is None:
+            known.is_overtaken = bool(overtaken)
+            return
+
+        notes = (effect for effect in turn.effects if type(effect) is Note and effect.rule == rules.RETENTION.id)
+        if note := next((note for note in notes if note.words and note.words.values["partition"] in overtaken), None):
+            known.is_overtaken = True
+            limit = retention_limit(brokers(state.servers.world, turn.service)[turn.node], note)
+            text = f'Retention is deleting records that the group "{group.name}" has not read ({limit}).'
+            self._say(text, (turn.node,), Health.DEGRADED)
 
     def _tell_skipped(self, group: GroupState, known: GroupAccount, skipped: Counter[str]) -> None:
         for cause, count in (skipped - known.skipped).items():
