@@ -176,7 +176,13 @@ def _masked_origin(origin: Origin, env: tuple[str, ...]) -> Origin:
         return replace(repacked, omitted=packed.omitted + repacked.omitted)
 
     checks = tuple(replace(check, detail=masked(check.detail, env)) for check in origin.checks)
-    return replace(origin, checks=checks, events=masked_lines(origin.events), history=masked_lines(origin.history))
+    return replace(
+        origin,
+        checks=checks,
+        events=masked_lines(origin.events),
+        history=masked_lines(origin.history),
+        report=masked_lines(origin.report),
+    )
 
 
 def exception_in(check: CheckResult) -> str:

@@ -17,6 +17,7 @@ from algorithms.units import SECOND
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
+from playground.debug.stored.saving import how_to_replay
 from playground.extras.hosts.maelstrom.hosting import is_real_time
 from playground.extras.hosts.program.checks.elections import RUNAWAY
 from playground.extras.own_code.failed_run import (
@@ -43,7 +44,6 @@ from playground.search.causes import new_causes
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.outcomes import Outcomes
 from playground.search.sweeps.sweep import WORKERS_DIED, Sweep
-from playground.session.failure import how_to_see
 from playground.session.language import write_duration
 from playground.session.own_code import programs_of
 from playground.session.plugin.catalogue import PROGRAM
@@ -292,7 +292,7 @@ def _refuse_own_failure(failure: FailedRun) -> None:
             sentence = (
                 f"the simulated {check.service} violated one of its own invariants; this is not a bug in your program"
             )
-            raise RunFailed(f"{sentence}: {check.violations[0]}", how_to_see(failure.run))
+            raise RunFailed(f"{sentence}: {check.violations[0]}", how_to_replay(failure.run))
 
 
 def _ranges(seeds: Sequence[int]) -> Iterator[range]:

@@ -39,8 +39,10 @@ def test_files_have_only_the_name_and_a_replay_takes_the_value_from_the_environm
         text = Path(name).read_text(encoding="utf-8")
         assert ("API_TOKEN" in text, "horse" in text) == (True, False), name
     if command == "replay":
-        events = PackedLines(**json.loads(Path(file).read_bytes())["origin"]["events"]).content("")
-        assert (b"rejected" in events, b"horse" in events) == (True, False)
+        origin = json.loads(Path(file).read_bytes())["origin"]
+        for part in ("events", "report"):
+            content = PackedLines(**origin[part]).content("")
+            assert (b"rejected" in content, b"horse" in content) == (True, False), part
 
     unset = playground(command, file)
     assert (unset.code, "API_TOKEN" in unset.err) == (2, True)

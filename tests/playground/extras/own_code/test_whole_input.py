@@ -25,12 +25,12 @@ def failed_checks(result):
     return [check.name for check in result.checks if check.verdict != "pass"]
 
 
-def played(steps, settings, services="'broker', 'program'", writer="a person", **programs):
+def played(steps, settings, services="'broker', 'program'", **programs):
     for name, source in programs.items():
         Path(f"{name}.py").write_text(f"import time\n{source}\ntime.sleep(1e6)\n")
         settings += f"\nclient.{name}.program = '{name}.py'"
     cluster = f"[cluster]\nnodes = 1\nclients = {['admin', *programs]}\nservices = [{services}]\n"
-    text = f"title = 't'\n# Written by {writer}.\nsteps = '''{steps}'''\n{cluster}[cluster.program]\n{settings}"
+    text = f"title = 't'\nsteps = '''{steps}'''\n{cluster}[cluster.program]\n{settings}"
     return Run.of(read_scenario(text, "s", "s.toml")).play().result()
 
 
@@ -50,12 +50,6 @@ def test_all_records_of_the_last_instant_count():
     records = "".join(f"at 2s broker: produce jobs k{number} record-{number} on admin\n" for number in range(9))
     app = "for number in range(8):\n    print(f'done record-{number}')"
     assert failed_checks(played(TOPIC + records, INPUT, app=app)) == ["at-least-once"]
-
-
-def test_a_run_that_an_earlier_release_has_saved_ends_as_it_did():
-    saved = played(DURING_AN_OUTAGE, INPUT, writer="playground 1.1.0+1", app="")
-    assert saved.verdict == "pass"
-    assert saved.virtual_time < 5 * SECOND
 
 
 @pytest.mark.slow

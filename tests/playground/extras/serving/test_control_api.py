@@ -177,5 +177,5 @@ def test_a_client_that_has_only_stopped_sending_gets_its_reply(api: Api) -> None
         assert b"HTTP/1.1 200" in reply.read()
 
 
-def test_a_write_that_was_turned_away_has_the_released_word_for_a_failure():
+def test_a_write_that_was_turned_away_is_reported_as_failed():
     assert _ending(None, None, TurnedAway("UnavailableException")) == ("failed", "UnavailableException")

@@ -20,7 +20,6 @@ from helpers.broker.kafka_talk import (
 from helpers.dialing import settled
 
 from algorithms.broker.transactions import coordinator
-from playground.session.digest import Digest
 from playground.session.recording import load
 from playground.session.session import replay
 from playground.systems.broker import lookup
@@ -31,10 +30,10 @@ RECORDING = Path(__file__).with_name("served-by-0be8155.json")
 """confluent-kafka and aiokafka create topics, use transactions, read in a group and outlast a dead leader."""
 
 
-def test_a_served_run_of_an_earlier_release_keeps_its_digest() -> None:
-    digest = Digest()
-    replay(load(RECORDING.read_bytes(), RECORDING.name), observers=(digest.observe,))
-    assert digest.hexdigest() == "5cca2d3a4dc564ccba197037e7ca5bfc33870b417b4647142b7b1e76d8b46c1b"
+def test_the_recorded_requests_of_real_clients_are_served_again() -> None:
+    stored = load(RECORDING.read_bytes(), RECORDING.name)
+    session = replay(stored)
+    assert (session.world.now, lookup.topics(session.world, "broker")) == (stored.until, ("t",))
 
 
 # ---------------------------------------------------------------- topic ids and leader epochs

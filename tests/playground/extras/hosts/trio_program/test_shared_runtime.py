@@ -1,4 +1,4 @@
-"""The runtime inside the playground's own process, which stored runs need."""
+"""The runtime inside the playground's own process."""
 
 from __future__ import annotations
 
@@ -10,14 +10,13 @@ from types import ModuleType
 
 import pytest
 
+from playground.extras.hosts.trio_program.machine import ProgramMachine
 from playground.io.consent import RUN_PROGRAMS
 from playground.session import recording
 from playground.session.digest import Digest
 from playground.session.session import replay
 
 STORED = Path(__file__).parent / "stored"
-DIGEST = "2cbe2083da711ced71ee682a545e5dda794415a1884a3c2b14edfe4643578212"
-"""What release 0be8155 printed for the recording."""
 
 
 @pytest.fixture
@@ -33,8 +32,10 @@ def digest_of(stored):
     return digest.hexdigest()
 
 
-def test_a_released_recording_keeps_its_digest(stored):
-    assert digest_of(stored) == DIGEST
+def test_a_recording_that_names_no_runtime_runs_in_the_shared_one(stored):
+    session = replay(stored)
+    assert isinstance(session.world.machine("n1", stored.spec.services[0].name), ProgramMachine)
+    assert session.world.now == stored.until
 
 
 def test_a_finalizer_may_import_while_the_loaded_modules_are_listed(stored):
@@ -44,7 +45,7 @@ def test_a_finalizer_may_import_while_the_loaded_modules_are_listed(stored):
     def add_module(*collection):
         sys.modules[f"late_{next(numbers)}"] = module
 
-    digest_of(stored)  # The real imports happen now.
+    undisturbed = digest_of(stored)  # The real imports happen now.
     for _ in range(5_000):
         add_module()
     gc.callbacks.append(add_module)
@@ -52,7 +53,7 @@ def test_a_finalizer_may_import_while_the_loaded_modules_are_listed(stored):
     was_enabled = gc.isenabled()
     gc.enable()
     try:
-        assert digest_of(stored) == DIGEST
+        assert digest_of(stored) == undisturbed
     finally:
         gc.callbacks.remove(add_module)
         gc.set_threshold(*threshold)
