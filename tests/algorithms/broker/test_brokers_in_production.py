@@ -16,6 +16,7 @@ from nodes.observation import Turn
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import load
 from playground.session.plugin.production import values_of
+from playground.session.production import head_start_for
 from playground.session.session import Session
 from playground.session.spec import ServiceSpec, Spec
 from playground.systems.broker import lookup
@@ -35,6 +36,7 @@ class Cluster:
         service = ServiceSpec("broker", "broker", SERVERS, replace(CLIENT, **client))
         self.turns = []
         spec = Spec(nodes=("n1", "n2", "n3"), clients=("c1", "c2"), services=(service,), production=has_tcp)
+        spec = replace(spec, head_start=head_start_for(spec) if has_tcp else 0)
         self.session = Session(spec, 1, (lambda seen: self.turns.append(seen) if type(seen) is Turn else None,))
         self.world = self.session.world
         self.wait(4 * SECOND)

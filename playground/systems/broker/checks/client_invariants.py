@@ -38,7 +38,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.connections import Disconnected
-from algorithms.machine import Answer, CancelTimer, Effect, Failed, Received, Send, SetTimer, Started, TimerFired
+from algorithms.machine import Answer, CancelTimer, Effect, Event, Failed, Received, Send, SetTimer, Started, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
 from playground.systems.broker import lookup
@@ -155,7 +155,9 @@ class ClientInvariants:
         for wrong in _follow(turn, client):
             self._broken(turn.node, *wrong)
         for effect in turn.effects:
-            setback = self._setbacks.of(effect, client.machine) if type(effect) is Send else None
+            setback: tuple[Event, str] | None = None
+            if type(effect) is Send:
+                setback = self._setbacks.of(effect, client.machine)
             is_busy = type(effect) is SetTimer and effect.name == "consumer busy"
             if is_busy and "consumer commit" in self._timers(turn.node) and _has_something_to_commit(client):
                 setback = self._setbacks.while_busy()
@@ -165,7 +167,7 @@ class ClientInvariants:
             spare = _spare(client)
             self._try(turn, spare, expulsion(spare.machine), "its group removes it now")
 
-    def _try(self, turn: Turn, spare: _Client, events: Iterable[Received | TimerFired], words: str) -> None:
+    def _try(self, turn: Turn, spare: _Client, events: Iterable[Event], words: str) -> None:
         """Give the events to a spare copy of the client, right after this turn."""
         timers = self._timers(turn.node)
         _change_timers(timers, turn.effects)

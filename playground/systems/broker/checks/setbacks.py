@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client.without_tcp import ClientWithoutTcp
+from algorithms.broker.commands import CommitOffsets
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AddOffsetsToTxnRequest,
@@ -46,8 +47,9 @@ from algorithms.broker.messages import (
     TxnOffsetCommitResponse,
 )
 from algorithms.broker.messages.data import PartitionProduceResponse
-from algorithms.machine import Received, Send, TimerFired
+from algorithms.machine import Asked, Received, Send, TimerFired
 
+UNUSED_REQUEST_ID = 10**12
 BUSY_POLLS = 3
 EXPULSIONS = 2
 OF_GROUPS = (Error.NOT_COORDINATOR, Error.REBALANCE_IN_PROGRESS, Error.UNKNOWN_MEMBER_ID)
@@ -97,10 +99,15 @@ class Setbacks:
         refusal = response(request.client_id, request.correlation_id, errors[tried - 1])
         return Received(send.target, refusal), f"its {kind.__name__} is rejected with {refusal.error.name}"
 
-    def while_busy(self) -> tuple[TimerFired, str] | None:
-        """A setback for a consumer whose application has just begun to process a poll."""
+    def while_busy(self) -> tuple[Asked, str] | None:
+        """A setback for a consumer whose application has just begun to process a poll.
+
+        An auto-commit would wait for the end of the batch, so only a command makes it commit now.
+        """
         self._busy_polls += 1
-        return (TimerFired("consumer commit"), "its auto commit is due now") if self._busy_polls <= BUSY_POLLS else None
+        if self._busy_polls > BUSY_POLLS:
+            return None
+        return Asked(UNUSED_REQUEST_ID, CommitOffsets("")), "it is asked to commit now"
 
     def takes_expulsion(self) -> bool:
         """Whether `expulsion` is still to be tried."""

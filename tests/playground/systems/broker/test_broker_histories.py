@@ -107,7 +107,7 @@ def test_aborted_is_the_percentage_of_transactions_that_abort() -> None:
 
 
 def test_the_usual_workload_only_produces() -> None:
-    assert (SYSTEM.workloads.default.produce, SYSTEM.workloads.default.get) == (1, 0)
+    assert (SYSTEM.workloads.default.produce, SYSTEM.workloads.default.transact) == (1, 0)
 
 
 @pytest.mark.slow

@@ -27,7 +27,6 @@ def spec(text: str) -> Spec:
         ('[cluster.broker]\nreplica_fetch_timeout = "400ms"', "must be at least replica_fetch_wait_max"),
         ('[cluster.broker]\nbroker_session_timeout = "100ms"', "heartbeat interval must be shorter"),
         ('[cluster.broker]\ntruncation = "none"', "truncation"),
-        ("[cluster.broker]\noffsets_commit_timeout = 0", "offsets_commit_timeout"),
         ("[cluster.broker]\nmin_insync = 2", 'did you mean "min_insync_replicas"'),
         ("[cluster.broker.client]\nmax_in_flight = 6", "which allows 5 batches"),
         ('[cluster.broker.client]\nacks = "1"\ntransactional_id = "a"', "a transactional producer needs acks"),

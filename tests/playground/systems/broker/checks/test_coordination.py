@@ -89,7 +89,7 @@ BUGS = {
         "response.client_id != self.client_id",
         "False",
     ),
-    "its auto commit is due now": (
+    "it is asked to commit now": (
         "client.commits:Commits._due",
         "commit(position.processed)",
         "commit(position.consumed)",

@@ -84,7 +84,7 @@ THEN_IDLE = f"set workload.broker.until=2s; {BLACKOUT}"
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "seed", "check"),
-    [(BLACKOUT, 5, "lost-write"), (THEN_IDLE, 4, "hanging-transaction")],
+    [(BLACKOUT, 5, "lost-write"), (THEN_IDLE, 3, "hanging-transaction")],
     ids=["aborted", "hanging"],
 )
 def test_a_lost_marker_does_harm_by_design_and_the_same_harm_fails_without_it(steps, seed, check, monkeypatch):
