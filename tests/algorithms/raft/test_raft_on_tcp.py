@@ -16,6 +16,7 @@ from algorithms.raft.messages import (
     RequestVoteResponse,
     TimeoutNow,
 )
+from algorithms.raft.publishing import Published
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
@@ -32,13 +33,15 @@ def member(heartbeat=100 * MS):
 
 
 def leader():
-    """n2 has its no-op."""
+    """A leader that serves clients. n2 has its no-op, and the entry that publishes it."""
     machine = member()
     hear(machine, "n2", LinkHeartbeat("message"))
     fire(machine, "election")
     for voter in ("n1", "n2"):
         hear(machine, voter, RequestVoteResponse(1, True))
     hear(machine, "n2", AppendEntriesResponse(1, True, 1, 1))
+    hear(machine, "n2", AppendEntriesResponse(1, True, 2, 2))
+    hear(machine, "n1", Published())
     return machine
 
 
@@ -70,21 +73,22 @@ def test_a_peer_that_refuses_is_dialled_ten_times_a_second():
 def test_a_heartbeat_expects_no_entry_that_it_may_overtake():
     machine = leader()
     hear(machine, "c1", put("a"))
-    assert dict(sends(fire(machine, "heartbeat"), AppendEntries))["n2"].prev_log_index == 1
+    assert dict(sends(fire(machine, "heartbeat"), AppendEntries))["n2"].prev_log_index == 2
 
 
 def test_a_new_stream_gets_the_entries_that_were_lost_with_the_old_one():
     machine = leader()
     hear(machine, "c1", put("a"))
     hear(machine, "n2", OpenStream("msgappv2", 2 * SECOND, needs_one=False))
-    ((_, again),) = sends(hear(machine, "n2", AppendEntriesResponse(1, True, 1, 2)), AppendEntries)
+    ((_, again),) = sends(hear(machine, "n2", AppendEntriesResponse(1, True, 2, 3)), AppendEntries)
     assert [entry.payload for entry in again.entries] == [put("a").request]
 
 
-def test_a_member_accepts_clients_only_once_it_has_had_a_leader():
+def test_a_member_accepts_clients_only_once_it_has_published_itself():
     machine = member()
     assert not sends(hear(machine, "c1", Connect()))
-    assert sends(hear(machine, "n2", append_entries(1)), Connected) == [("c1", Connected(THREE))]
+    assert not sends(hear(machine, "n2", append_entries(1)), Connected)
+    assert sends(hear(machine, "n1", Published()), Connected) == [("c1", Connected(THREE))]
 
 
 def test_a_leader_hands_over_after_its_clients_have_left_and_stops_when_its_successor_leads():

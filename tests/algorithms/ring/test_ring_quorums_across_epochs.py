@@ -110,13 +110,15 @@ def test_a_started_write_is_never_refused_in_a_later_epoch() -> None:
     assert response(silence(machine, operation, 500_000)).status == "uncertain"
 
 
-def test_an_acknowledged_write_is_not_restarted() -> None:
+def test_an_acknowledged_write_goes_only_to_the_homes_that_have_not_confirmed_it() -> None:
     machine = coordinator()
     operation = number(write(machine))
     has_it(machine, FIRST, operation)
     has_it(machine, SECOND, operation)
-    assert sent(told(machine, "n1", RingIs(without(FIRST))), Store) == []
-    assert not machine.state.operations
+    effects = told(machine, "n1", RingIs(without(FIRST)))
+    homes = machine.state.homes(machine.state.operations[operation].key)
+    assert {target for target, _ in sent(effects, Store)} == set(homes) - {FIRST, SECOND}
+    assert not sent(effects, RingResponse)
 
 
 def test_the_timer_of_an_ended_operation_does_nothing() -> None:

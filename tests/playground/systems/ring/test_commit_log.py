@@ -16,6 +16,8 @@ from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import script_scenario
+from playground.session.language import parse
+from playground.session.language.requests import as_node_shutdown
 from playground.session.session import Session
 from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.unsynced import UNSYNCED
@@ -103,7 +105,7 @@ def test_one_replica_loses_a_quarter_of_a_period_on_average():
         ("set commitlog_sync=batch", ["power-loss all"]),
         ("set commitlog_sync=periodic", ["kill all"]),
         ("set commitlog_sync=periodic", ["power-loss n1"]),
-        ("set commitlog_sync=periodic", ["shut down all", "calm", "calm", "power-loss all"]),
+        ("set commitlog_sync=periodic", [as_node_shutdown(parse("shut down all")), "calm", "calm", "power-loss all"]),
     ],
     ids=["batch", "page cache", "another replica", "drained"],
 )
