@@ -125,6 +125,7 @@ def _join_without_the_former_owner(ring: RingStage) -> Lines:
         yield from injector.cut("repairs", (*former, *holders), stale, message=message)
     if not (yield from ring.write(key, through=holders)):
         return
+    yield from injector.wait(settings.operation_timeout)  # A write that is still open would follow the key.
     yield from ring.ask(AddNode(new), through=holders)
     yield from injector.cut("former owner", former, ring.others(*former), both=True)
     yield from injector.cut("holders", holders, (new,), message="Differ")

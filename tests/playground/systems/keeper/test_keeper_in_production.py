@@ -101,6 +101,25 @@ def test_a_rolling_restart_waits_until_each_server_serves_again():
     assert result.figures["keeper"].recovery["elections"] == 1
 
 
+SHORT_TIMEOUTS = 'set services=["keeper"]\nset workload.keeper.rate=10\nwait 1s\n'
+
+
+def pass_with_short_timeouts(steps):
+    result = Run(script_scenario(SHORT_TIMEOUTS + steps, "test.chaos", "test.chaos")).play().result()
+    assert result.outcome == "pass", result.failed_steps
+
+
+@pytest.mark.slow
+def test_with_short_timeouts_too_a_server_is_unhealthy_until_it_is_synchronized():
+    pass_with_short_timeouts("restart n1\nexpect health() == degraded\nrolling restart\nwait 1s")
+
+
+@pytest.mark.slow
+def test_only_a_power_loss_makes_the_followers_wait_for_sync_limit():
+    pass_with_short_timeouts("kill leader\nwait until zab-epoch(keeper) == 2 within 150ms")
+    pass_with_short_timeouts("power-loss leader\nexpect zab-epoch(keeper) == 1 for 150ms")
+
+
 def test_a_script_waits_for_the_longest_session_that_the_servers_grant():
     assert longest_reaction(cluster_with("sessionTimeout=90000")) < 90 * SECOND
     assert longest_reaction(cluster_with("sessionTimeout=90000", "maxSessionTimeout=90000")) > 90 * SECOND
@@ -137,5 +156,5 @@ def test_workload_settings_that_were_written_for_the_usual_workload_still_give_w
 def test_production_is_advised_only_for_systems_that_have_real_defaults():
     paxos = 'services=["paxos"]'
     assert "paxos has no real defaults" in cluster_line(cluster_with(paxos), "production")
-    assert "production" not in cluster_line(cluster_with(paxos, name="dashboard"), "dashboard")
-    assert "use production" in cluster_line(cluster_with(name="dashboard"), "dashboard")
+    assert "production" not in cluster_line(cluster_with(paxos, name="side-by-side"), "side-by-side")
+    assert "use production" in cluster_line(cluster_with(name="side-by-side"), "side-by-side")

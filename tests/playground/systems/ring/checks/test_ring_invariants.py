@@ -57,7 +57,7 @@ BUGS = [
     ("writes", "client:RingClient._succeed", "live_values(message.versions)", "live_values(message.versions)[:1]",
      "differ from the server's reply"),
     ("hint grows", "handoff:delivered", "hint.versions == parcel.sent[message.key]", "True", "the undelivered hint"),
-    ("slow disks", "reads:fetch", "state.send(", "state.send_at_once(", "that it has not synced"),
+    ("slow disks", "reads:fetch", "commit_log.blocks_reads(state)", "False", "that it has not synced"),
     ("restarts", "client:RingClient._start", '{self._name}.{life}', "{self._name}", "for two different requests"),
     ("restarts", "machine:boot", "state.tombstones.round = life", "_ = life", "reuses request numbers"),
     ("hint", "writes:store", "counted=state.settings.sloppy_quorum", "counted=False", "may let that hint expire"),
