@@ -14,7 +14,7 @@ PYTEST := -m pytest --numprocesses auto --dist worksteal
 # The tests start many interpreters, and without cached bytecode each would compile the project again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: play fast quick style test test-ci test-fast test-long costs kazoo stories digests pictures animation lint tables docs bench bench-compare clean
+.PHONY: play fast style test test-ci test-fast test-long costs kazoo stories digests pictures animation lint tables docs bench bench-compare clean
 
 play: $(VENV)/.installed
 	@$(BIN)/playground
@@ -32,9 +32,6 @@ test: style
 	@mkdir -p build; $(BIN)/mypy > build/mypy.txt 2>&1 & mypy=$$!; \
 	  $(BIN)/python $(PYTEST) --numprocesses logical --quiet; tests=$$?; \
 	  wait $$mypy; types=$$?; printf 'mypy: '; cat build/mypy.txt; exit $$((tests || types))
-
-# The released name of `test`.
-quick: test
 
 # All that CI checks: also the types on Windows and macOS, and the slow tests.
 # Its last lines name each test that was skipped, and the program that it lacks.

@@ -1,8 +1,8 @@
 """What can be said of an `Unknown` outcome to a person, beyond the answer that the client has to give.
 
 A client reports the last error that it has met, which need not be the reason for its doubt. It also cannot rule out
-that the network has duplicated a request which every server has refused. The world knows whether it has. The answers
-themselves are part of a run's digest, so the better account travels beside them, and only to a caller outside.
+that the network has duplicated a request which every server has refused. The world knows whether it has. A machine
+must not act on that knowledge, so the better account travels beside the answer, and only to a caller outside.
 """
 
 from __future__ import annotations

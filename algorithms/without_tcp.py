@@ -1,6 +1,6 @@
-"""What machines need to imitate connections themselves. Only runs without TCP use it, such as `production` in 0.8.0.
+"""What machines need to imitate connections themselves. Only runs without TCP use it.
 
-Each system's part is in a module of this name in its package. `connections.py` has today's way.
+Each system's part is in a module of this name in its package. `connections.py` is for runs with TCP.
 """
 
 from __future__ import annotations

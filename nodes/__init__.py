@@ -18,5 +18,4 @@ prepare_imports()
 def is_compiled() -> bool:
     """Whether this is the build of `make fast`, in which the world is an extension module."""
     spec = find_spec("nodes.world")
-    # The loader does not show it, because `compat` wraps that to provide old names.
     return spec is not None and str(spec.origin).endswith(tuple(EXTENSION_SUFFIXES))

@@ -57,10 +57,6 @@ class Clock:
             case _:
                 assert_never(fault)
 
-    def mend(self, now: int) -> None:
-        """The released spelling of `drift(now, 0)`."""
-        self.drift(now, 0)
-
     def skew(self, now: int, offset: int, monotonic: bool = False) -> None:
         """Set the wall clock to `offset` ahead of true time; with `monotonic`, both clocks."""
         if monotonic:

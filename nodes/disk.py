@@ -34,7 +34,7 @@ Write = tuple[str, Save | Append | Trim | Erase]
 """A service and one of its writes."""
 
 WRITE_FAILED = "writing to the disk failed"
-"""How the reason of such a crash begins. It is part of digests."""
+"""How the reason of such a crash begins."""
 
 
 class StoredJournal:

@@ -29,15 +29,13 @@ A check that expects progress must excuse it, as `no-stalled-reader` does.
 
 If a fault makes work take longer, `lifted_faults.py` must plan that work again when the fault is lifted.
 
-A lasting fault of a disk or a clock may deserve a word in the inspector (`tui/capture/tree.py`). Random faults do not
-use a new kind: that would change the runs of the released profiles, so only a new profile may draw it.
+A lasting fault of a disk or a clock may deserve a word in the inspector (`tui/capture/tree.py`). Random faults use
+a new kind only if `playground/runs/chaos/fault_kinds.py` defines it and a profile names it.
 """
 
 from __future__ import annotations
 
 from typing import ClassVar, get_args
-
-from msgspec import field
 
 from algorithms.machine import Record
 from nodes.touches import Harm, Target, Touch
@@ -518,7 +516,7 @@ class When(Record, frozen=True):
     TOUCH: ClassVar[Touch] = Touch(Target.CLUSTER)
 
     node: str
-    trigger: str = field(name="deed")  # The field keeps the name under which it is stored.
+    trigger: str
     what: str
     faults: tuple[Fault, ...]
     always: bool = False

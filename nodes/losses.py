@@ -1,7 +1,4 @@
-"""Why packets are lost. The world reports one of these reasons, and every reader takes it from here by its name.
-
-The texts are part of digests, so they never change. Reword one where it is shown.
-"""
+"""Why packets are lost. The world reports one of these reasons, and every reader takes it from here by its name."""
 
 from __future__ import annotations
 

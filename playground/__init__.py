@@ -72,13 +72,15 @@ STABLE = {
     "Asked": "algorithms.machine:Asked",
     "Answer": "algorithms.machine:Answer",
 }
-"""Where each exported name is defined. Later releases only add to what these offer."""
+"""Where each exported name is defined."""
 
 PROVISIONAL = {
     "load_scenario": "playground.runs.scenarios.what_if:load_edited",
     "run_scenario": "playground.runs.playing.evidence:run_scenario",
     "Scenario": "playground.runs.scenarios.scenario:Scenario",
     "RunResult": "playground.runs.playing.result:RunResult",
+    "result_as_json": "playground.runs.reports.json_report:as_json",
+    "read_pickled_result": "playground.session.migrations:read_pickled_result",
     "CheckResult": "playground.checks.verdict:CheckResult",
     "Session": "playground.session.session:Session",
     "System": "playground.session.plugin.system:System",
@@ -173,6 +175,8 @@ __all__ = [
     "in_the_end",
     "load_scenario",
     "open_cluster",
+    "read_pickled_result",
+    "result_as_json",
     "run_scenario",
     "run_simulated",
     "serve_cluster",
@@ -206,8 +210,10 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.runs.playing.result import RunResult
     from playground.runs.playing.service_client import RequestError, RequestFailed, UnknownOutcome
     from playground.runs.playing.typed_faults import Block, Nodes
+    from playground.runs.reports.json_report import as_json as result_as_json
     from playground.runs.scenarios.scenario import Scenario
     from playground.runs.scenarios.what_if import load_edited as load_scenario
+    from playground.session.migrations import read_pickled_result
     from playground.session.plugin.running import Done
     from playground.session.plugin.system import System
     from playground.session.session import Session

@@ -82,11 +82,6 @@ PLANTS = {
         "tui.dashboard.board",
         "The screen's layers",
     ),
-    "an old name in today's code": (
-        "playground.session.workload",
-        "cluster_playground.compat.retired",
-        "Old names stay",
-    ),
     "a display known by name": ("tui.screens.main", "tui.systems.ring.display", "On the screen only a system's own"),
     "a system's messages in what all share": (
         "tui.capture.log",

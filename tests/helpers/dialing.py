@@ -9,7 +9,7 @@ from nodes.observation import Observation, Turn, Watch
 from playground.extras.serving.gateway import HungUp, Written
 from playground.extras.serving.ports import CHUNK, LOOPBACK
 from playground.extras.serving.server import WARM_UP
-from playground.runs.playing.run import Run, RunResult, played_by_itself
+from playground.runs.playing.run import Run, RunResult
 from playground.session.digest import Digest
 from playground.session.language.sockets import SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
 from playground.session.recording import load, save
@@ -73,7 +73,7 @@ def cluster_of(*kinds: str, nodes: int = 3, **settings) -> Spec:
 
 def warmed_up(spec: Spec, seed: int = 1) -> Run:
     """A run with all its checkers, whose services have their leaders."""
-    run = played_by_itself(spec, seed)
+    run = Run.of(spec, seed)
     run.play_to(WARM_UP)
     return run
 

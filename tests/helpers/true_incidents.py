@@ -7,7 +7,7 @@ from collections import Counter
 
 from playground.figures.measure.intervals import covered
 from playground.figures.measure.requests import Kind
-from playground.runs.playing.leaving_out import played_without
+from playground.runs.playing.leaving_out import Variant
 from playground.runs.reports.cost_cells import Present, Weight, cell_of
 from playground.runs.reports.json_report import report_facts
 from playground.runs.reports.report import report_of
@@ -103,7 +103,7 @@ def agreement_with_reruns(run, result):
 
     def remaining(outage, faults):
         if faults not in reruns:
-            reruns[faults] = played_without(run, faults)
+            reruns[faults] = Variant.of(run, faults).play()[0]
         log = reruns[faults].experiences(outage.service)[outage.service].log
         intervals = [*log.outages, *log.unasked, *log.of_clients.get(outage.period.client, ())]
         down = sum(

@@ -9,9 +9,9 @@ from playground.figures.measure.intervals import covered
 from playground.figures.measure.requests import Kind
 from playground.figures.words.outages import NOTICEABLE, main_phases
 from playground.runs.commands.fault_spans import span_of
-from playground.runs.playing.leaving_out import played_without
+from playground.runs.playing.leaving_out import Variant
+from playground.runs.reports.results import results_of
 from playground.runs.reports.strips import Strips, names_of_strips
-from playground.runs.reports.timeline import timeline_of
 from playground.session.language import faults_of, parse
 from playground.status.state import WHOLE
 
@@ -44,7 +44,7 @@ def untold_outages(result):
     names = names_of_strips(overview)
     strips = Strips(overview, WIDTH)
     lines = [line.plain for line in strips.lines() if line.plain[: strips.margin].rstrip() in names]
-    entries = timeline_of(overview, verbose=False).entries
+    entries = results_of(overview).timeline.entries
     starts = [float(entry.time.split()[0]) * SECOND for entry in entries]
     steps = list(zip(starts, [*starts[1:], overview.until], entries, strict=True))
     service = ""
@@ -93,7 +93,7 @@ def wrongly_blamed(run):
 
     def stays(without, service, period, phase):
         if without not in runs:
-            runs[without] = played_without(run, without)
+            runs[without] = Variant.of(run, without).play()[0]
         return _time_down(runs[without], service, period, phase) > _time_down(run, service, period, phase) / 2
 
     for service, figures in run.figures().items():

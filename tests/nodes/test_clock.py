@@ -16,7 +16,7 @@ def test_a_new_clock_shows_true_time() -> None:
 def test_a_mended_clock_runs_at_the_true_rate_and_keeps_its_offset() -> None:
     clock = Clock()
     clock.drift(0, 500_000)
-    clock.mend(1_000)
+    clock.drift(1_000, 0)
     assert clock.read(3_000) == 3_500
 
 

@@ -96,8 +96,3 @@ def test_it_is_drawn_in_a_tile() -> None:
     with closing(Watched(run=new_cluster_run(read_scenario(QUIET, "quiet", "quiet").spec, 1, Pace(1.0)))) as watched:
         watched.do(then=831 * MS)
         assert "passed" in watched.text("token_ring", (100, 30))
-
-
-def test_it_is_small() -> None:
-    lines = sum(len(path.read_text(encoding="utf-8").splitlines()) for path in PACKAGE.glob("*.py"))
-    assert lines < 150

@@ -14,6 +14,5 @@
 A profile names one of the schedules, which decide only when to strike and whom: `uniform`, `swarm`, `sequences`,
 `rounds`, `programs` and `peers`. They yield plain commands with the names of nodes, so a recording replays alone.
 
-Start with `profiles`, then read `injector`. Nothing here imports a system. A seed keeps its run under a released
-profile. That pins the order in which each schedule draws its random numbers.
+Start with `profiles`, then read `injector`. Nothing here imports a system.
 """

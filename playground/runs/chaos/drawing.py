@@ -183,7 +183,7 @@ def _is_set(table: dict[str, Any], setting: str) -> bool:
     return key in reduce(dict.__getitem__, path, table)
 
 
-class SwarmDraw(Record, frozen=True, tag="Climate"):
+class SwarmDraw(Record, frozen=True):
     """The draws of one seed. Times are microseconds."""
 
     kinds: tuple[str, ...]

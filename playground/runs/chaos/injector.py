@@ -85,7 +85,7 @@ class Injector(ObservingFaults):
         self.profile = profile_of(chaos)
         self.seed = seed
         self.spec = spec
-        self.picker = self.swarm = Picker(chaos, drawn, seed, spec, requests)  # `swarm` is the released name.
+        self.picker = Picker(chaos, drawn, seed, spec, requests)
         self.now = chaos.start
         self.until = self.picker.end
         self.longest = longest_fault(chaos)

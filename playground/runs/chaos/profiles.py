@@ -8,8 +8,6 @@ The profiles for *programs* target the user's own code, running on simulated nod
 This module holds only data. `PROFILES` lists all profiles by name, and `with_profile` parses the argument of
 `--profile`. Among the sibling modules, `fault_kinds` defines the kinds of faults that are named here (such as `bounce`
 or `halves`), `drawing` makes a seed's draws, and `schedule` generates the faults from them.
-
-Never change a released profile: a seed must keep producing the same run. Add an improved mix under a new name.
 """
 
 from __future__ import annotations

@@ -45,7 +45,6 @@ class Stage:
         self.injector = injector
         self.picker = injector.picker
         self.steps = steps
-        self.swarm = self.picker  # The released name.
 
     def sides(self) -> Sides:
         """The leader is the first of `one`."""

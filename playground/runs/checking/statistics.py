@@ -14,7 +14,7 @@ from playground.checks.histories.history import Operation
 from playground.figures.record import ServiceFigures
 
 
-class LeaderTerm(Record, frozen=True, tag="Led"):
+class LeaderTerm(Record, frozen=True):
     """A leader: its node, its term, and since when it has led (microseconds)."""
 
     at: int
@@ -44,11 +44,6 @@ class Stats(Record, frozen=True):
     """The longest time that a client has waited for the end of one request."""
     crashed_nodes: tuple[str, ...] = ()
     """The nodes that have crashed by themselves or failed to start, each once. `crashes` counts every time."""
-
-    @property
-    def operations_failed(self) -> int:
-        """The earlier name of `operations_refused`."""
-        return self.operations_refused
 
 
 class Statistics:

@@ -91,7 +91,7 @@ def _unit(call: Call, other: Term) -> str:
     unit = UNITS.get(call.function)
     if unit is None or not isinstance(other, Constant) or isinstance(other.value, bool | str | None):
         return ""
-    if BY_QUESTION[call.function].unit is Unit.OF_MEAN:  # Released scripts may compare it with any number.
+    if BY_QUESTION[call.function].unit is Unit.OF_MEAN:  # Such a value may be compared with any number.
         return ""
     if unit == "/s":
         return f"{write_term(call)} is a rate; compare it with a plain number such as 100" if other.with_unit else ""

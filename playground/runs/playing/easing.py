@@ -1,8 +1,8 @@
 """Lowers the load for the settle phase, in which no figure counts a request. No other code changes it there.
 
 An overloaded service never empties its queues, so the final checks would wait in vain. The load never becomes 0, since
-some consumers poll with their workload. It is lowered as late and as little as possible, because the settle phase is
-part of a run's digest.
+some consumers poll with their workload. It is lowered as late and as little as possible, so that the final checks
+see the load that the user asked for.
 """
 
 from __future__ import annotations

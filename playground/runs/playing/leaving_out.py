@@ -70,11 +70,6 @@ class Variant(NamedTuple):
                 yield due, given.place, given, True
 
 
-def played_without(run: Run, spans: Collection[FaultSpan]) -> Run:
-    """A run that has ended, played again to its end without these of its `fault_spans` and their repairs."""
-    return Variant.of(run, spans).play()[0]
-
-
 def repeat_on_existing_nodes(session: Session, recorded: Intervention) -> Command | None:
     """Execute a recorded command without the nodes that this run has not added, and return it as it was executed.
 

@@ -9,10 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-import msgspec
-
 from algorithms.machine import Record, Send
 from algorithms.units import MS
+from nodes.network import size_of
 from nodes.observation import Observation, Turn
 from playground.figures.record import ServiceFigures
 from playground.io.amounts import write_duration
@@ -33,7 +32,6 @@ class Tally:
         self.service = service
         self.kind = kind
         self._clients = clients
-        self._encoder = msgspec.msgpack.Encoder()
         self.messages = 0
         """Messages between different nodes, clients included."""
         self.moved = 0
@@ -53,7 +51,7 @@ class Tally:
         self.messages += 1
         if source in self._clients or target in self._clients:
             return
-        self.moved += len(self._encoder.encode(message)) + getattr(message, "payload", 0)
+        self.moved += size_of(message)
         term = self.kind.messaging.term_of(message)
         if term is not None:
             self.terms[term] = None

@@ -66,8 +66,7 @@ def wait_until_settled(
     After that, one that moves data may go on until it pauses for half of `allowed`, or for `LONGEST_EXTENSION` at most.
 
     With `has_overtime`, a service that is late by then gets the time that its own settings ask for, with hardly any
-    load. So it depends neither on the repair time of another service, nor on another for which the load is eased. This
-    comes last because the end of the phase is part of a digest.
+    load. So it depends neither on the repair time of another service, nor on another for which the load is eased.
     """
     world = session.world
     phase = _SettlePhase(session, allowed, has_overtime)

@@ -41,11 +41,6 @@ def headline(result: RunResult) -> str:
     return " ".join(headline_sentences(result, results))
 
 
-def headline_so_far(overview: Overview) -> str:
-    """Return the `measured_sentences` of a run that is in progress as one paragraph."""
-    return " ".join(measured_sentences(results_of(overview)))
-
-
 def headline_sentences(result: RunResult, results: Results | None) -> list[str]:
     """Describe a finished run, the worst first, and add the verdict if it passes.
 

@@ -25,8 +25,11 @@ from playground.runs.reports.timeline import Entry
 from playground.status.cause_words import in_words
 
 
-def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] | None = None) -> bytes:
-    """The report as one JSON object. Optional fields come last; `counted` is added to the statistics."""
+def as_json(result: RunResult, wall_seconds: float = 0, counted: Mapping[str, Any] | None = None) -> bytes:
+    """Encode a result as the JSON object that `playground run --json` writes. Use it to store a result.
+
+    `wall_seconds` is the real time that the run took, and `counted` is added to the statistics.
+    """
     return msgspec.json.encode(
         {
             "scenario": result.scenario,
@@ -39,11 +42,7 @@ def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] |
             "virtual_seconds": result.virtual_time / SECOND,
             "wall_seconds": round(wall_seconds, 6),
             "checks": [_check(check) for check in result.checks],
-            "stats": {
-                **msgspec.structs.asdict(result.stats),
-                "operations_failed": result.stats.operations_failed,
-                **(counted or {}),
-            },
+            "stats": {**msgspec.structs.asdict(result.stats), **(counted or {})},
             **_further(result),
         }
     )

@@ -2,8 +2,8 @@
 
 `incident` divides the run into *steps*. A step begins with a fault or a repair, and has each service's *reaction*.
 `step_events` dates what a reaction consists of, such as elections and moves. Reports print `event_list`, in which each
-event has its own time, beside the `outage_table`. `timeline_of` groups the same events and incidents by step, for JSON
-and for a cell of the dashboard's impact table.
+event has its own time, beside the `outage_table`. `Course.by_step` groups the same events and incidents by step, for
+JSON and for a cell of the dashboard's impact table.
 
 A *moment* is a command or an observation of the scenario. The moments that belong to no step, such as typed requests,
 become *asides*: one-line entries between the steps. Without -v, a long run shows only its worst steps. Times are
@@ -173,15 +173,6 @@ class Course(NamedTuple):
 # ---------------------------------------------------------------- choosing and ordering the entries
 
 
-def timeline_of_run(result: RunResult, verbose: bool) -> Timeline:
-    """Build the timeline of a finished run, with its lost writes. It is empty for programs and real clients."""
-    if result.overview is None:
-        return Timeline(())
-    moments = result.account.moments if result.account else ()
-    assumed = [assumption.topic for assumption in result.assumptions]
-    return timeline_of(result.overview, verbose, moments, lost_write_times(result), unused_nodes(result), assumed)
-
-
 def lost_write_times(result: RunResult) -> dict[str, Sequence[int]]:
     """Return, by service, when the writes were acknowledged that the checks have found to be lost."""
     lost_at: dict[str, Sequence[int]] = {}
@@ -196,20 +187,6 @@ def unused_nodes(result: RunResult) -> list[StepWarning]:
     if result.overview is None or result.account is None or len(result.overview.faults) > MOST_STEPS:
         return []
     return [remark for remark in result.shortfalls if place_of(remark, result.account.moments) is not None]
-
-
-def timeline_of(
-    overview: Overview,
-    verbose: bool,
-    moments: Sequence[Moment] = (),
-    lost_at: Mapping[str, Sequence[int]] | None = None,
-    unused: Sequence[StepWarning] = (),
-    assumed: Collection[str] = (),
-    steps: Sequence[Step] | None = None,
-) -> Timeline:
-    """Build the timeline by step. The arguments are those of `course_of`, and the `lost_at` of `report_steps`."""
-    steps = report_steps(overview, moments, lost_at) if steps is None else steps
-    return course_of(overview, steps, moments, unused, assumed, verbose=verbose).by_step()
 
 
 def course_of(

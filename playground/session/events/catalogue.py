@@ -68,14 +68,9 @@ def system_lines(systems: Sequence[str], in_full: bool = False) -> Iterator[str]
 
     `in_full` adds the form for several nodes, and the short text.
     """
-    logs = {name: log_of(name) for name in systems}
-    for chapter in {chapter.title: chapter for log in logs.values() for chapter in log.chapters}.values():
+    logs = [log_of(name) for name in systems]
+    for chapter in {chapter.title: chapter for log in logs for chapter in log.chapters}.values():
         yield from chapter_lines(chapter, in_full)
-    for name, log in logs.items():
-        for table in filter(None, (log.sentences, log.client_sentences)):
-            yield from _heading(table.title or name, table.terms)
-            for sentence, short in table.examples(SERVERS[0]):
-                yield from (f"  {sentence}", *([f"    in JSON: {short}"] if in_full else []))
 
 
 def chapter_lines(chapter: Chapter, in_full: bool = False) -> Iterator[str]:

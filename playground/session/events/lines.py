@@ -19,7 +19,8 @@ TIME_WIDTH = 11
 class Event(Record, frozen=True, omit_defaults=True):
     """An event for programs. `at` is virtual time in microseconds, `why` the paper's section or the command.
 
-    `what` has a fixed format, and `sentence` is for people.
+    Programs match a note by its `rule`, because `what` is its `sentence` without the subject, and may be reworded.
+    Events without a rule, such as faults, have a short fixed text in `what`.
     """
 
     at: int

@@ -45,7 +45,7 @@ class LogLine(msgspec.Struct, frozen=True):
     sort: Sort
     node: str
     text: str
-    """The short text, for scripts."""
+    """The field `what` in JSON: the `predicate` of a note, or the short text of a fault, a command or a loss."""
     source: str = ""
     """The paper and section that the text refers to; for a fault, the command that caused it."""
     more: int = 0

@@ -24,20 +24,20 @@ def sentence(line: LogLine) -> str:
     if line.words is not None:
         return _worded(line.system, line.node, line.words)
     who = subject(line.node)
-    return _by_template(line.system, line.sort, line.node, line.text) or (f"{who}: {line.text}" if who else line.text)
+    return f"{who}: {line.text}" if who else line.text
 
 
 def note_clause(system: str, node: str, note: Note) -> str:
     """A note as a clause, for a line that has named its node already. A plain text stays as it is."""
-    found = _worded(system, node, note.words) if note.words else _by_template(system, Sort.NOTE, node, note.text)
-    return found.removesuffix(".") if found else note.text
+    if note.words is None:
+        return note.text
+    return _worded(system, node, note.words).removesuffix(".")
 
 
 def note_sentence(system: str, node: str, note: Note) -> str:
     """A note as a sentence of its own. It begins with `n1: ` if it would not say whose note it is."""
     clause = note_clause(system, node, note)
-    # A plain text has a subject only if a plug-in's template has reworded it.
-    has_subject = "@" in note.words.rule.sentence if note.words else clause != note.text
+    has_subject = note.words is not None and "@" in note.words.rule.sentence
     if has_subject or mentioned_nodes(note, [node]):
         return f"{clause}."
     return f"{node}: {clause}."
@@ -61,17 +61,6 @@ def _for_display(words: Words) -> Words:
     for name, value in words.values.items():
         values[name] = _for_display(value) if isinstance(value, Words) else display_form(value)
     return Words(words.rule, values)
-
-
-def _by_template(system: str, sort: Sort, node: str, text: str) -> str | None:
-    """Only plug-ins for 0.2.0 have templates."""
-    if not system or sort is Sort.WRONG:
-        return None
-    log = log_of(system)
-    for table in (log.sentences, log.client_sentences if sort is Sort.CLIENT else None):
-        if table and (found := table.sentence(text, subject(node), " " in node)):
-            return str(found)
-    return None
 
 
 @lru_cache(maxsize=256)

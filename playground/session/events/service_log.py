@@ -48,9 +48,6 @@ class ServiceNotes:
     """The sort of important notes, by the rule they cite."""
     steps_down: ClassVar[tuple[Rule, ...]] = ()
     """Rules that make a leader step down. For other servers, notes with these rules are not important."""
-    sentences: ClassVar[Any] = None
-    client_sentences: ClassVar[Any] = None
-    """The templates with which plug-ins for 0.2.0 reword their plain notes: all, and those of the sort `CLIENT`."""
     chapters: ClassVar[tuple[Chapter, ...]] = ()
     """The rules whose sentences `playground events` lists."""
     reworded: ClassVar[Mapping[Rule, str]] = {}

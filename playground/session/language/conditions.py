@@ -44,7 +44,7 @@ class Sum(Record, frozen=True):
     right: Term
 
 
-class ValueComparison(Record, frozen=True, tag="Compared"):
+class ValueComparison(Record, frozen=True):
     """`operator` is one of == != < <= > >=."""
 
     operator: str
@@ -52,7 +52,7 @@ class ValueComparison(Record, frozen=True, tag="Compared"):
     right: Term
 
 
-class Negation(Record, frozen=True, tag="Negated"):
+class Negation(Record, frozen=True):
     condition: Condition
 
 

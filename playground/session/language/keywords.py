@@ -43,7 +43,7 @@ RESERVED: Mapping[str, str] = {
 }
 """The words that are keywords wherever the keyword fits, each with a line that would otherwise have two meanings.
 
-This list is frozen: a word that joined it would change the meaning of released files. Give a new keyword a place in
+This list is frozen: a word that joined it would change the meaning of stored scripts. Give a new keyword a place in
 the grammar where no name can stand for it; a test tries each one.
 """
 

@@ -5,15 +5,13 @@ Steps run in sequence. `Every`, `Changes` and `Sometimes` continue alongside the
 
 from __future__ import annotations
 
-from msgspec import field
-
 from algorithms.machine import Record
 from playground.session.language.conditions import Condition, Term
 from playground.session.language.requests import Request, nodes_of, repetitions, request_of
 from playground.session.language.values import Ask, Command, Group, InRole, Named, PlaceSelector, Who
 
 
-class StepAction(Record, frozen=True, tag="Deed"):
+class StepAction(Record, frozen=True):
     """`command`, run `delay` after the previous one. With `refused`, the scenario fails unless the request is refused;
     without it, a refusal is a failure. A fault that `lasts` is undone after that time."""
 
@@ -27,21 +25,21 @@ StepActions = tuple[StepAction, ...]
 
 
 class Now(Record, frozen=True):
-    actions: StepActions = field(name="deeds")
+    actions: StepActions
 
 
 class At(Record, frozen=True):
     """At this time of the scenario, or immediately if an earlier step has taken longer."""
 
     at: int
-    actions: StepActions = field(name="deeds")
+    actions: StepActions
 
 
 class After(Record, frozen=True):
     """After a delay from the end of the previous step."""
 
     delay: int
-    actions: StepActions = field(name="deeds")
+    actions: StepActions
 
 
 class Every(Record, frozen=True):
@@ -53,7 +51,7 @@ class Every(Record, frozen=True):
 
     period: int
     duration: int
-    actions: StepActions = field(name="deeds")
+    actions: StepActions
 
     @property
     def length(self) -> int:
@@ -68,7 +66,7 @@ class Changes(Record, frozen=True):
     """
 
     who: InRole | PlaceSelector
-    actions: StepActions = field(name="deeds")
+    actions: StepActions
     always: bool = False
 
 

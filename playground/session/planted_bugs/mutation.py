@@ -114,8 +114,6 @@ def function_of(mutation: Mutation) -> FunctionType:
     for name in path.split("."):
         found = inspect.getattr_static(found, name)
     found = getattr(found, "fget", None) or getattr(found, "__func__", found)
-    if hasattr(found, "new_keywords"):  # A wrapper that accepts released keywords.
-        found = found.__wrapped__
     assert isinstance(found, FunctionType), f"{mutation.target} is no function"
     return found
 

@@ -80,16 +80,6 @@ class Adapter(NamedTuple):
     """A system that serves more of the same protocol."""
     remedies: Mapping[str, str] = {}
     """By check: how a client keeps it from failing, as a clause that begins with a verb."""
-    server_defaults: Mapping[str, Any] = {}
-    """Settings that replace the defaults of the servers in every cluster with real clients or programs."""
-    first_edition: Mapping[str, Any] = {}
-    """Settings that the servers have behind gateways of the first edition, so that stored runs repeat."""
-    third_edition: Mapping[str, Any] = {}
-    """Settings that they have from the third edition on, in place of the defaults. Before it they have the defaults."""
-    before_fourth_edition: Mapping[str, Any] = {}
-    """Settings that they have before the fourth edition, so that stored runs repeat."""
-    fourth_edition: Mapping[str, Any] = {}
-    """Further settings that they have from the fourth edition on, in place of the defaults."""
 
     def environment(self, addresses: Sequence[str]) -> dict[str, str]:
         """The `variables` for servers at these addresses, each of which is `host:port`."""

@@ -131,10 +131,6 @@ class UserCode:
     has_sockets = False
     """Whether it implements `sockets`."""
 
-    def upgraded(self, table: Table, defaults: Record) -> Table:
-        """A service's table, with what an earlier release read in another way put into today's form."""
-        return table
-
     def locate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
         """The settings of servers or of clients, with the paths of the files that they name. Raises BadInput."""
         return settings

@@ -195,7 +195,7 @@ def test_bisection_finds_a_step_among_many_turns() -> None:
 @pytest.mark.slow
 def test_only_commands_that_the_violation_needs_are_causes() -> None:
     running = checked(load("raft-deposed-leader-read"))
-    case = blame.Case(running.story, SECOND, violation(running).name)
+    case = blame.Case(running.recording_before_settling, SECOND, violation(running).name)
     outcomes = zip(case.run.interventions, map(blame.still_fails, blame.without_each_command(case)), strict=True)
     found = [command.text for command, still_fails in outcomes if still_fails is False]
     assert found == ["partition n3 c2 | n1 n2 n4 n5", "raft: put x 2 on c1", "raft: get x on c2"]

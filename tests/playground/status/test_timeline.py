@@ -3,10 +3,9 @@
 import pytest
 from msgspec.structs import replace
 
-from algorithms.raft.messages import AppendEntries
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.plugin.catalogue import forget_plugins
-from playground.session.plugin.inspection import Inspection, Messaging
+from playground.session.plugin.inspection import Inspection
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
 from playground.systems.raft import system as raft
@@ -93,26 +92,30 @@ def with_raft(monkeypatch):
     forget_plugins()
 
 
-class OfLeaders(Messaging):
-    of_leaders = (AppendEntries,)
-
-
 class Roles(Inspection):
     roles = ("leader", "follower")
 
     def term(self, world, service, node):
-        return getattr(world.view(node, service), "term", None)
+        return getattr(world.view(node, service), "current_term", None)
+
+
+class OwnRoles(Roles):
+    """It reads the role from the machine, as a system must whose views have none."""
+
+    def current_role(self, world, service, node):
+        state = getattr(world.machine(node, service), "state", None)
+        return "leader" if getattr(state, "leading", None) else "follower"
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("inspection", "messaging"), [(Inspection(), OfLeaders()), (Roles(), Messaging())])
-def test_each_way_to_name_leaders_gives_the_same_timeline(with_raft, inspection, messaging):
+@pytest.mark.parametrize("inspection", [Roles(), OwnRoles()])
+def test_roles_and_terms_give_the_same_timeline_as_a_state(with_raft, inspection):
     def leaderships():
         session = started("raft").fork()
         after(session, f"kill {session.timelines['raft'].leader}", SECOND)
         return list(session.timelines["raft"].leaderships)
 
     expected = leaderships()
-    with_raft(inspection=inspection, messaging=messaging)
+    with_raft(inspection=inspection)
     assert leaderships() == expected
     assert type(started("raft").state("raft")) is not RaftState

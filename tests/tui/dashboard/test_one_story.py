@@ -15,9 +15,9 @@ from playground.runs.playing.run import played
 from playground.runs.reports.figure_table import run_rows
 from playground.runs.reports.on_screen.conclusion import conclude
 from playground.runs.reports.on_screen.ending import Ending
+from playground.runs.reports.results import results_of
 from playground.runs.reports.so_far import overview_so_far
 from playground.runs.reports.strips import Strips
-from playground.runs.reports.timeline import timeline_of
 from playground.session.recording import read, save
 from tui.filming.replay import Replay
 from tui.live.effects import PostFaultRun
@@ -44,7 +44,7 @@ def picture(overview):
 
 def assert_same_overview(run, overview):
     live = overview_so_far(run.session, run.monitor, list(overview.figures))
-    assert timeline_of(live, verbose=True) == timeline_of(overview, verbose=True)
+    assert results_of(live, verbose=True).timeline == results_of(overview, verbose=True).timeline
     assert picture(live) == picture(overview)
     assert rows(live) == rows(overview)
 
@@ -127,7 +127,7 @@ def test_the_overview_goes_on_from_a_keyframe_and_gives_no_count_of_requests_tha
     whole = played(scenario).result().overview
     assert (picture(live), rows(live)) == (picture(whole), rows(whole))
     assert live.figures["ring"].recovery["hints"]
-    assert "no longer available" in str(timeline_of(live, verbose=True))
+    assert "no longer available" in str(results_of(live, verbose=True).timeline)
 
 
 @pytest.mark.slow

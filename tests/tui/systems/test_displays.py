@@ -77,12 +77,12 @@ def test_the_display_of_another_package_is_found(tmp_path: Path, monkeypatch: py
     assert display_of("echo").help == "Calls back."
 
 
-def test_a_display_for_another_api_version_is_refused_in_one_sentence(
+def test_a_display_that_cannot_be_loaded_is_refused_in_one_sentence(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    installed(tmp_path, "late", 'from tui.systems.display import Display\nDISPLAY = Display("late", api_version=2)\n')
+    installed(tmp_path, "late", 'from tui.systems.display import Display\nDISPLAY = Display("late", unknown=2)\n')
     monkeypatch.syspath_prepend(tmp_path)
-    with pytest.raises(BadInput, match=r"the display late .* was made for version 2 of the plug-in API, and this is"):
+    with pytest.raises(BadInput, match=r"the display late .* cannot be loaded"):
         display_of("late")
 
 

@@ -31,7 +31,6 @@ from playground.runs.narration.story.losses import Losses
 from playground.runs.narration.story.outcome import Account, Outcome, Totals, counts_stale_reads, with_harm
 from playground.session.plugin.registry import system_of
 from playground.session.spec import LoadSpec
-from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import NEVER_READ
 from playground.status.response import Response, Stage, response_of
@@ -85,7 +84,7 @@ class ServiceMonitor:
         self._clients = servers.clients
         self.timeline = timeline
         self.system = system_of(timeline.spec.kind)
-        self.narrator = narrator_of(self.system, timeline, monitor.tell)
+        self.narrator = self.system.inspection.narrator(timeline, monitor.tell)
         self.meter = ServiceMeter(timeline, workload, monitor.skips_start, monitor.limits)
         self.requests = RecentRequests(self.meter)
         self._monitor = monitor

@@ -23,7 +23,7 @@ class Wording(NamedTuple):
     sort: Sort
     """DOWN and TROUBLE break something; UP and HEALED mend it."""
     short: str
-    """For scripts, which read it in the field `what` of an event. A released one must not change."""
+    """The field `what` of its event. Programs match it, because a fault cites no rule."""
     event: str
     """For the event log, in the signs of `algorithms/wording.py`. `@` is the node."""
     story: str

@@ -90,8 +90,8 @@ def test_every_fault_ends_with_the_fault_schedule() -> None:
         )
     )
     deque(running.go_on(), maxlen=0)
-    assert len(running.story.interventions) > 50
-    assert under_way(replay(running.story).world) == ("calm",)
+    assert len(running.recording_before_settling.interventions) > 50
+    assert under_way(replay(running.recording_before_settling).world) == ("calm",)
 
 
 @pytest.mark.slow

@@ -8,7 +8,7 @@ from helpers.scripted import script_run
 from algorithms.units import MS, SECOND
 from playground.debug.reports.latency_plot import LatencyPlot
 from playground.runs.commands.descriptions import describe
-from playground.runs.playing.leaving_out import played_without
+from playground.runs.playing.leaving_out import Variant
 from playground.runs.reports.strips import STARTING, Strips
 from playground.session.language import parse
 from playground.session.language.faults import DESCRIPTIONS
@@ -107,4 +107,4 @@ def test_the_strip_and_the_plot_show_the_start_up_after_the_fault():
     assert [cell for cell, sign in enumerate(lane) if sign == "┤"] == pytest.approx([1200 / 20, 1700 / 20], abs=2)
     assert STARTING in lane[60:]
     assert f"{STARTING}: 1.200 s to 1.700 s" in LatencyPlot(overview).svg()
-    assert played_without(run, run.fault_spans()).fault_spans() == ()
+    assert Variant.of(run, run.fault_spans()).play()[0].fault_spans() == ()

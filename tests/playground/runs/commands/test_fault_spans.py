@@ -3,7 +3,7 @@
 import pytest
 from helpers.scripted import script_run
 
-from playground.runs.playing.leaving_out import played_without
+from playground.runs.playing.leaving_out import Variant
 from playground.runs.playing.run import Run
 from playground.session.recording import load, save
 
@@ -100,9 +100,9 @@ def test_failed_starts_are_one_span_of_one_node():
 def test_a_run_without_a_fault_is_that_of_the_script_without_its_lines(faults):
     run = ran("; ".join(faults))
     given = [span for span in run.fault_spans() if span.is_command]
-    assert played_without(run, []).digest == run.digest
+    assert Variant.of(run, []).play()[0].digest == run.digest
     for span, other in zip(given, reversed(faults), strict=True):
-        assert played_without(run, [span]).digest == ran(other).digest
+        assert Variant.of(run, [span]).play()[0].digest == ran(other).digest
 
 
 @pytest.mark.parametrize(

@@ -290,7 +290,6 @@ def test_the_json_report_has_exactly_the_stated_fields() -> None:
     assert report["wall_seconds"] == 1.25
     assert all(list(check) == ["name", "verdict", "detail", "held", "expected"] for check in report["checks"])
     assert report["stats"]["operations_ok"] == 2
-    assert report["stats"]["operations_failed"] == report["stats"]["operations_refused"]
 
 
 def printed(

@@ -17,14 +17,14 @@ from playground.figures.measure.shard_outages import ShardOutages
 from playground.figures.record import Overload
 from playground.figures.words.outages import of_period
 from playground.figures.words.sentences import format_unavailability
-from playground.runs.playing.leaving_out import played_without
+from playground.runs.playing.leaving_out import Variant
 from playground.runs.playing.run import Run
 from playground.runs.reports import outage_table
 from playground.runs.reports.headline import headline
 from playground.runs.reports.incident import steps_of
 from playground.runs.reports.json_report import as_json
 from playground.runs.reports.report import report_of
-from playground.runs.reports.timeline import timeline_of, timeline_of_run
+from playground.runs.reports.results import results_of
 from playground.status.cause_words import in_words
 from playground.status.causes import Cause, Missing, Reason
 from playground.status.elections import ElectionState
@@ -43,7 +43,7 @@ def drawn(seed):
 
 
 def entries(result):
-    return timeline_of(result.overview, verbose=False).entries
+    return results_of(result.overview).timeline.entries
 
 
 # ---------------------------------------------------------------- drawn scripts
@@ -226,7 +226,11 @@ def test_failed_requests_stand_with_their_outage_and_a_harmless_fault_takes_one_
 
 def test_the_end_of_a_kill_is_not_called_a_restart_while_another_fault_keeps_the_node_down():
     _, result = script("at 1s kill n1 n2 n3 for 1s\nat 1.5s power-loss n1 n2 n3 for 1500ms\nwait 1s", RAFT)
-    assert [entry.time for entry in timeline_of_run(result, True).entries if "restart" in entry.heading] == ["3.0 s"]
+    assert [
+        entry.time
+        for entry in results_of(result.overview, result, verbose=True).timeline.entries
+        if "restart" in entry.heading
+    ] == ["3.0 s"]
 
 
 def test_without_pre_vote_the_outage_stands_under_the_return_of_a_follower():
@@ -239,7 +243,12 @@ def test_without_pre_vote_the_outage_stands_under_the_return_of_a_follower():
 def test_all_lost_writes_stand_under_the_step_in_which_they_were_acknowledged():
     _, result = script("at 1s isolate n1 n2 for 1.5s\nat 3.5s skew n3 +1ms\nwait 1s", BROKER, "acks=1")
     lost = result.figures["broker"].lost_writes
-    told = [(it.time, text) for it in timeline_of_run(result, False).entries for _, text in it.lines if "lost" in text]
+    told = [
+        (it.time, text)
+        for it in results_of(result.overview, result).timeline.entries
+        for _, text in it.lines
+        if "lost" in text
+    ]
     assert lost > MAX_FINDINGS
     assert [(time, text.split()[0]) for time, text in told] == [("1.0 s", str(lost))]
 
@@ -248,7 +257,7 @@ def test_a_change_of_a_group_is_a_step_that_blame_can_leave_out():
     run, result = script("wait 1s\nadd consumer\nwait 1s\nremove consumer c1\nwait 200ms", BROKER)
     assert [entry.heading for entry in entries(result)] == ["add consumer c3", "remove consumer c1"]
     added, removed = run.fault_spans()
-    assert played_without(run, [added]).fault_spans() == (replace(removed, place=0),)
+    assert Variant.of(run, [added]).play()[0].fault_spans() == (replace(removed, place=0),)
 
 
 def test_the_headline_has_unread_records_and_the_extent_of_an_outage():
@@ -287,7 +296,7 @@ def test_of_many_faults_the_worst_are_told_and_the_others_counted():
     assert len(entries(result)) == 5
     assert entries(result)[-1].heading.startswith("kill ")
     assert "the other 7 faults" in flowing(result)
-    assert len(timeline_of(result.overview, verbose=True).entries) == 12
+    assert len(results_of(result.overview, verbose=True).timeline.entries) == 12
 
 
 def test_a_node_that_fails_to_start_three_times_is_one_node():

@@ -9,7 +9,7 @@ from helpers.tiers import cases
 
 from playground.runs.reports import moves_by_step
 from playground.runs.reports.holdings_table import developments, holdings_tables
-from playground.runs.reports.timeline import timeline_of_run
+from playground.runs.reports.results import results_of
 
 pytestmark = pytest.mark.slow
 
@@ -23,7 +23,7 @@ LEAVE_THEN_JOIN = "remove node n1\nwait 1s\nadd node\nwait 3s"
 
 
 def entries(result):
-    return timeline_of_run(result, verbose=False).entries
+    return results_of(result.overview, result).timeline.entries
 
 
 def sentences(entry, service):

@@ -10,7 +10,7 @@ from playground.debug.reports.page import chapter
 from playground.debug.travel.differences import SHOWN, Column, RunFigures
 from playground.runs.playing.run import Run
 from playground.runs.reports.holdings_table import developments, holdings_tables
-from playground.runs.reports.timeline import timeline_of_run
+from playground.runs.reports.results import results_of
 from playground.runs.scenarios.scenario import load
 
 RING = 'services=["ring"]'
@@ -19,7 +19,7 @@ BROKER = 'services=["broker"]'
 
 def steps_in(result):
     """The sentences under each step."""
-    return [" ".join(text for _, text in each.lines) for each in timeline_of_run(result, verbose=False).entries]
+    return [" ".join(text for _, text in each.lines) for each in results_of(result.overview, result).timeline.entries]
 
 
 def compared(text, service, *settings):
@@ -29,7 +29,7 @@ def compared(text, service, *settings):
 @pytest.mark.slow
 def test_a_join_has_a_sentence_for_each_system_and_one_number_for_its_copies():
     run, result = script("add node")
-    (entry,) = timeline_of_run(result, verbose=False).entries
+    (entry,) = results_of(result.overview, result).timeline.entries
     said = {}
     for service, sentence in entry.lines_with_services():
         said[service] = f"{said.get(service, '')}{sentence} "

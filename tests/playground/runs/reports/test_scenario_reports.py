@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.runs.playing.run import Run
-from playground.runs.reports.timeline import timeline_of_run
+from playground.runs.reports.results import results_of
 from playground.runs.scenarios.scenario import load
 
 
@@ -25,7 +25,7 @@ def built_in(name):
 
 
 def first_lines(result, verbose=False):
-    return [entry.first_line for entry in timeline_of_run(result, verbose).entries]
+    return [entry.first_line for entry in results_of(result.overview, result, verbose=verbose).timeline.entries]
 
 
 @pytest.mark.parametrize("system", cases(quick=["raft", "paxos"], slow=["broker", "keeper"]))
@@ -40,7 +40,8 @@ def test_a_report_opens_with_the_result_and_closes_with_the_verdict(system):
 
 
 def test_the_first_election_is_told_apart_from_the_one_after_the_kill():
-    start, kill = (entry for entry in timeline_of_run(built_in("raft-leader-crash"), False).entries if entry.lines)
+    result = built_in("raft-leader-crash")
+    start, kill = (entry for entry in results_of(result.overview, result).timeline.entries if entry.lines)
     assert start.heading == "start of the run"
     assert re.match(
         r"Unavailable for \d+ ms, starting at [\d.]+ s\. Cause: no leader has been elected yet", start.lines[0][1]
@@ -108,14 +109,16 @@ def test_a_check_to_show_must_exist():
 
 
 def test_a_failed_start_stands_under_its_own_restart_and_not_under_the_next_of_that_instant():
-    entries = timeline_of_run(built_in("raft-full-disks"), False).entries
+    result = built_in("raft-full-disks")
+    entries = results_of(result.overview, result).timeline.entries
     failed, successful = (entry for entry in entries if "restart" in entry.heading)
     assert "crashed" in failed.lines[0][1]
     assert not successful.lines
 
 
 def test_an_outage_under_a_fault_does_not_begin_with_the_start_of_the_cluster():
-    entries = timeline_of_run(built_in("raft-transfer-order-late"), False).entries
+    result = built_in("raft-transfer-order-late")
+    entries = results_of(result.overview, result).timeline.entries
     (transfer,) = (entry for entry in entries if "transfer" in entry.heading)
     assert transfer.lines[0][1].startswith("Unavailable for")
 

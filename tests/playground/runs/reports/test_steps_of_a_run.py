@@ -7,7 +7,6 @@ from helpers.tiers import cases
 
 from playground.runs.reports.incident import steps_of
 from playground.runs.reports.results import results_of
-from playground.runs.reports.timeline import timeline_of_run
 from playground.status.holdings import Held
 
 pytestmark = pytest.mark.slow
@@ -16,7 +15,7 @@ SEEDS = cases(slow=[1, 2], long=range(3, 40))
 
 
 def entries(result):
-    return timeline_of_run(result, verbose=False).entries
+    return results_of(result.overview, result).timeline.entries
 
 
 @pytest.mark.parametrize("action", ["add consumer", "kill c1"])

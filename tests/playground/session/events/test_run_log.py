@@ -70,7 +70,7 @@ def test_an_event_has_the_number_of_its_message_which_commands_can_name() -> Non
 def test_a_request_comes_before_what_it_leads_to() -> None:
     texts = [each.text for each in logged("transfer n2").lines if each.at >= SECOND]
     assert texts[0] == "command: raft: transfer n2 on c1"
-    assert any("takes over" in text or "take over" in text for text in texts[1:])
+    assert any("leadership" in text for text in texts[1:])
 
 
 def test_a_refusal_is_told_once_by_the_client_or_for_it() -> None:

@@ -118,7 +118,7 @@ def test_a_program_that_is_never_idle_leaves_lockstep(program) -> None:
 def test_a_restart_is_a_new_process_and_the_failure_shrinks_to_it(program) -> None:
     steps = "wait 150ms; pause n0; wait 10ms; resume n0; restart n0; wait 10ms"
     running = played(scenario("unique-ids", None, "nodes=1,availability=0", steps, program("reply(m, id=count)")))
-    shrinker = Shrinker(running.story, 3_000_000)
+    shrinker = Shrinker(running.recording_before_settling, 3_000_000)
     list(shrinker.attempts())
     assert (shrinker.violation.name, [each.text for each in shrinker.best.interventions]) == (
         "consistency",

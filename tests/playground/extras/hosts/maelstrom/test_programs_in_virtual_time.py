@@ -233,4 +233,4 @@ for count, line in enumerate(sys.stdin):
     result = run(with_program(giving_up, "unique-ids", "concurrency=1,rate=100,availability=0"))
     stoppage, tracebacks = result.sections[0].lines[:2]
     assert stoppage.startswith("no generate succeeded after request 5 of")
-    assert f"logged {result.stats.operations_failed} tracebacks; the first on n0: IndexError" in tracebacks
+    assert f"logged {result.stats.operations_refused} tracebacks; the first on n0: IndexError" in tracebacks
