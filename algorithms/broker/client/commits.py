@@ -101,16 +101,11 @@ class Commits:
         return self._rebalance_is_announced and self.is_under_way
 
     def owes(self, partitions: tuple[TopicPartition, ...]) -> bool:
-        """Whether `give_up` has anything to commit."""
+        """Return whether an auto-commit would include any of these partitions."""
         return self._session.settings.enable_auto_commit and bool(self._due(partitions))
 
-    def give_up(self, partitions: tuple[TopicPartition, ...]) -> None:
-        """Commit in the partitions that a rebalance takes away, if `enable_auto_commit` is set."""
-        if self._session.settings.enable_auto_commit:
-            self.now(partitions)
-
-    def commit_before_leaving(self) -> None:
-        """Commit before leaving the group."""
+    def auto_commit_now(self) -> None:
+        """Commit without waiting for the interval, if `enable_auto_commit` is set."""
         if self._session.settings.enable_auto_commit:
             self.now(tuple(self._fetcher.positions))
 

@@ -305,7 +305,7 @@ class Consumer:
             self._delivery.run_listener()
             if self._delivery.is_revoking:
                 self._is_closing = True
-                self._commits.commit_before_leaving()
+                self._commits.auto_commit_now()
         return not self._delivery.is_revoking
 
     def _start_consuming(self, request_id: int, command: Consume) -> None:
@@ -347,7 +347,7 @@ class Consumer:
 
         # A fenced static member has been replaced by another instance, so it neither commits nor leaves.
         if self._is_on and self.group and error is not Error.FENCED_INSTANCE_ID:
-            self._commits.commit_before_leaving()
+            self._commits.auto_commit_now()
             self._leave_group()
 
         # Reset the state last, because the final commit needs the positions and the member id.
@@ -381,7 +381,7 @@ class Consumer:
         if not self.group:
             self._assign_all_partitions()
         elif self._reconciler is not None:
-            self._reconciler.step()
+            self._continue_reconciliation(self._reconciler)
         elif self._membership.must_join or self._membership.deferred:
             self._continue_rebalance()
         if self._needs_offsets and self.group and self._membership.state == "stable" and not self._delivery.is_blocked:
@@ -465,6 +465,14 @@ class Consumer:
             self._outcomes.answer(request_id, command, Ok(generation))
 
     # ------------------------------------------------------------ group membership
+
+    def _continue_reconciliation(self, reconciler: Reconciler) -> None:
+        """Take the next step of a member of the consumer protocol."""
+        has_new_partitions = reconciler.step()
+        if has_new_partitions:
+            self._needs_offsets = True
+        if self._waiting is not None and reconciler.is_reconciled:
+            self._complete_consume_request(self.generation)
 
     def _continue_rebalance(self) -> None:
         """Take a classic member's next step in a rebalance, if the application is polling."""
@@ -629,13 +637,9 @@ class Consumer:
         """Handle a heartbeat response of the consumer protocol, which may change the assignment."""
         assert self._reconciler is not None, f"a classic consumer did not ask for {response}"
         error = response.error
-        old_partition_count = self.partition_count
 
         if error is Error.NONE:
             self._reconciler.answered(response)
-            if self.partition_count > old_partition_count:
-                self._needs_offsets = True
-            self._complete_consume_request(self.generation)
         elif error in TRY_ELSEWHERE:
             self._session.lose_coordinator("GROUP", self.group)
             self._reconciler.failed()

@@ -87,7 +87,11 @@ class Delivery:
         """Schedule another turn if records are left, because no fetch is sent until they have been delivered."""
         is_left = any(position.buffer and not position.is_revoked for position in self._fetcher.positions.values())
         if is_left and not (self.is_held or self.is_blocked):
-            self._session.timer("consumer poll", NEXT_POLL)
+            self.schedule_poll()
+
+    def schedule_poll(self) -> None:
+        """Cause another turn soon, in which the application polls unless it is blocked."""
+        self._session.timer("consumer poll", NEXT_POLL)
 
     def poll_now(self) -> tuple[Consumed, ...]:
         """Take buffered records, at most `max_poll_records`."""
