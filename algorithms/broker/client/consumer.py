@@ -227,11 +227,6 @@ class Consumer:
         return self._is_waiting_to_rejoin() and is_eager and not self._delivery.is_busy
 
     @property
-    def has_skipped_wait(self) -> bool:
-        """Whether the consumer has ever rebalanced where Kafka's would first finish a batch or run its listener."""
-        return False
-
-    @property
     def is_stopping(self) -> bool:
         """Whether a `StopConsuming` command is waiting for the application."""
         return bool(self._queued) and isinstance(self._queued[-1][1], StopConsuming)

@@ -30,6 +30,7 @@ class Delivery:
         self._fetcher = fetcher
         self._busy_until = 0
         self._revoking_until = 0
+        self._waiting_until = 0
         self.is_held = False
         self.auto_store = True
         self.count = 0
@@ -49,6 +50,11 @@ class Delivery:
     def is_blocked(self) -> bool:
         """Whether a rebalance has to wait for the application."""
         return self.is_busy or self.is_revoking
+
+    @property
+    def is_waiting_for_records(self) -> bool:
+        """Whether the poll in which `wait_for_records` was called has not yet returned."""
+        return self._waiting_until > self._session.now
 
     def run_listener(self, revoked: int = 1, owned: int = 1) -> None:
         """Block the application while it releases `revoked` of its `owned` partitions, by default all of them.
@@ -87,11 +93,17 @@ class Delivery:
         """Schedule another turn if records are left, because no fetch is sent until they have been delivered."""
         is_left = any(position.buffer and not position.is_revoked for position in self._fetcher.positions.values())
         if is_left and not (self.is_held or self.is_blocked):
-            self.schedule_poll()
+            self._session.timer("consumer poll", NEXT_POLL)
 
-    def schedule_poll(self) -> None:
-        """Cause another turn soon, in which the application polls unless it is blocked."""
-        self._session.timer("consumer poll", NEXT_POLL)
+    def wait_for_records(self) -> None:
+        """Make the current poll last until it returns records, or times out. The timer causes a turn at the end.
+
+        The timeout is the application's choice. Ours passes `retry_backoff`, which in Kafka is also the longest that a
+        poll sleeps while it has no partitions.
+        """
+        timeout = max(NEXT_POLL, self._session.settings.retry_backoff)
+        self._waiting_until = self._session.now + timeout
+        self._session.timer("consumer poll-timeout", timeout)
 
     def poll_now(self) -> tuple[Consumed, ...]:
         """Take buffered records, at most `max_poll_records`."""
@@ -100,6 +112,8 @@ class Delivery:
         for position in self._fetcher.in_order_of_delivery():
             records += position.take_records(limit - len(records))
         self.count += len(records)
+        if records:
+            self._waiting_until = 0
         return tuple(records)
 
     def _work(self, count: int, in_group: bool) -> None:

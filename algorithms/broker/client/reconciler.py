@@ -7,8 +7,8 @@ Kafka 4.3 (`AbstractMembershipManager.maybeReconcile` and `AsyncKafkaConsumer.po
 2. Run the listener `onPartitionsRevoked`, if any partitions are revoked.
 3. Adopt the assignment, and acknowledge it. Only now can the coordinator reassign the revoked partitions.
 
-Each of these polls also returns records of the partitions that the member keeps. An idle member therefore needs a few
-milliseconds, and a saturated one up to three batches.
+Each of these polls then waits for records of the partitions that the member keeps, and the application processes them.
+A saturated member therefore needs two batches, after the one in which it has received the assignment.
 """
 
 from __future__ import annotations
@@ -157,7 +157,7 @@ class Reconciler:
     # ------------------------------------------------------------ reconciliation
 
     def _reconcile(self) -> None:
-        """Take at most one step that needs a poll, so that the poll can return records before the next step."""
+        """Take the next step, unless the application is busy, or is still in the poll of the previous step."""
         if self._stage is Stage.COMMIT:
             self._await_commit()
 
@@ -166,6 +166,8 @@ class Reconciler:
             # With nothing to commit or revoke, Kafka's background thread takes the first step.
             if is_new and not self._session.settings.enable_auto_commit and not _without(self._current, self._target):
                 self._start()
+            return
+        if self._delivery.is_waiting_for_records:
             return
 
         if is_new:
@@ -178,8 +180,8 @@ class Reconciler:
             self._adopt()
         else:
             return
-        if self._stage is not Stage.COMMIT and not self.is_reconciled:
-            self._delivery.schedule_poll()
+        if self._stage is not Stage.LISTENER and not self.is_reconciled:
+            self._delivery.wait_for_records()
 
     def _revoked(self) -> tuple[TopicPartition, ...]:
         """List the partitions that the reconciliation in progress takes away."""
@@ -205,7 +207,7 @@ class Reconciler:
         self._commits.auto_commit_now()
 
     def _await_commit(self) -> None:
-        """Go to the next stage once the offsets of the revoked partitions are committed, or all attempts have failed."""
+        """Go to the next stage once the revoked partitions' offsets are committed, or all attempts have failed."""
         revoked = self._revoked()
         is_in_transaction = any(self._fetcher.positions[partition].is_in_transaction for partition in revoked)
         if is_in_transaction or self._commits.is_under_way:

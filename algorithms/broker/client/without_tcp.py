@@ -1,4 +1,4 @@
-"""A client that imitates its connections. Only runs without TCP need it, such as `production` in 0.8.0.
+"""A client that imitates its connections. Only a cluster without TCP needs it, with `keep_connections`.
 
 A request waits for its connection. A reset or a timeout ends the connection with its requests, and the client then
 looks for other leaders. So it notices a killed broker at once, and a silent one after `request_timeout`. TCP repeats

@@ -41,6 +41,8 @@ class Case(NamedTuple):
         answers = len(talk.answers)
         talk.requests.clear()
         talk.serve(request)
+        if "consumer poll-timeout" in talk.timers:  # A member of KIP-848 adopts its assignment in its next poll.
+            talk.fire("consumer poll-timeout")
         return talk.has(self.then) if self.then else len(talk.answers) > answers
 
 

@@ -81,6 +81,8 @@ def test_without_a_group_or_the_setting_nothing_is_committed_automatically(group
 def test_no_automatic_commit_is_made_during_a_rebalance():
     talk = polled(**COOPERATIVE)
     heartbeat(talk)
+    talk.answer(talk.take(OffsetCommitRequest), OffsetCommitResponse, error=Error.REBALANCE_IN_PROGRESS)
+    assert talk.has(JoinGroupRequest)
     talk.fire("consumer commit")
     assert commits(talk) == []
 
@@ -180,16 +182,14 @@ def test_a_member_names_its_last_assignment_to_a_sticky_assignor(strategy, claim
 
 
 @pytest.mark.parametrize("keeps", [True, False])
-def test_a_cooperative_member_commits_what_it_loses_and_joins_again_and_reads_on_in_what_it_keeps(keeps):
+def test_a_cooperative_member_commits_before_it_joins_and_joins_again_if_it_loses_a_partition(keeps):
     talk = polled(**COOPERATIVE)
     heartbeat(talk)
+    assert (commits(talk), talk.has(JoinGroupRequest)) == ([4], False)
     join(talk, 6)
     talk.answer(talk.take(SyncGroupRequest), SyncGroupResponse, partitions=(ORDERS,) * keeps)
     assert [each.position for each in talk.machine.view().consumed] == [4] * keeps
-    if not keeps:
-        assert not talk.has(JoinGroupRequest)
-        talk.serve(talk.take(OffsetCommitRequest))
-    assert talk.has(JoinGroupRequest) is not keeps
+    assert (commits(talk), talk.has(JoinGroupRequest)) == ([], not keeps)
 
 
 @pytest.mark.parametrize(("generation", "leader", "count"), [(6, "other", 1), (7, "other", 0), (7, "", 1)])
@@ -211,7 +211,8 @@ def test_a_member_that_was_removed_drops_its_partitions_without_a_commit_and_joi
 def test_a_refused_commit_makes_a_member_join_again_under_its_own_id():
     talk = polled(**COOPERATIVE)
     talk.fire("consumer commit")
-    talk.answer(talk.take(OffsetCommitRequest), OffsetCommitResponse, error=Error.ILLEGAL_GENERATION)
+    for _ in ("periodic", "before the join"):
+        talk.answer(talk.take(OffsetCommitRequest), OffsetCommitResponse, error=Error.ILLEGAL_GENERATION)
     assert talk.take(JoinGroupRequest).member_id == "m"
 
 
@@ -286,12 +287,17 @@ def test_such_a_member_leaves_and_drops_its_partitions_without_a_commit():
     assert (talk.has(LeaveGroupRequest), commits(talk), talk.machine.consumer.partition_count) == (True, [], 0)
 
 
-def test_the_limit_of_a_poll_that_has_ended_or_of_a_consumer_that_has_stopped_does_nothing():
+def test_the_limit_of_a_poll_that_has_ended_does_nothing():
     talk = polled()
     assert talk.turn(TimerFired("consumer poll-limit")) == []
+
+
+def test_a_member_that_is_told_to_stop_during_a_batch_remains_subject_to_the_limit():
     talk = polled(process_time=2 * SECOND, max_poll_interval=SECOND)
     talk.ask(2, StopConsuming())
-    assert talk.fire("consumer poll-limit") == []
+    assert not talk.has(LeaveGroupRequest)
+    talk.fire("consumer poll-limit")
+    assert (talk.has(LeaveGroupRequest), commits(talk)) == (True, [])
 
 
 def test_a_refused_last_commit_does_not_make_a_consumer_that_has_stopped_look_for_its_coordinator():
@@ -314,7 +320,7 @@ def test_a_member_does_not_join_again_while_it_is_joining():
     talk.fire("consumer heartbeat")
     late = talk.take(HeartbeatRequest)
     heartbeat(talk)
-    talk.take(JoinGroupRequest)
+    talk.until(JoinGroupRequest)
     talk.serve(late)
     assert not talk.has(JoinGroupRequest)
 

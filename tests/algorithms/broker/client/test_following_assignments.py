@@ -42,10 +42,16 @@ def joining(**settings) -> Talk:
     return talk
 
 
+def next_poll(talk: Talk) -> None:
+    """Let a poll that has found no records time out."""
+    talk.fire("consumer poll-timeout")
+
+
 def reading(records: int = 1, **settings) -> Talk:
     """A member with the partitions 0 and 1, which has polled a record of the second. Its next heartbeat is out."""
     talk = joining(**settings)
     answer(talk, 1, (0, 1))
+    next_poll(talk)
     assert answer(talk).owned == ((0, 0), (0, 1))
     offsets = tuple(CommittedOffset(partition(each), 0) for each in (0, 1))
     talk.answer(talk.take(OffsetFetchRequest), OffsetFetchResponse, offsets=offsets)
@@ -70,8 +76,62 @@ def test_a_partition_is_reported_gone_only_after_the_application_is_done_and_its
     talk.fire("consumer busy")
     commit = talk.take(OffsetCommitRequest)
     assert ([each.offset for each in commit.offsets], commit.generation, talk.has(Heartbeat)) == ([1], 1, False)
+    next_poll(talk)
+    assert not talk.has(Heartbeat)
     talk.answer(commit, OffsetCommitResponse)
+    next_poll(talk)
     assert talk.take(Heartbeat).owned == ((0, 0),)
+
+
+def test_a_saturated_member_commits_in_one_poll_runs_its_listener_in_the_next_and_acknowledges_in_the_third() -> None:
+    talk = reading(records=9, max_poll_records=1, process_time=700_000, revoke_time=100_000)
+    consumer = talk.machine.consumer
+    answer(talk, 1, (1,))
+    assert consumer.reading() == [partition(0), partition(1)]
+
+    talk.fire("consumer busy")
+    talk.serve(talk.take(OffsetCommitRequest))
+    assert (consumer.reading(), consumer.consumed_records, consumer.is_revoking) == ([partition(1)], 2, False)
+
+    talk.fire("consumer busy")
+    assert consumer.is_revoking
+    talk.fire("consumer rejoin")
+    assert (consumer.consumed_records, talk.has(Heartbeat)) == (3, False)
+
+    talk.fire("consumer busy")
+    assert talk.take(Heartbeat).owned == ((0, 1),)
+
+
+@pytest.mark.parametrize(("enable_auto_commit", "polls"), [(True, 2), (False, 1)])
+def test_a_saturated_member_needs_a_poll_to_adopt_a_partition_and_another_to_commit_first(
+    enable_auto_commit: bool, polls: int
+) -> None:
+    talk = reading(records=9, max_poll_records=1, process_time=700_000, enable_auto_commit=enable_auto_commit)
+    answer(talk, 2, (0, 1, 2))
+    for _ in range(polls):
+        assert talk.machine.consumer.partition_count == 2
+        talk.fire("consumer busy")
+        if talk.has(OffsetCommitRequest):
+            talk.serve(talk.take(OffsetCommitRequest))
+    assert talk.machine.consumer.partition_count == 3
+
+
+def test_a_partition_that_is_withdrawn_before_the_next_poll_is_released_in_the_background() -> None:
+    talk = reading(process_time=9_000_000)
+    answer(talk, 2, (0, 1, 2))
+    talk.fire("consumer heartbeat")
+    answer(talk, 2, (0, 1))
+    assert talk.take(Heartbeat).owned == ((0, 0), (0, 1))
+
+
+def test_a_full_heartbeat_claims_a_partition_that_the_member_is_about_to_adopt() -> None:
+    talk = reading(process_time=9_000_000)
+    answer(talk, 2, (0, 1, 2))
+    talk.fire("consumer heartbeat")
+    answer(talk, error=Error.NOT_COORDINATOR)
+    talk.fire("consumer heartbeat")
+    talk.coordinator()
+    assert talk.take(Heartbeat).owned == ((0, 0), (0, 1), (0, 2))
 
 
 def test_buffered_records_do_not_wait_for_the_next_heartbeat() -> None:
@@ -119,10 +179,12 @@ def test_one_heartbeat_is_under_way_at_a_time() -> None:
     assert not talk.has(Heartbeat)
 
 
-def test_without_automatic_commits_a_partition_is_given_up_at_once() -> None:
+def test_without_automatic_commits_a_partition_is_given_up_without_a_commit() -> None:
     talk = reading(enable_auto_commit=False)
     answer(talk, 1, (0,))
-    assert talk.take(Heartbeat).owned == ((0, 0),)
+    next_poll(talk)
+    next_poll(talk)
+    assert (talk.take(Heartbeat).owned, talk.has(OffsetCommitRequest)) == (((0, 0),), False)
 
 
 def test_a_member_that_has_delivered_everything_or_is_busy_needs_no_further_turn() -> None:
