@@ -72,8 +72,9 @@ def test_a_member_joins_with_its_own_id_and_later_sends_only_what_has_changed() 
 def test_a_partition_is_reported_gone_only_after_the_application_is_done_and_its_offset_is_committed() -> None:
     talk = reading(process_time=700_000)
     answer(talk, 1, (0,))
-    assert (talk.has(OffsetCommitRequest), talk.machine.consumer.reading()) == (False, [partition(0)])
+    assert not talk.has(OffsetCommitRequest)
     talk.fire("consumer busy")
+    assert talk.machine.consumer.reading() == [partition(0)]
     commit = talk.take(OffsetCommitRequest)
     assert ([each.offset for each in commit.offsets], commit.generation, talk.has(Heartbeat)) == ([1], 1, False)
     next_poll(talk)
