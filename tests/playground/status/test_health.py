@@ -183,11 +183,11 @@ def test_the_report_counts_the_time_in_which_a_lost_broker_is_still_named_the_le
     assert sum(each.time_vacant(world.now) for each in watched.session.timelines["broker"].shards.values()) == 500 * MS
 
 
-@pytest.mark.parametrize("fault", ["kill", "pause", "clients in the majority"])
+@pytest.mark.parametrize("fault", ["power-loss {key}", FAULTS["pause"], FAULTS["clients in the majority"]])
 def test_the_report_counts_the_time_in_which_a_keeper_leads_nobody(fault):
     watched = Watched("keeper")
     before = watched.session.ledgers["keeper"].without_leader
-    watched.strike(FAULTS[fault])
+    watched.strike(fault)
     watched.session.run_until(watched.session.world.now + 250 * MS)
     assert watched.session.ledgers["keeper"].without_leader - before == 250 * MS
 

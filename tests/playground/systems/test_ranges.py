@@ -35,7 +35,7 @@ def places(system: str) -> Iterator[tuple[str, type, Ranges]]:
     kind = system_of(system)
     yield f"cluster.{system}", kind.machines.settings, kind.machines.ranges
     yield f"cluster.{system}.client", kind.machines.client_settings, kind.machines.client_ranges
-    if kind.demo_workload is not None:  # Clients of the other services send no requests by themselves.
+    if kind.demo.workload is not None:  # Clients of the other services send no requests by themselves.
         yield "workload", type(kind.workloads.default), {**WORKLOAD, **kind.workloads.default.RANGES}
 
 

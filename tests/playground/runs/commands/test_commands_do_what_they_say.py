@@ -122,7 +122,7 @@ def test_the_advice_for_a_service_without_load_is_a_line_that_gives_it_some():
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
 def test_a_consumer_that_is_shut_down_leaves_before_its_session_could_time_out_and_returns_after_a_restart(protocol):
-    steps = "shut down c1\nwait 50ms\nexpect group-size(billing) == 1 and not up(c1)\nrestart c1"
+    steps = "shut down c1\nwait 900ms\nexpect group-size(billing) == 1 and not up(c1)\nrestart c1"
     text = f"{BROKER}set broker.client.group_protocol={protocol}\n{steps}\nwait 1s\nexpect group-size(billing) == 2"
     assert script(text)[1].verdict == "pass"
 
@@ -131,7 +131,7 @@ def test_a_recording_of_an_earlier_release_still_kills_the_consumer():
     session = Session(scenario_of(BROKER + "wait 1s").spec, 1)
     session.run_until(SECOND // 2)
     session.do("shut down c1 --whole")
-    session.run_until(session.world.now + SECOND // 5)
+    session.run_until(session.world.now + SECOND * 9 // 10)  # Its listener runs first. The session lasts 1.2 s.
     stored = re.sub(rb'"close_on_shutdown": ?true,\s*', b"", save(session.recording()))
     earlier = json.loads(stored)
     earlier["origin"]["release"]["version"] = "0.7.0"
