@@ -22,15 +22,11 @@ def charge_for_packet(world: Environment, node: Node, packet: Arrival) -> bool:
     if queue is None:
         return True
 
-    message = packet.message
-    if price_in_context := queue.prices.receiving_in_context.get(type(message)):
-        context = Context(node.machines[service], _is_server(world, packet.source, service))
-        cost = price_in_context(message, context)
-    elif price := queue.prices.receiving.get(type(message)):
-        cost = price(message, node.machines[service])
-    else:
+    price = queue.prices.receiving.get(type(packet.message))
+    if price is None:
         return True
 
+    cost = price(packet.message, Context(node.machines[service], _is_server(world, packet.source, service)))
     is_held = queue.holds(cost)
     is_taken = _offer(world, node, service, cost, packet)
     if not is_taken:
@@ -64,14 +60,11 @@ def charge_for_effects(
 
 
 def _cost_of_sending(world: Environment, node: Node, service: str, send: Send, event: Event | None) -> Cost:
-    prices = node.work[service].prices
-    if price_in_context := prices.sending_in_context.get(type(send.message)):
-        cause = event.message if type(event) is Received else None
-        context = Context(node.machines[service], _is_server(world, send.target, service), cause)
-        return price_in_context(send.message, context)
-    if price := prices.sending.get(type(send.message)):
-        return price(send.message, _is_server(world, send.target, service))
-    return FREE
+    price = node.work[service].prices.sending.get(type(send.message))
+    if price is None:
+        return FREE
+    cause = event.message if type(event) is Received else None
+    return price(send.message, Context(node.machines[service], _is_server(world, send.target, service), cause))
 
 
 def _is_server(world: Environment, name: str, service: str) -> bool:
@@ -99,7 +92,7 @@ def set_capacity(world: Environment, node: Node, capacity: int | None) -> None:
 def _offer(world: Environment, node: Node, service: str, cost: Cost, message: Arrival | Send) -> bool:
     queue = node.work[service]
     was_idle = not queue.jobs
-    is_taken = queue.offer(cost, message, world.now)
+    is_taken = queue.offer(cost, message)
     if was_idle:
         _proceed(world, node, service)
     return is_taken

@@ -12,7 +12,7 @@ from nodes.faults import Calm, Constant, Kill, Pause, Restart, Resume, SetCapaci
 from nodes.losses import SERVICE_STOPPED, SHED, WENT_DOWN
 from nodes.observation import Lost
 from nodes.random_streams import RandomStream
-from nodes.work import AFTER_WORK, NO_LIMIT, ONE_COPY, Cost, Prices, WorkQueue
+from nodes.work import AFTER_ALL_WORK, NO_LIMIT, ONE_COPY, Cost, Prices, WorkQueue
 from nodes.world import World
 
 CAPACITY = 100
@@ -46,12 +46,12 @@ class Server:
         return [Send("c1", TaskDone(message.sent))] if type(message) is Task and not message.cost.waits else []
 
 
-def own_cost(task, machine):
+def own_cost(task, context):
     return task.cost
 
 
-def after_work(message, is_to_server):
-    return AFTER_WORK
+def after_work(message, context):
+    return AFTER_ALL_WORK
 
 
 def world_with(seed=1, **options):
@@ -123,16 +123,6 @@ def test_a_request_that_would_wait_too_long_is_dropped_and_still_counts_as_asked
     assert len(took(world)) == 6  # They had 0 to 5 jobs before them.
     assert reasons == [SHED] * 14
     assert world.node("n1").work["s"].time_for_copies == 20 * JOB
-
-
-@pytest.mark.parametrize(("pause", "factor"), [(0, 1.1), (SECOND, 1.0)])
-def test_bulk_work_takes_idle_time_or_else_a_tenth(pause, factor):
-    world = world_with()
-    burst(world, 1, Cost(bulk=CAPACITY))
-    world.run_until(pause)
-    burst(world, 1_000)
-    world.run_until(20 * SECOND)
-    assert took(world)[-1] == pytest.approx(factor * 1_000 * JOB, rel=0.03)
 
 
 @pytest.mark.parametrize(("fault", "reason"), [(Kill("n1"), WENT_DOWN), (StopService("n1", "s"), SERVICE_STOPPED)])

@@ -21,6 +21,8 @@ IN_TIME = 0.8
 class Capacity:
     """A system's part in overload. `System.capacity` names the module that has it as `CAPACITY`."""
 
+    applies_throttle_itself = False
+    """Whether the servers apply `transfer_throttle` by their own rules, instead of in their work queues."""
     prices: Prices | None = None
     """None if the servers keep queues of their own, which `gauges` then reads."""
     gauges: type[Gauges] = Gauges
@@ -45,10 +47,6 @@ class Capacity:
 
     def leaves_retries_to_application(self, service: ServiceSpec) -> bool:
         """Return whether the client never repeats a failed request, so that `retries` applies to the workload."""
-        return False
-
-    def applies_throttle_itself(self, spec: Spec) -> bool:
-        """Return whether the servers apply `transfer_throttle` by their own rules, instead of in their work queues."""
         return False
 
     def why_ignored(self, key: str, service: ServiceSpec) -> str:

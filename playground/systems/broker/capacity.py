@@ -30,18 +30,18 @@ BUFFER_SHARE = 6
 """A producer's buffer holds a broker's work for one part in this many of the `delivery_timeout`."""
 
 
-def _produced(message: ProduceRequest, machine: object) -> Cost:
+def _produced(message: ProduceRequest, context: Context) -> Cost:
     return Cost(copies=sum(len(part.batch.records) for part in message.batches), waits=True)
 
 
-def _copied(message: FetchResponse, machine: object) -> Cost:
+def _copied(message: FetchResponse, context: Context) -> Cost:
     new, old = count_records(message.partitions)
     return Cost(copies=new, bulk=PASSING_ON * old, waits=new > 0)
 
 
-def _served(message: FetchResponse, is_to_server: bool) -> Cost:
+def _served(message: FetchResponse, context: Context) -> Cost:
     new, old = count_records(message.partitions)
-    if is_to_server:
+    if context.is_peer_a_server:
         return Cost(passing_on=PASSING_ON * new, bulk=PASSING_ON * old)
     return Cost(passing_on=PASSING_ON * (new + old))
 
@@ -52,10 +52,10 @@ def _transfer_done(message: TransferDone, context: Context) -> Cost:
 
 class BrokerCapacity(Capacity):
     prices = Prices(
-        receiving={ProduceRequest: _produced, FetchResponse: _copied},
+        receiving={ProduceRequest: _produced, FetchResponse: _copied, TransferDone: _transfer_done},
         sending={FetchResponse: _served},
-        receiving_in_context={TransferDone: _transfer_done},
     )
+    applies_throttle_itself = True  # Only a broker knows which of its transfers belong to a reassignment.
     gauges = BrokerGauges
     workload = BrokerWorkload(keys=240)
 
@@ -66,10 +66,6 @@ class BrokerCapacity(Capacity):
         if spec.load.transfer_throttle:
             values["reassignment_records"] = spec.load.transfer_throttle
         return values
-
-    def applies_throttle_itself(self, spec: Spec) -> bool:
-        """Only a broker knows which of its transfers belong to a reassignment."""
-        return True
 
     def client_values(self, client: Any, service: ServiceSpec, spec: Spec) -> Mapping[str, Any]:
         capacity = spec.load.capacity

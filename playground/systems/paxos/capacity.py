@@ -2,29 +2,27 @@
 
 from __future__ import annotations
 
-from algorithms.paxos.machine import PaxosMachine
 from algorithms.paxos.messages import Accept, Accepted, Chosen, HeartbeatReply
 from algorithms.paxos.state import State
 from algorithms.replicated.messages import ClientRequest
-from nodes.work import FREE, PASSING_ON, Cost, Prices
+from nodes.work import FREE, PASSING_ON, Context, Cost, Prices
 from playground.systems.replicated.capacity import (
     LogCapacity,
     LogGauges,
     acknowledgement,
-    acknowledgement_of_all,
     request_cost,
 )
 
 
-def _request(message: ClientRequest, machine: PaxosMachine) -> Cost:
-    state = machine.state
+def _request(message: ClientRequest, context: Context) -> Cost:
+    state = context.machine.state
     configuration = state.configuration_for(state.commit_index + 1)
     return request_cost(message, state, followers=len(configuration.acceptors) - 1)
 
 
-def _accepting(message: Accept, machine: PaxosMachine) -> Cost:
+def _accepting(message: Accept, context: Context) -> Cost:
     """The leader has paid for its own copy with the request. A value that comes again is not stored again."""
-    state = machine.state
+    state = context.machine.state
     if state.leading:
         return FREE
     slots = range(max(message.first_slot, state.commit_index + 1), message.first_slot + len(message.values))
@@ -32,11 +30,11 @@ def _accepting(message: Accept, machine: PaxosMachine) -> Cost:
     return Cost(copies=sum(proposal is None or proposal.ballot != message.ballot for proposal in known))
 
 
-def _passing_on(message: Accept, is_to_server: bool) -> Cost:
+def _passing_on(message: Accept, context: Context) -> Cost:
     return Cost(passing_on=PASSING_ON * len(message.values))
 
 
-def _catching_up(message: Chosen, _: object) -> Cost:
+def _catching_up(message: Chosen, context: Context) -> Cost:
     return Cost(bulk=PASSING_ON * len(message.proposals))
 
 
@@ -51,6 +49,5 @@ CAPACITY = LogCapacity(
         receiving={ClientRequest: _request, Accept: _accepting, Chosen: _catching_up},
         # If the reply to a heartbeat overtook an `Accepted`, the leader would take its `Accept` for lost.
         sending={Accept: _passing_on, Accepted: acknowledgement, HeartbeatReply: acknowledgement, Chosen: _catching_up},
-        sending_in_context={Accepted: acknowledgement_of_all, HeartbeatReply: acknowledgement_of_all},
     ),
 )

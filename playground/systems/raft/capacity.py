@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms import kv
-from algorithms.raft.machine import RaftMachine, RaftServer
+from algorithms.raft.machine import RaftServer
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, InstallSnapshot, InstallSnapshotResponse
 from algorithms.raft.publishing import Published
 from algorithms.replicated.messages import ClientRequest, ClientResponse
@@ -62,12 +62,12 @@ def _committed(message: AppendEntries) -> int:
     return min(len(message.entries), max(0, message.leader_commit - message.prev_log_index))
 
 
-def _storing(message: AppendEntries, machine: RaftMachine) -> Cost:
+def _storing(message: AppendEntries, context: Context) -> Cost:
     old = _committed(message)
     return Cost(copies=len(message.entries) - old, bulk=PASSING_ON * old)
 
 
-def _passing_on(message: AppendEntries, is_to_server: bool) -> Cost:
+def _passing_on(message: AppendEntries, context: Context) -> Cost:
     old = _committed(message)
     return Cost(passing_on=PASSING_ON * (len(message.entries) - old), bulk=PASSING_ON * old)
 
@@ -80,10 +80,9 @@ class RaftGauges(LogGauges):
 CAPACITY = LogCapacity(
     RaftGauges,
     Prices(
-        receiving={AppendEntries: _storing},
-        sending={AppendEntries: _passing_on},
-        receiving_in_context={ClientRequest: _request, Published: _published},
-        sending_in_context={
+        receiving={AppendEntries: _storing, ClientRequest: _request, Published: _published},
+        sending={
+            AppendEntries: _passing_on,
             ClientResponse: _responding,
             AppendEntriesResponse: _acknowledging,
             InstallSnapshot: _sending_snapshot,

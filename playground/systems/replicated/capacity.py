@@ -12,7 +12,7 @@ from algorithms import kv
 from algorithms.replicated.messages import ClientRequest
 from algorithms.replicated.server import Server
 from algorithms.units import MS
-from nodes.work import AFTER_ALL_WORK, AFTER_WORK, FREE, ONE_COPY, PASSING_ON, Context, Cost, Prices
+from nodes.work import AFTER_ALL_WORK, FREE, ONE_COPY, PASSING_ON, Context, Cost, Prices
 from playground.session.plugin.capacity import Capacity, busy_client_values
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.workload import KvWorkload
@@ -32,12 +32,8 @@ def request_cost(message: ClientRequest, server: Server, followers: int) -> Cost
     return ONE_COPY._replace(later=PASSING_ON * followers)
 
 
-def acknowledgement(message: object, is_to_server: bool) -> Cost:
-    return AFTER_WORK
-
-
-def acknowledgement_of_all(message: object, context: Context) -> Cost:
-    """Price an acknowledgement that also waits for the work of catching up."""
+def acknowledgement(message: object, context: Context) -> Cost:
+    """Price an acknowledgement, which waits for the work that it confirms, including that of catching up."""
     return AFTER_ALL_WORK
 
 

@@ -75,16 +75,14 @@ class RingCapacity(Capacity):
     """A busy replica gets no stand-in, and its requests no retry. Both would multiply the work of a full ring."""
 
     prices = Prices(
-        receiving={},
-        sending={},
-        receiving_in_context={
+        receiving={
             Store: _storing,
             Fetch: _reading,
             FetchKeys: _receiving_keys,
             KeysFetched: _receiving_keys,
             TransferProbe: _probed,
         },
-        sending_in_context={Store: _replaying, FetchKeys: _sending_keys, KeysFetched: _sending_keys},
+        sending={Store: _replaying, FetchKeys: _sending_keys, KeysFetched: _sending_keys},
     )
     workload = RingWorkload(keys=240, get=1, put=1, delete=0)
 

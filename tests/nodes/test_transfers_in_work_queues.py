@@ -9,8 +9,7 @@ from algorithms.machine import Received, Record
 from algorithms.units import SECOND
 from nodes.faults import Constant, Kill, Restart, SetCapacity
 from nodes.random_streams import RandomStream
-from nodes.transfers import TransferQueue
-from nodes.work import AFTER_ALL_WORK, NO_LIMIT, ONE_COPY, PASSING_ON, Cost, Prices
+from nodes.work import AFTER_ALL_WORK, NO_LIMIT, ONE_COPY, PASSING_ON, Cost, Prices, WorkQueue
 from nodes.world import World
 
 CAPACITY = 100
@@ -32,13 +31,13 @@ class Receiver:
         return []
 
 
-def own_cost(message, machine):
+def own_cost(message, context):
     return message.cost
 
 
 def world_with(seed=1, throttle=0):
     world = World(seed, Constant(0))
-    queue = TransferQueue(CAPACITY, Prices({Priced: own_cost}, {}), RandomStream(seed), throttle=throttle)
+    queue = WorkQueue(CAPACITY, Prices({Priced: own_cost}, {}), RandomStream(seed), throttle=throttle)
     world.add_node("n1", {"s": Receiver}).work["s"] = queue
     world.start()
     return world
