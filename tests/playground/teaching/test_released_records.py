@@ -70,8 +70,7 @@ def test_a_record_of_the_lessons_own_solution_keeps_its_marks(release, name, gra
     record = json.loads(RECORDS[release, name])
     result = graded(record)
     then = read_attempt(RECORDS[release, name], name).score(library.released(name, record["edition"]))
-    assert (result.points, result.most) == (then.points, then.most), result.report()
-    assert result.verified or result.unverified, result.report()
+    assert (result.verified, result.points, result.most) == (True, then.points, then.most), result.report()
 
 
 @pytest.mark.slow

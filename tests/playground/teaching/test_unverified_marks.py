@@ -64,6 +64,14 @@ def test_another_run_with_the_same_points_is_verified(graded):
     assert (result.points, result.verified, result.unverified, result.code) == (4, True, False, 0)
 
 
+def test_a_goal_that_is_reached_a_little_later_today_is_verified(graded):
+    body = BODY.replace("not up(n2) and up(n3)", "not up(n2) and leader(raft)")
+    record = honest_record(body) | {"releases": [EARLIER]}
+    record["moves"][1][1] //= 2  # The election was faster then, so the student left the goal sooner.
+    assert graded(record, body).verified
+    assert not graded(record | {"releases": [TODAY]}, body).verified
+
+
 @pytest.mark.parametrize(
     "release",
     [TODAY, TODAY | {"code": "edited"}, TODAY | {"random": "edited"}, TODAY | {"version": "99.0.0"}],
