@@ -45,7 +45,10 @@ def test_files_have_only_the_name_and_a_replay_takes_the_value_from_the_environm
             assert (b"rejected" in content, b"horse" in content) == (True, False), part
 
     unset = playground(command, file)
-    assert (unset.code, "API_TOKEN" in unset.err) == (2, True)
+    if command == "replay":  # A recording shows its saved results even if it cannot run.
+        assert (unset.code, "variable API_TOKEN" in unset.out, "no-crash" in unset.out) == (3, True, True)
+    else:
+        assert (unset.code, "API_TOKEN" in unset.err) == (2, True)
     monkeypatch.setenv("API_TOKEN", SECRET)
     replayed = playground(command, file)
     assert (replayed.code, "no-crash" in replayed.out) == (code, True)
