@@ -14,7 +14,7 @@ PYTEST := -m pytest --numprocesses auto --dist worksteal
 # The tests start many interpreters, and without cached bytecode each would compile the project again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: play fast style test test-ci test-fast test-long costs kazoo stories digests pictures animation lint tables docs bench bench-compare clean
+.PHONY: play fast style test test-ci test-fast test-long costs kazoo stories digests promised-names pictures animation lint tables docs bench bench-compare clean
 
 play: $(VENV)/.installed
 	@$(BIN)/playground
@@ -69,6 +69,10 @@ stories: $(VENV)/.installed
 # After a change that is meant to change histories; the commit says why.
 digests: $(VENV)/.installed
 	@$(BIN)/python -P tests/tools/digests.py
+
+# Before a release, and after a change to a documented name; the changelog has its upgrade step.
+promised-names: $(VENV)/.installed
+	@$(BIN)/python -P tests/helpers/members.py > tests/promised_names.txt
 
 # After a change that is meant to change the screen. Four of the snapshots are the manual's pictures.
 pictures: $(VENV)/.installed-test

@@ -1,4 +1,8 @@
-"""The next release promises a new Python name only if the API reference or a guide shows it."""
+"""A Python name is promised only if the API reference or a guide shows it, and a promised name keeps working.
+
+`promised_names.txt` lists the names. To remove or change one, add an upgrade step to the changelog, and run
+`make promised-names`.
+"""
 
 import re
 import sys
@@ -6,8 +10,7 @@ from pathlib import Path
 
 import pytest
 from helpers.documented import Manual, imported_by
-from helpers.members import promised_lines
-from helpers.released_names import SURFACE, place_of
+from helpers.members import breakage, place_of, promised_lines
 
 import nodes
 import playground
@@ -77,23 +80,49 @@ def test_the_api_reference_pins_an_export_with_only_the_members_that_it_shows(tr
     assert "EventStream.receive" not in pinned
 
 
+@pytest.mark.slow
+def test_every_promised_name_works_as_it_is_listed():
+    lines = Path(__file__).with_name("promised_names.txt").read_text("utf-8").splitlines()
+    assert lines
+    assert [reason for reason in map(breakage, lines) if reason] == []
+
+
+@pytest.mark.parametrize(
+    ("line", "is_broken"),
+    [
+        ("drain(node)", False),
+        ("drain(node, timeout=...)", False),
+        ("Pump.rate", False),
+        ("GONE", True),
+        ("Pump.stop(self)", True),
+        ("Pump.start", True),
+        ("drain()", True),
+        ("drain(server, timeout=...)", True),
+        ("drain(timeout, node)", True),
+        ("drain(node, timeout=..., force=...)", True),
+    ],
+)
+def test_a_removed_name_or_a_changed_signature_is_a_break(tree, line, is_broken):
+    assert (breakage(f"nodes.novelty:{line}") is not None) == is_broken
+
+
 @pytest.fixture(scope="module")
-def next_release():
+def shown_places():
     return {place_of(line) for line in promised_lines(ROOT)}
 
 
 @pytest.mark.slow
-def test_the_next_release_pins_every_export(next_release):
-    assert {f"playground:{name}" for name in playground.__all__} - next_release == set()
+def test_the_manual_shows_every_export(shown_places):
+    assert {f"playground:{name}" for name in playground.__all__} - shown_places == set()
 
 
 @pytest.mark.slow
-def test_the_next_release_pins_every_tile_part_in_the_guide(next_release):
+def test_the_manual_shows_every_tile_part_in_the_guide(shown_places):
     guide = (ROOT / "docs" / "guide" / "system-as-a-plug-in.md").read_text("utf-8")
     rows = re.findall(r"^\| `(tui\.tiles\.[\w.]+)` \| (.*?) \|", guide, re.MULTILINE)
     listed = {f"{module}:{name}" for module, names in rows for name in re.findall(r"`(\w+)`", names)}
     assert listed
-    assert listed - next_release == set()
+    assert listed - shown_places == set()
 
 
 COPIED_BY_USERS = (
@@ -111,11 +140,6 @@ COPIED_BY_USERS = (
 def test_code_that_users_copy_imports_only_promised_names():
     """Show a new name in a guide before an example, a lab or another page uses it."""
     promised = Manual(ROOT).places()
-    for path in (*SURFACE.glob("*.members"), *SURFACE.glob("*.txt")):
-        promised.update(re.findall(r"[\w.]+:\w+", path.read_text("utf-8")))
-    for module, *names in map(str.split, (SURFACE / "2e3e60308.names").read_text("utf-8").splitlines()):
-        promised.update(f"{module}:{name}" for name in names)
-        promised.add(":".join(module.rsplit(".", 1)))  # As in `from package import module`.
     files = [path for pattern in COPIED_BY_USERS for path in ROOT.glob(pattern)]
     imported = {place for path in files for place in imported_by(path.read_text("utf-8"))}
     assert imported

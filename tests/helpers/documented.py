@@ -1,4 +1,4 @@
-"""Finds the Python names that the API reference and the guides show. From 1.4.0 on, a release promises no others."""
+"""Finds the Python names that the API reference and the guides show. No others are promised."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Lists the names and members that the API reference and the guides show, and checks that such a list still holds.
 
-`python -P tests/helpers/members.py` prints them. Each line is one of:
+`make promised-names` writes them to `tests/promised_names.txt`. Each line is one of:
 
     module:Class.name                  a constant, field, property or attribute
     module:Class.name(self, a, b=...)  a function, method or constructor
@@ -26,7 +26,7 @@ if __name__ == "__main__":
 
 import playground
 from helpers.documented import Manual
-from helpers.signatures import OURS, earlier_forms, found_at, misfit, parameters_of
+from helpers.signatures import OURS, found_at, misfit, parameters_of
 
 PLACEHOLDER_INIT = "_no_init_or_replace_init"
 """A subclass of `Protocol` has this constructor, which accepts any arguments, until its first instance is created."""
@@ -68,7 +68,7 @@ def _line(place, value):
 
 
 def promised_lines(root):
-    """Return the sorted lines that a release of the source tree at `root` pins."""
+    """Return the sorted lines for the names that the manual of the source tree at `root` shows."""
     manual = Manual(root)
     shown_members = {*manual.members(), *PROTOCOLS}
     return sorted({line for place in manual.places() for line in _lines_of(place, shown_members)})
@@ -84,6 +84,11 @@ def _lines_of(place, shown_members):
     if inspect.isclass(value):
         for member in attributes_of(value) & shown_members:
             yield _line(f"{place}.{member}", getattr(value, member, None))
+
+
+def place_of(line):
+    """Return the `module:name` or `module:Class.member` that a line is about."""
+    return line.removeprefix("async ").partition("(")[0]
 
 
 def breakage(line):
@@ -110,7 +115,7 @@ def _attribute_breakage(place):
         return None
     if _is_ours(method := inspect.getattr_static(owner, member, None)) and inspect.isfunction(method):
         return f"{place}: is now a method"
-    if any(hasattr(kind, member) or member in attributes_of(kind) for kind in (owner, *earlier_forms(owner))):
+    if hasattr(owner, member) or member in attributes_of(owner):
         return None
     return f"{place}: no such attribute"
 

@@ -7,17 +7,12 @@ import inspect
 from importlib import import_module
 from operator import attrgetter
 
-import playground  # noqa: F401 (it installs the old import paths)
-
 OURS = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
 
 
 def found_at(place):
     module, name = place.split(":")
-    found = attrgetter(name)(import_module(module))
-    if isinstance(found, property):  # The old name of a method.
-        return found.fget(attrgetter(name.rpartition(".")[0])(import_module(module)))
-    return found
+    return attrgetter(name)(import_module(module))
 
 
 def parameters_of(function):
@@ -25,11 +20,6 @@ def parameters_of(function):
     plain = (each.replace(annotation=each.empty) for each in inspect.signature(function).parameters.values())
     shown = [each if each.default is each.empty else each.replace(default=...) for each in plain]
     return str(inspect.Signature(shown)).replace("Ellipsis", "...")
-
-
-def earlier_forms(function):
-    """Return the earlier functions or classes to which `compat` passes the calls that are written for them."""
-    return getattr(function, "earlier_forms", ())
 
 
 def misfit(line):
@@ -40,28 +30,19 @@ def misfit(line):
         found = found_at(place)
     except (AttributeError, ImportError) as error:
         return f"{line}: {error}"
-    reasons = [_misfit_of(function, old) for function in (found, *earlier_forms(found))]
-    return f"{line}: {reasons[0]}" if all(reasons) else None
-
-
-def _new_keywords(function):
-    """Return the current names of the parameters that `compat` accepts under an old name, also for a constructor."""
-    for wrapped in (function, function.__init__, function.__new__):
-        if names := getattr(wrapped, "new_keywords", None):
-            return names
-    return {}
+    reason = _misfit_of(found, old)
+    return f"{line}: {reason}" if reason else None
 
 
 def _misfit_of(function, old):
     fixed = [each.arg for each in (*old.posonlyargs, *old.args) if each in old.posonlyargs or each.arg == "self"]
     places = [each.arg for each in (*old.posonlyargs, *old.args)]
     named = {each.arg: default for each, default in zip(old.kwonlyargs, old.kw_defaults, strict=True)}
-    new = _new_keywords(function)
     try:
         today = inspect.signature(function)
         today.bind(*places[: len(places) - len(old.defaults)], **{key: 0 for key in named if named[key] is None})
         by_place = today.bind(*places, **named)
-        today.bind(*fixed, **{new.get(name, name): name for name in places[len(fixed) :]}, **named)
+        today.bind(*fixed, **{name: name for name in places[len(fixed) :]}, **named)
     except TypeError as error:
         return str(error)
 
@@ -71,9 +52,6 @@ def _misfit_of(function, old):
     if old.kwarg and inspect.Parameter.VAR_KEYWORD not in kinds:
         return f"**{old.kwarg.arg} is gone"
     for parameter, argument in by_place.arguments.items():
-        if argument not in places[len(fixed) :] or parameter == new.get(argument, argument):
-            continue
-        # A record recognizes the value of its renamed field by type, in whichever position is the last.
-        if argument != places[-1] or argument != getattr(function, "_old_field", None):
+        if argument in places[len(fixed) :] and parameter != argument:
             return f"{argument} is in another place"
     return None
