@@ -132,7 +132,6 @@ COPIED_BY_USERS = (
     "examples/**/*.py",
     "playground/extras/labs/*/*.md",
     "playground/extras/labs/*/*.py",
-    "tests/outside_system/*/**/*.py",
 )
 
 
@@ -140,6 +139,8 @@ COPIED_BY_USERS = (
 def test_code_that_users_copy_imports_only_promised_names():
     """Show a new name in a guide before an example, a lab or another page uses it."""
     promised = Manual(ROOT).places()
+    modules = {place.partition(":")[0] for place in promised}
+    promised.update(":".join(module.rsplit(".", 1)) for module in modules)  # As in `from package import module`.
     files = [path for pattern in COPIED_BY_USERS for path in ROOT.glob(pattern)]
     imported = {place for path in files for place in imported_by(path.read_text("utf-8"))}
     assert imported

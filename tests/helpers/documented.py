@@ -10,11 +10,14 @@ from pathlib import Path
 from markdown_it import MarkdownIt
 
 import playground
+from cluster_playground import promises
 from helpers.public_names import names_by_module
 from helpers.signatures import OURS
 
 API_REFERENCE = "docs/reference/api.md"
 GUIDES = "docs/guide/*.md"
+EXAMPLE_PLUG_INS = "tests/outside_system/*/*.py"
+"""The guide to plug-ins omits its imports, and refers to these files for them."""
 PYTHON_GUIDES = ("system-as-a-plug-in.md", "trio-programs.md", "pytest-plugin.md", "model-checking.md")
 """In these guides, a capitalized name in backticks is a class. Elsewhere, most such names are message types."""
 PASSED_TO_USERS = (
@@ -75,6 +78,7 @@ class Manual:
     def __init__(self, root: Path) -> None:
         self._reference = Page(root / API_REFERENCE)
         self._guides = [Page(path) for path in sorted(root.glob(GUIDES))]
+        self._plug_ins = [path.read_text("utf-8") for path in root.glob(EXAMPLE_PLUG_INS)]
         self._names = names_by_module(root)
         self._definitions = Counter(name for names in self._names.values() for name in names)
 
@@ -83,6 +87,8 @@ class Manual:
         exported = {*re.findall(r"^### (\w+)$", self._reference.text, re.MULTILINE), *self._reference.mentions()}
         found = {f"playground:{name}" for name in playground.__all__ if name in exported}
         found.update(PASSED_TO_USERS)
+        found.update(f"{promises.__name__}:{name}" for name in promises.__all__)
+        found.update(*map(imported_by, self._plug_ins))
         for guide in self._guides:
             found.update(imported_by(guide.text), self._named_in(guide))
         return found

@@ -15,7 +15,7 @@ Measured = float | Any
 Counted = int | Any
 
 
-class _ReleasedFigures(NamedTuple):
+class _TupleFigures(NamedTuple):
     requests: int
     served: int
     availability: Measured
@@ -27,7 +27,7 @@ class _ReleasedFigures(NamedTuple):
     recovery: dict[str, int]
 
 
-class Figures(_ReleasedFigures):
+class Figures(_TupleFigures):
     """A service's column of the report, with times in seconds. A metric is None if nothing could be measured.
     `served_share` is from 0 to 1, while `availability` and all other shares are in percent.
 

@@ -1,4 +1,4 @@
-"""A run's report as JSON, for `playground run --json` and the control API. Its fields are released."""
+"""A run's report as JSON, for `playground run --json` and the control API. Programs rely on its fields."""
 
 from __future__ import annotations
 

@@ -23,7 +23,7 @@ _REQUEST = re.compile(r"(?P<service>\S+): (?P<command>.*) on (?P<client>c\d+)")
 
 
 def crash_words(reason: str) -> Words:
-    """The reason is part of a digest, and for a failed write it names an effect's class, which tells people nothing."""
+    """Describe a crash. The reason for a failed write names an effect's class, which tells people nothing."""
     return DISK_FAILED.words() if reason.startswith(WRITE_FAILED) else CRASHED.words(failure=reason)
 
 
@@ -45,7 +45,7 @@ LOST_BECAUSE = {
     NO_TARGET: UNCITED.worded(_MESSAGE + " lost: {target} does not exist."),
     WENT_DOWN: UNCITED.worded(_MESSAGE + " lost: {target} went down before handling [it|them]."),
 }
-"""By the reason in `Lost`, which is part of a digest and so cannot be reworded there."""
+"""The sentence for each reason in `Lost`. The other reasons complete `LOST`."""
 
 LOSSES = Chapter("lost messages", (LOST, *LOST_BECAUSE.values()), examples={"message": "Prepare", "failure": IS_CUT})
 
@@ -54,7 +54,7 @@ LOSSES = Chapter("lost messages", (LOST, *LOST_BECAUSE.values()), examples={"mes
 REFUSED = UNCITED.worded("The request[|s] from @ [is|are] refused: {failure}.")
 UNKNOWN = UNCITED.worded("@ cannot tell whether [its request|their requests] took effect: {failure}.")
 CLEARER = {"timed out": "the request timed out", "no healthy worker": "no worker is healthy"}
-"""By the reason in an outcome, which is part of a digest too."""
+"""The wording of those reasons in an outcome that are not a clause."""
 
 REFUSALS = Chapter("requests that do not succeed", (REFUSED, UNKNOWN), of_clients=(REFUSED, UNKNOWN))
 

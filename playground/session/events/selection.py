@@ -15,7 +15,7 @@ class Selection:
 
     A line must match one word of each of these three kinds that is given, so `raft,n1,n3,leader` selects what
     concerns Raft, one of the two nodes, and a leader. A word with a minus, as in `-commit`, leaves lines out.
-    Words are looked for in the sentence and in the short text that JSON has. Violations are always selected.
+    Words are looked for in the sentence, the `text`, the sort and the rule. Violations are always selected.
     """
 
     def __init__(self, words: Iterable[str], services: Collection[str], nodes: Collection[str]) -> None:

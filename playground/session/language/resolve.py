@@ -419,7 +419,7 @@ class Resolution(NodeSelection):
 
     def _resolve_resizing(self, request: Record) -> Record:
         """Resolve an `add node` or `remove node` that is not handled by a system's own command."""
-        if getattr(request, "weight", 1) != 1:
+        if getattr(request, "weight", None) not in (None, 1):
             raise BadInput("no service in this cluster supports node weights; remove --weight")
         request = self._resolve_request(request)
         self.servers_only(as_group(names_in(nodes_of(request))))
