@@ -19,7 +19,7 @@ from playground.io.escaping import brief, visible
 from playground.session.events.common_sentences import AS_SAVED
 from playground.session.events.lines import text_lines
 from playground.session.events.log_line import LogLine, Sort
-from playground.session.origin import Instant, Natural, Origin, PackedLines, SavedCheck
+from playground.session.origin import Instant, Origin, PackedLines, SavedCheck
 from playground.session.plugin.registry import system_of
 from playground.session.recording import RunRecord, StoredRun, Unplayable
 
@@ -46,14 +46,14 @@ class _Event(msgspec.Struct):
 
 
 class _Entry(msgspec.Struct):
-    """A line of a history. `time` is in nanoseconds."""
+    """A line of a history. `time` is in nanoseconds, and negative during a head start."""
 
     process: Any
     type: str
     f: str
     key: Any = ""
     value: msgspec.Raw = msgspec.Raw(b"null")
-    time: Natural = 0
+    time: Instant = 0
 
 
 class _Summary(msgspec.Struct, frozen=True):
