@@ -124,12 +124,12 @@ SYSTEMS = {path.parent.name for path in (ROOT / "tui" / "systems").glob("*/__ini
 WORDS = re.compile(r"[A-Z]?[a-z]+|[A-Z]+")
 VOCABULARY = (
     "tui/drawing/glyphs.py",
-    "playground/debug/stored/corrections.py",
+    "playground/session/migrations/",
     "playground/search/placement/",
     "playground/__init__.py",
 )
 """Files in which these words have another meaning: shapes that all systems share, and ways to place keys, one of them a
-ring. The API exports the base class of users' nodes, and the one table of corrections is data about all systems."""
+ring. The API exports the base class of users' nodes, and the migrations are data about all systems."""
 
 
 def systems_named(nodes: Iterable[ast.AST]) -> list[str]:

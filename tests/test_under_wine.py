@@ -120,7 +120,7 @@ def test_a_file_that_is_open_is_refused_and_kept(windows):
 
 
 def test_a_failure_is_shrunk_and_a_model_is_explored(windows):
-    shrunk = windows("shrink", "primary-backup-split-brain", "--check", "linearizable", "--limit", "3s")
+    shrunk = windows("shrink", "primary-backup-split-brain", "--check", "linearizable", "--time", "3s")
     output(shrunk)
     Path("small.toml").write_bytes(shrunk.stdout)
     assert digest(output(windows("run", "small.toml"), 1)) == digest(here("run", "small.toml").stdout)

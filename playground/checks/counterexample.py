@@ -41,7 +41,7 @@ MOST_GUESSED = 100_000
 """The most operations in all these attempts together."""
 
 
-class Counterexample(Record, frozen=True, tag="Witness"):
+class Counterexample(Record, frozen=True):
     """Operations of one key that have no legal order. `last`, the last to return, is the one that cannot be placed.
 
     `prefix` counts the key's operations up to that return, and `ends` is its position in the history. `minimal` is

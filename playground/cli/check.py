@@ -6,7 +6,7 @@ from typing import Any
 
 import click
 
-from playground.cli.habits import former_name, time_option
+from playground.cli.habits import time_option
 from playground.cli.sections import Sectioned
 
 MODELS = """\b
@@ -77,7 +77,6 @@ CHECK_SECTIONS = {
 @time_option(
     "timeout",
     "Time limit for the check, such as 90s (default: a fixed number of search steps).",
-    former_name("--timeout", float),
 )
 @click.option("--fail-fast", is_flag=True, help="Stop at the first violation, skipping the remaining keys and files.")
 @click.option("--quiet", "-q", is_flag=True, help="Print only the verdict, as soon as it is known.")

@@ -8,7 +8,7 @@ import click
 from click.core import ParameterSource
 
 from playground.cli.commands import PLANT, a_seed
-from playground.cli.habits import former_name, time_option
+from playground.cli.habits import time_option
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.sections import Sectioned
 from playground.io.errors import BadInput
@@ -51,7 +51,6 @@ EXPLORE_SECTIONS = {
 @time_option(
     "limit",
     "Approximate time limit, such as 90s (default: none). Measured in CPU time, or in wall-clock time for a program.",
-    former_name("--limit", click.IntRange(1)),
 )
 @click.option(
     "--crashes",

@@ -54,7 +54,7 @@ OTHER_OPTIONS = {
     "--dry-run --print --show --source": "--show-script --show-settings",
     "--debug --log --trace": "--verbose --events",
     "--config --cluster": "--use --set",
-    "--timeout --duration": "--time",
+    "--timeout --duration --limit --for": "--time",
 }
 """The same for options. Those that the command has are offered."""
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from functools import wraps
 from typing import Any
 
 import click
@@ -48,25 +47,10 @@ def read_seconds(text: str) -> float:
     return seconds
 
 
-def time_option(parameter: str, help: str, former: Decorator, default: float | None = None) -> Decorator:
-    """`--time`, which the command gets in seconds as `parameter`. `former` is from `former_name`."""
+def time_option(parameter: str, help: str, default: float | None = None) -> Decorator:
+    """`--time`, which the command gets in seconds as `parameter`."""
 
-    def add(command: Callable[..., Any]) -> Callable[..., Any]:
-        @click.option("--time", metavar="TIME", help=help)
-        @former
-        @wraps(command)
-        def with_time(*arguments: Any, time: str | None = None, formerly: float | None = None, **others: Any) -> Any:
-            if time is not None and formerly is not None:
-                raise BadInput("the time limit was given twice; use only --time")
-            seconds = formerly if time is None else read_seconds(time)
-            others.setdefault(parameter, default if seconds is None else seconds)
-            return command(*arguments, **others)
+    def in_seconds(context: click.Context, option: click.Parameter, time: str | None) -> float | None:
+        return default if time is None or context.resilient_parsing else read_seconds(time)
 
-        return with_time
-
-    return add
-
-
-def former_name(name: str, kind: Any) -> Decorator:
-    """What a release called a command's `--time`. It takes the same values as then, and no help shows it."""
-    return click.option(name, "formerly", type=kind, hidden=True)
+    return click.option("--time", parameter, metavar="TIME", help=help, callback=in_seconds)

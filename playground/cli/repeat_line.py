@@ -62,21 +62,3 @@ def run_options(command: Callable[..., Any]) -> Callable[..., Any]:
         "--input", "given", metavar="PATH", help="Input file for scenarios that store a file in the cluster."
     )
     return profile(unfair_option(given(cluster_options(command))))
-
-
-class Seconds(click.ParamType):  # type: ignore[type-arg]  # Only the newest releases of Click have one.
-    """A time limit such as `90s` or `2min`. A bare number counts seconds."""
-
-    name = "time"
-
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
-        from playground.io.amounts import read_duration
-
-        text = str(value).replace(" ", "")
-        try:
-            seconds = read_duration(f"{text}s" if text[-1:].isdigit() else text) / 1e6
-        except BadInput as error:
-            self.fail(str(error), param, ctx)
-        if not 1 <= seconds <= 86_400:
-            self.fail(f"{brief(text)} is not between 1s and 24h", param, ctx)
-        return seconds

@@ -72,9 +72,11 @@ SERVE_SECTIONS = {
     "COMMAND is given).",
 )
 @click.option(
-    "--time", metavar="TIME", help="Stop serving after TIME, such as 30s (default: no limit). Implies --headless."
+    "--time",
+    "duration",
+    metavar="TIME",
+    help="Stop serving after TIME, such as 30s (default: no limit). Implies --headless.",
 )
-@click.option("--for", "duration", hidden=True, help="What a release called --time.")
 @click.option(
     "--json", is_flag=True, help="Print the ports and the final report as JSON, one line each. Implies --headless."
 )
@@ -82,7 +84,7 @@ SERVE_SECTIONS = {
 @click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
 @click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @click.option("--verbose", "-v", is_flag=True, help="Include all checks and statistics in the report.")
-def serve(what: tuple[str, ...], time: str | None = None, **options: Any) -> int:
+def serve(what: tuple[str, ...], **options: Any) -> int:
     """Run a cluster for real Kafka, ZooKeeper and Redis clients.
 
     Example: playground serve kafka --nodes 3
@@ -101,6 +103,4 @@ def serve(what: tuple[str, ...], time: str | None = None, **options: Any) -> int
     """
     from playground.cli.handlers.serve import Options, serve_cluster
 
-    if time is not None:
-        options["duration"] = time
     return serve_cluster(what, Options(**options))

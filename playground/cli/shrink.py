@@ -9,15 +9,15 @@ import click
 
 from playground.cli.causes import another_seed
 from playground.cli.commands import PLANT, RUN, a_seed, profile_of
-from playground.cli.habits import former_name, time_option
+from playground.cli.habits import time_option
 from playground.cli.node_options import node_options
-from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, Seconds, TakesRepeatLine, run_options
+from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, TakesRepeatLine, run_options
 from playground.cli.sections import Sectioned
 from playground.io.errors import BadInput
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import say
 
-a_limit = partial(time_option, "limit", former=former_name("--limit", Seconds()), default=120)
+a_limit = partial(time_option, "limit", default=120)
 
 
 SHRINK_SECTIONS = {

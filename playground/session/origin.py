@@ -18,7 +18,7 @@ from playground.io.release import Release
 from playground.io.unpacking import unpack
 
 MOST_KEPT = 8 * MB
-"""Bytes of the history, and of the event log, that a recording keeps, before compression."""
+"""Bytes that a recording keeps of each of the history, the event log and the report, before compression."""
 MOST_CHECKPOINTS = 64
 CHECKPOINTS_OF_A_LINE = 8
 PREFIX = 12

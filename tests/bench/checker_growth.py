@@ -20,7 +20,7 @@ from typing import Any
 from figures import Figure
 
 from playground.checks.models.catalogue import MODELS
-from playground.cli.handlers.check import Options, run_check
+from playground.cli.handlers.check import VERDICTS, Options, check_file
 
 MOST = 15
 CLIENTS, CRASHES = 5, 0.005
@@ -162,10 +162,10 @@ def measure(model: str, loss: float, operations: int, repeats: int) -> tuple[flo
         seconds = []
         for _ in range(repeats):
             start = time.process_time()
-            code = run_check(str(path), Options(model))[0]
+            code = VERDICTS[check_file(str(path), Options(model)).holds][0]
             seconds.append(time.process_time() - start)
         tracemalloc.start()
-        run_check(str(path), Options(model))
+        check_file(str(path), Options(model))
         peak = tracemalloc.get_traced_memory()[1]
         tracemalloc.stop()
     return min(seconds), peak, code

@@ -88,14 +88,3 @@ def changed_practice_answers(folder):
 def _answers_by_case(sheet, key):
     questions = re.split(r"^\d+\. (?=\w+: )", sheet, flags=re.MULTILINE)[1:]
     return dict(zip(questions, re.findall(r"^Answer: .*", key, re.MULTILINE), strict=True))
-
-
-def fields_of(value, path=""):
-    """The paths of all fields in a JSON value."""
-    if isinstance(value, dict):
-        for key, inner in value.items():
-            yield f"{path}.{key}"
-            yield from fields_of(inner, f"{path}.{key}")
-    elif isinstance(value, list):
-        for inner in value:
-            yield from fields_of(inner, path)

@@ -152,12 +152,6 @@ def _draw(files: list[FileVerdict], pictures: dict[str, Output]) -> None:
         output.write((results_svg if option == "--svg" else results_html)(named).encode())
 
 
-def run_check(path: str, options: Options) -> tuple[int, str]:
-    """The exit code and the text for one file: 0 if the history is legal, 1 if not, 3 if that is undecided."""
-    checked = check_file(path, options)
-    return VERDICTS[checked.holds][0], checked.text(options)
-
-
 @without_collector()
 def check_file(path: str, options: Options) -> FileVerdict:
     """Check each service in the history at `path`, which may be the folder of a run; `-` is standard input.

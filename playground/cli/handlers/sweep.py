@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 
 from playground.checks.decision import decide
 from playground.checks.evidence import Evidence
-from playground.cli.habits import UNITS as UNITS  # A release offers it here.
 from playground.cli.habits import read_seconds
 from playground.cli.handlers.sweep_files import Files, as_case
 from playground.debug.reports.cases import annotate

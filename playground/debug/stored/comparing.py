@@ -113,7 +113,8 @@ class Comparison:
 
     def _diverge(self, latest: int) -> None:
         if self.divergence is None:
-            self.divergence = Divergence(self.agreed_until, latest, self._known_cause() or self._likely_cause())
+            earliest = min(self.agreed_until, latest)  # Times are negative during a head start.
+            self.divergence = Divergence(earliest, latest, self._known_cause() or self._likely_cause())
 
     def _known_cause(self) -> str:
         """A cause that is known before the replay begins."""

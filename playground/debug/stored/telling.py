@@ -122,7 +122,7 @@ def whole_account(stored: StoredRun, divergence: Divergence, ending: str = "") -
 
 def unplayable_account(error: Unplayable) -> Iterator[str]:
     """Why the run cannot be repeated here, and the `account` of it."""
-    yield f"The run cannot be repeated here. {visible(str(error))}."
+    yield f"The run cannot be repeated here: {visible(str(error))}."
     yield from account(error.record, None)
 
 

@@ -16,6 +16,7 @@ from playground.session.migrations.retired import (
     LOAD_EDITION,
     PRODUCTION_EDITION,
     PROTOCOL_EDITION,
+    RETIRED_IN_CLUSTER,
     ZONE_EDITION,
     Dropped,
     drop_from_cluster,
@@ -49,10 +50,25 @@ def migrate_recording(document: dict[str, Any], writer: Release) -> str:
     if not isinstance(spec, dict):
         return ""
 
+    overridden = _overridden_switches(spec)
     dropped = _drop_editions(spec)
     for service in tables_in(spec.get("services")):
         dropped += _migrate_service(service, writer, has_gateways=bool(spec.get("gateways")))
-    return note_on(dropped)
+    return note_on([setting for setting in dropped if setting.path.rpartition(".")[2] not in overridden])
+
+
+def _overridden_switches(spec: dict[str, Any]) -> list[str]:
+    """Return the switches whose stored value had no effect on this cluster. A recording lists all its settings."""
+    edition = spec.get(PRODUCTION_EDITION, 1)
+    switches = []
+    if edition in (1, RETIRED_IN_CLUSTER[PRODUCTION_EDITION]):  # The first had no TCP, which the rule needs.
+        switches.append("publish_before_serving")
+    if edition == RETIRED_IN_CLUSTER[PRODUCTION_EDITION]:
+        switches += ["rebalance_in_poll", "throttle_per_broker"]
+    if spec.get("gateways") and spec.get(PROTOCOL_EDITION) == RETIRED_IN_CLUSTER[PROTOCOL_EDITION]:
+        switches += ["exact_cleaning", "full_commit_validation", "retention_rolls_segment"]
+        switches += ["offsets_commit_timeout", "static_rejoin_ignores_topics"]
+    return switches
 
 
 def _drop_editions(spec: dict[str, Any]) -> list[Dropped]:

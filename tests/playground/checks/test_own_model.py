@@ -10,9 +10,10 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from helpers.history_files import run_check
 
 from playground import BadInput, check_history
-from playground.cli.handlers.check import Options, run_check
+from playground.cli.handlers.check import Options
 
 
 def one_by_one(*operations, **more):

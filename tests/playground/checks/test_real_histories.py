@@ -12,13 +12,14 @@ from typing import Any
 
 import pytest
 from helpers.histories import as_edn, simulated
+from helpers.history_files import run_check
 from tools.references import CASES
 
 from playground.checks.histories import edn
 from playground.checks.models import check
 from playground.checks.models.catalogue import MODELS
 from playground.checks.transactions import analysis
-from playground.cli.handlers.check import Options, run_check
+from playground.cli.handlers.check import Options
 from playground.io.errors import BadInput
 
 SAMPLES = Path(__file__).parent / "histories"

@@ -10,10 +10,11 @@ from types import SimpleNamespace
 
 import msgspec
 import pytest
+from helpers.history_files import run_check
 from helpers.tiers import cases
 
 from playground.checks.histories.lines import write_histories, write_lines
-from playground.cli.handlers.check import Options, run_check
+from playground.cli.handlers.check import Options
 from playground.io.errors import BadInput
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario

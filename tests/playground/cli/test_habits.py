@@ -16,9 +16,7 @@ def test_json_needs_no_file(line, capsys, tmp_path, monkeypatch):
     assert not list(tmp_path.iterdir())
 
 
-@pytest.mark.parametrize(
-    ("limit", "seconds"), [("--time 1min", 60), ("--timeout 0.5", 0.5), ("", None)], ids=["time", "released", "none"]
-)
+@pytest.mark.parametrize(("limit", "seconds"), [("--time 1min", 60), ("--time 500ms", 0.5), ("", None)])
 def test_a_time_limit_reaches_the_command_in_seconds(limit, seconds, monkeypatch):
     given = {}
     monkeypatch.setattr("playground.cli.handlers.check.check_files", lambda **options: given.update(options))

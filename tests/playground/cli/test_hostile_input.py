@@ -206,7 +206,7 @@ LINES = (
     "run file-on-three-nodes --input story.toml --json -",
     "sweep raft-leader-crash --seeds 2 --from 7 --jobs 1 --time 2s",
     "replay run.json --until 12.5s",
-    "check h.jsonl --model kv --timeout 5 --json",
+    "check h.jsonl --model kv --time 5s --json",
     "placement --nodes 10 --add 1 --remove 2 --keys 1000 --strategy ring --virtual-nodes 8 --hash md5",
     "placement --strategy bounded-ring --load-bound 1.25 --keys 1000 --json report.json --plot",
     "learn first-look --text",

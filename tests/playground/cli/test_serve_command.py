@@ -44,7 +44,7 @@ def test_it_serves_obeys_its_input_and_reports_after_a_signal(tmp_path: Path) ->
         ("raft-leader-crash --nodes 3", "--nodes cannot be used with a scenario"),
         ("raft --host example.org", "--host must be an IP address"),
         ("raft --set raft.raeds=local", 'did you mean "reads"'),
-        ("raft --for -1s", "-1s"),
+        ("raft --time -1s", "-1s"),
     ],
 )
 def test_bad_input_is_one_sentence(arguments: str, words: str) -> None:

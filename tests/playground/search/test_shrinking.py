@@ -122,7 +122,7 @@ def test_a_node_leaves_the_commands_that_can_do_without_it(command: str, rest: s
 def test_only_what_the_failure_needs_is_left(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     large, file = tmp_path / "large.toml", str(tmp_path / "small.toml")
     large.write_text(f'title = "t"\n{SPLIT}')
-    assert _main(["shrink", str(large), "--check", "linearizable", "--limit", "3600", "--to", file]) == 0
+    assert _main(["shrink", str(large), "--check", "linearizable", "--time", "1h", "--to", file]) == 0
     assert "20 of 20 other seeds" in capsys.readouterr().err
     small = load(file)
     assert (small.spec.nodes, small.spec.workload, small.spec.quiet) == (("n1", "n2"), None, True)
@@ -186,7 +186,7 @@ def test_the_file_keeps_the_expectations_and_fails_only_before_the_fix(tmp_path,
     assert _main(["run", str(large), "--plant", "context-ignored"]) == 1
     report = capsys.readouterr().out
     assert "fresh-reads: this check failed, which the scenario allows" in report
-    assert _main(["shrink", report.splitlines()[-1], "--limit", "1h", "--to", file]) == 0
+    assert _main(["shrink", report.splitlines()[-1], "--time", "1h", "--to", file]) == 0
     small = load(file)
     assert (small.expect.may_fail, small.expect.because) == (("fresh-reads", "steps"), "Quorums are sloppy.")
     assert small.title == "A shrunk run that fails the check no-resurrection"

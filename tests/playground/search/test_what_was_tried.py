@@ -188,7 +188,7 @@ def test_a_sweep_that_has_tried_nothing_is_unknown(capsys, text, reason):
 
 
 def test_a_served_cluster_that_nobody_has_used_is_unknown(capsys):
-    assert _main(["serve", "raft", "--port", "0", "--for", "0s"]) == 3
+    assert _main(["serve", "raft", "--port", "0", "--time", "0s"]) == 3
     assert "no request succeeded" in capsys.readouterr().out
 
 

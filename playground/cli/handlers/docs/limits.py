@@ -38,7 +38,7 @@ def _of_files() -> Iterator[Limit]:
     yield Limit("what a recording or a share line unpacks to", growth)
     yield Limit("the recording inside a share line", size(input_file.RECORDING))
     kept = "Only as many successive lines as fit are kept."
-    yield Limit("the history, and the event log, inside a recording", f"{size(MOST_KEPT)} each", kept)
+    yield Limit("the history, the event log and the report inside a recording", f"{size(MOST_KEPT)} each", kept)
     yield Limit("a history, unpacked if it is a gzip file", size(input_file.HISTORY))
     yield Limit("one line of a history", size(input_file.HISTORY_LINE))
     yield Limit("nesting of a value in EDN", f"{edn.DEEPEST} levels")

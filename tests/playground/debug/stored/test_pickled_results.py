@@ -1,43 +1,23 @@
-"""A result contains only data, so its pickle outlives changes to the simulator. Earlier pickles still load."""
+"""A result contains only data, so it can be passed between processes without the simulator."""
 
-import lzma
 import pickle
 from enum import Enum
 from io import BytesIO, StringIO
-from pathlib import Path
 
 import pytest
 from rich.console import Console
 
 from algorithms.machine import Machine
-from nodes import is_compiled
 from playground.runs.playing.run import Run
-from playground.runs.reports.json_report import as_json
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.scenario import load, script_scenario
 from playground.session.session import Session
-
-PICKLES = Path(__file__).parents[3] / "released" / "pickles"
-SERVED_IN_1_2_0 = {"ring": 30, "raft": 38, "broker": 30, "paxos": 11, "keeper": 4}
 
 
 def report_of(result):
     text = StringIO()
     print_report(result, 0, Console(file=text, width=100), verbose=True)
     return text.getvalue()
-
-
-@pytest.mark.skipif(is_compiled(), reason="a compiled world cannot load the state of an interpreted one")
-@pytest.mark.parametrize(
-    ("name", "digest", "served"),
-    [("raft", "ac7cbef9d1fa231f", {"raft": 16}), ("every-system", "633ff99db13c1a85", SERVED_IN_1_2_0)],
-)
-def test_a_result_of_1_2_0_that_contains_its_world_loads_and_can_be_reported(name, digest, served):
-    result = pickle.loads(lzma.decompress((PICKLES / f"0795f34c8-{name}.pickle.xz").read_bytes()))
-    assert (result.verdict, result.digest[:16]) == ("pass", digest)
-    assert {service: figures.served for service, figures in result.figures.items()} == served
-    assert result.digest in report_of(result)
-    assert result.digest.encode() in as_json(result, 0)
 
 
 def simulator_parts_in(pickled):

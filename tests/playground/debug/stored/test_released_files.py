@@ -1,4 +1,4 @@
-"""Every file that a release wrote still opens. The files are in tests/released, and must never be changed."""
+"""The special cases among the files of the first releases. `test_every_release.py` has the rules for all files."""
 
 from __future__ import annotations
 
@@ -22,22 +22,8 @@ from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.progress import LessonSession, ProgressStore
 
 RELEASED = Path(__file__).parents[3] / "released"
-DIGESTS = {
-    "recording-v1.json": "d927d32d139be4b5",
-    "recording-v2.json": "f070dda3447b1b81",
-    "recording-two-systems.json": "2e3ce23b27a95550",
-    "recording-broker.json": "6a5e9d01c60967a8",
-    "recording-keeper.json": "2d907412dcb43533",
-    "recording-synod.json": "254e59aa2c13f43d",
-    "recording-own-node.json": "401b44bedda11810",
-    "recording-screen.json": "48101e5be5d8e6c7",
-}
 
 patches_the_simulator = pytest.mark.skipif(is_compiled(), reason="compiled code cannot be patched")
-
-
-def files(release, pattern):
-    return sorted(each.relative_to(RELEASED / release).as_posix() for each in (RELEASED / release).glob(pattern))
 
 
 def enter(release, tmp_path, monkeypatch):
@@ -66,23 +52,13 @@ def type_in(monkeypatch, lines):
 # ---------------------------------------------------------------- 0be8155
 
 
-@pytest.mark.parametrize("file", files("0be8155", "recording-*.json"))
-def test_a_recording_replays_to_its_digest(second, file):
-    ran = playground("replay", file)
-    assert ran.code == 0
-    assert f"\ndigest {DIGESTS[file]}" in ran.out
-    assert ran.out.startswith("This file holds no digest, so the run cannot be verified and may differ")
-    assert "Commit 0be8155 shows the run as it was." in ran.out.splitlines()[0]
+def test_a_recording_without_a_digest_is_not_called_the_saved_run(second):
+    first_line = playground("replay", "recording-v1.json").out.splitlines()[0]
+    assert first_line.startswith("This file holds no digest, so the run cannot be verified and may differ")
+    assert "Commit 0be8155 shows the run as it was." in first_line
 
 
-@pytest.mark.slow
-def test_a_run_that_meets_a_corrected_bug_without_a_change_is_no_divergence(second):
-    ran = playground("replay", "diverging/old-broker-false-divergence.json")
-    assert (ran.code, "\ndigest 7831cb60723d563c" in ran.out) == (0, True)
-    assert "Bugs have since been corrected in broker (duplicates of requests; " in ran.out.splitlines()[0]
-
-
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_command_that_no_longer_applies_ends_the_run(second):
     file = "diverging/old-ring-cannot-open.json"
     ran = playground("replay", file)
@@ -93,54 +69,12 @@ def test_a_command_that_no_longer_applies_ends_the_run(second):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("arguments", "code", "words"),
-    [
-        ("replay explored.json --plant late-accept-taken", 0, "digest 92118eb2ba528ff4"),
-        ("why explored.json", 3, "add --plant BUG if the run had one"),
-        ("replay LINE", 0, "digest 6516a85da70697e0"),
-        ("why LINE", 0, "`linearizable` failed at 1.465 s"),
-        ("why recording-broker.json", 0, "lost-write"),
-        ("run shrunk.toml", 1, "digest f070dda3447b1b81"),
-        ("run branch.toml", 0, "✓ branch"),
-        ("check history-raft.jsonl", 0, "Linearizable"),
-        ("check history-ring.jsonl", 1, "Stale"),
-        ("check history-broker.jsonl", None, "kafka"),
-        ("history --store sweeps.sqlite", 0, "raft-leader-crash"),
-        ("grade first-look lesson-record.json", 0, "7 of 7 points; the record replays"),
-        ("learn --course course --check --seeds 2", 0, "1 of 1 lessons passed verification"),
-    ],
-)
-def test_a_file_of_0be8155_opens(second, arguments, code, words):
-    line = Path("share-line.txt").read_text()
-    ran = playground(*(line if each == "LINE" else each for each in arguments.split()))
-    assert words in ran.both
-    assert ran.code == code or (code is None and ran.code in (1, 3))
-
-
-@pytest.mark.slow
 @patches_the_simulator
 @pytest.mark.parametrize("run", ["recording-v1.json", "LINE"])
 def test_a_file_without_digests_notices_other_random_numbers(second, run):
     with other_random_numbers():
         ran = playground("replay", Path("share-line.txt").read_text() if run == "LINE" else run)
     assert (ran.code, "(0.1.0+0be8155), whose random choices cannot be reproduced" in ran.out) == (3, True)
-
-
-def fields(value, path=""):
-    if isinstance(value, list):
-        return {each for item in value for each in fields(item, path)}
-    items = value.items() if isinstance(value, dict) else ()
-    return {path, *(each for key, item in items for each in fields(item, f"{path}/{key}"))}
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "file", ["0be8155/run-report.json", "f575810/report-raft-leader-crash.json", "49eb6c43/run-report.json"]
-)
-def test_a_report_still_has_every_field(file):
-    today = json.loads(playground("run", "raft-leader-crash", "--json", "-").out)
-    assert fields(json.loads((RELEASED / file).read_text(encoding="utf-8"))) <= fields(today)
 
 
 # ---------------------------------------------------------------- progress and records
@@ -234,29 +168,10 @@ def test_a_record_of_a_newer_format_is_refused(second):
 # ---------------------------------------------------------------- f575810
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("file", files("f575810", "recording-*.json"))
-def test_a_recording_of_f575810_says_that_it_cannot_be_reproduced(first, file):
-    ran = playground("replay", file, *(("--until", "500ms") if "screen" in file else ()))
-    assert ran.code == 3
+def test_a_recording_of_f575810_says_that_it_cannot_be_reproduced(first):
+    ran = playground("replay", "recording-raft-leader-crash.json")
     assert ran.out.startswith("This is not the saved run: it diverges from its start")
     assert "whose random choices cannot be reproduced" in ran.out
-
-
-@pytest.mark.parametrize("file", files("f575810", "history-*.jsonl"))
-def test_a_history_of_f575810_is_checked(first, file):
-    codes = {"raft-leader-crash": (0,), "broker-acks-1-loss": (0, 1, 3)}
-    assert playground("check", file).code in codes.get(file[len("history-") : -len(".jsonl")], (1,))
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("file", files("f575810", "**/[!c]*.toml"))
-def test_a_scenario_of_f575810_runs_to_a_verdict(first, file):
-    assert json.loads(playground("run", file, "--json", "-").out)["verdict"] in ("pass", "fail")
-
-
-def test_the_scenario_of_the_first_readme_passes(first):
-    assert playground("run", "cut-off.toml").code == 0
 
 
 @pytest.mark.slow

@@ -54,7 +54,9 @@ def test_the_run_fails_if_the_program_does_or_never_connects(program: str, failu
 
 @pytest.mark.slow
 def test_a_program_that_outlasts_the_time_is_stopped_and_fails() -> None:
-    code, report, _ = serve("raft-leader-crash", "--for", "50ms", "--", sys.executable, "-Sc", PING + "time.sleep(999)")
+    code, report, _ = serve(
+        "raft-leader-crash", "--time", "50ms", "--", sys.executable, "-Sc", PING + "time.sleep(999)"
+    )
     assert (code, failed(report)) == (1, ["connected", "program"])
 
 
@@ -209,5 +211,5 @@ def test_an_example_fails_until_it_is_fixed(folder: str, program: str, failures:
     if is_js and (not shutil.which("node") or subprocess.run(has_kafkajs, capture_output=True).returncode):
         pytest.skip("kafkajs (NODE_PATH) is not installed")
     command = "node" if is_js else sys.executable, EXAMPLES / folder / program
-    code, report, _ = serve(EXAMPLES / folder / "faults.toml", "--for", "2min", "--", *command)
+    code, report, _ = serve(EXAMPLES / folder / "faults.toml", "--time", "2min", "--", *command)
     assert (code, failed(report)) == (int(bool(failures)), failures)

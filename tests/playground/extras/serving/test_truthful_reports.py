@@ -31,7 +31,7 @@ def scenario(steps: str, more: str = "") -> str:
 
 
 def test_an_idle_served_run_is_undecided_in_its_text_its_json_and_its_exit_code(capsys) -> None:
-    idle = ["serve", "raft", "--for", "1ms", "--port", "0"]
+    idle = ["serve", "raft", "--time", "1ms", "--port", "0"]
     assert _run([*idle, "--json"]) == 3
     assert json.loads(capsys.readouterr().out.splitlines()[-1])["verdict"] == "undecided"
     assert _run(idle) == 3
@@ -100,7 +100,7 @@ def test_a_real_client_that_takes_an_error_for_an_answer_does_not_wait(
     assert (client.longest_stall, client.longest_wait) == (9 * SECOND, wait * SECOND)
 
 
-@pytest.mark.parametrize("command", ["run s.toml --events-to e.jsonl", "serve s.toml --for 5s --port 0"])
+@pytest.mark.parametrize("command", ["run s.toml --events-to e.jsonl", "serve s.toml --time 5s --port 0"])
 def test_an_internal_error_leaves_the_run_in_the_files(monkeypatch, capsys, command: str) -> None:
     handle = RaftMachine.handle
     monkeypatch.setattr(
