@@ -187,12 +187,13 @@ class _Replay:
             return
 
         wanted = _wanted(events, self._files)
-        if self._divergence is not None and not self._options.as_typed:
+        if self._divergence is not None:
+            if not self._options.as_typed:
+                wanted = _write_saved(record, self._end, events, self._files)
+        elif self._is_of_another_release:  # It may have described the same run in other words.
             wanted = _write_saved(record, self._end, events, self._files)
-        # The saved report also has the steps and the expectations, which a replay does not know.
-        is_saved_run = self._divergence is None and self._is_whole
-        if is_saved_run and REPORT in wanted and _write_saved_report(record, self._files[REPORT]):
-            wanted.remove(REPORT)
+        elif self._is_whole and REPORT in wanted and _write_saved_report(record, self._files[REPORT]):
+            wanted.remove(REPORT)  # The saved report also has the steps and expectations, which a replay lacks.
         self._write_todays(running, wanted)
 
     def _write_todays(self, running: Run, wanted: list[str]) -> None:

@@ -69,7 +69,7 @@ def test_a_pinned_scenario_may_have_timeouts_outside_the_bounds_of_production():
     spec = saved_by("", cluster.format("production_edition = 7")).spec
     broker = next(service for service in spec.services if service.kind == "broker")
     assert broker.settings.group_consumer_session_timeout == 10_000_000
-    with pytest.raises(BadInput, match="session_timeout"):
+    with pytest.raises(BadInput, match="must be at least"):
         saved_by("", cluster.format(""))
 
 

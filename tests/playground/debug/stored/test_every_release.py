@@ -86,15 +86,15 @@ COMMANDS = [
     ("49eb6c43/recording-dashboard.json", "replay FILE --as-typed", 0, "verdict: undecided"),
     ("49eb6c43/history-raft.jsonl", "check FILE", 0, "Linearizable: 15 operations"),
     ("49eb6c43/history-broker.jsonl", "check FILE", 3, "Unknown: 4 operations"),
-    ("6c4476b2/found.json", "test tickets.py FILE --jobs 1", 1, "still fails"),
-    ("6c4476b2/failure-machine.json", "test register.py FILE --jobs 1", 1, "still fails"),
-    ("6c4476b2/failure-node.json", "test ids.py FILE --jobs 1", 1, "still fails"),
-    ("6c4476b2/failure-plain.toml", "test tally.py FILE --jobs 1", 1, "still fails"),
+    ("6c4476b2/found.json", "test tickets.py FILE --jobs 1", 1, "still occurs"),
+    ("6c4476b2/failure-machine.json", "test register.py FILE --jobs 1", 1, "still occurs"),
+    ("6c4476b2/failure-node.json", "test ids.py FILE --jobs 1", 1, "still occurs"),
+    ("6c4476b2/failure-plain.toml", "test tally.py FILE --jobs 1", 1, "still occurs"),
     (
         "6c4476b2/failure-cluster.toml",
         'test "elect.py 0 storm" "elect.py 1 storm" "elect.py 2 storm" FILE --jobs 1',
         1,
-        "still fails",
+        "still occurs",
     ),
     ("cdfbf4b6/majority.md", "learn FILE --check --seeds 1", 0, "passed"),
     ("f579b7b6/three-copies.md", "learn FILE --check --seeds 1", 0, "passed"),
@@ -162,15 +162,16 @@ IN_CI = {
     "0be8155/recording-broker.json",
     "0be8155/explored.json",
     "0be8155/shrunk.toml",
-    "49eb6c43/served-kafka.json",
+    "49eb6c43/recording-broker-group.json",
     "49eb6c43/share-line.txt",
     "49eb6c43/run-report.json",
     "49eb6c43/visits-failure.toml",
     "28f93e45/served-zookeeper.json",
     "eb81e2bd/served-redis.json",
+    "eb81e2bd/served-kafka.json",
     "32cb93d9/plain-program.json",
     "32cb93d9/test-plain.json",
-    "32cb93d9/class.csv",
+    "0795f34c8/class.csv",
     "6c4476b2/found.json",
     "6c4476b2/failure-plain.toml",
     "c06ae8ac/acks.json",
@@ -178,7 +179,9 @@ IN_CI = {
     "cdfbf4b6/tcp-broker.json",
     "cdfbf4b6/session.chaos",
     "f579b7b6/share.txt",
-    "131a1471/fourth-keeper.json",
+    "f579b7b6/practice-sheet.txt",
+    "131a1471/lifted-limit.json",
+    "131a1471/watch.py",
     "0795f34c8/lifted-first.json",
     "0795f34c8/lifted-first.chaos",
     "2e3e60308/first-load.json",
@@ -360,7 +363,7 @@ def test_a_json_report_keeps_its_fields(name, enter):
     assert missing_fields(path, Path("now.json")) == []
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_reports_of_a_lab_keep_their_fields_and_the_mark(enter):
     enter("28f93e45")
     ran = playground("grade", "echo-lab", "echo-lab", "--json", "--junit", "junit.xml", "--gradescope", "scope.json")

@@ -58,9 +58,9 @@ def test_a_recording_without_a_digest_is_not_called_the_saved_run(second):
     assert "Commit 0be8155 shows the run as it was." in first_line
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_command_that_no_longer_applies_ends_the_run(second):
-    file = "diverging/old-ring-cannot-open.json"
+    file = "explored.json"  # Without its planted bug, it lacks a message that it delivers.
     ran = playground("replay", file)
     assert (ran.code, "where a command no longer applies" in ran.out) == (3, True)
     run, saved_run = playable(file)
