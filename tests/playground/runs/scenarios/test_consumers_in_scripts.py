@@ -73,7 +73,7 @@ def test_an_empty_line_changes_nothing():
 @pytest.mark.slow
 def test_consumers_that_leave_cleanly_cause_no_duplicates():
     steps = "load 3\nwait 2s\nadd consumer\nwait 2s\nremove consumer\nwait 2s\nshut down c1\nwait 2s\n"
-    _, result = script(f"{BROKER}{steps}expect duplicates(broker) == 0")
+    _, result = script(f"{BROKER}{steps}expect read-twice(broker) == 0")
     assert result.verdict == "pass"
 
 
