@@ -22,6 +22,7 @@ import click
 import msgspec
 import pytest
 from helpers.manual import ONLY_OUR_PLUGIN, blocks, dialogues, files_of, pages, run, write_files
+from helpers.small_clusters import side_by_side
 from helpers.tiers import cases
 
 from algorithms.machine import Record
@@ -33,7 +34,6 @@ from playground.cli.main import app
 from playground.runs.chaos.schedule import Chaos, kinds_for
 from playground.runs.playing.evidence import run_scenario
 from playground.runs.scenarios.scenario import Expectations, built_in, load, read_scenario
-from playground.session.default_cluster import side_by_side
 from playground.session.language import write_duration
 from playground.session.plugin.catalogue import BUILT_IN, PROGRAM
 from playground.session.plugin.registry import system_of

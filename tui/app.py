@@ -38,7 +38,7 @@ from playground.debug.travel.branches import Caption
 from playground.debug.travel.script_notes import Preface
 from playground.io.browser import IN_BROWSER
 from playground.io.errors import BUG, BadInput, nearest
-from playground.io.escaping import as_argument
+from playground.io.escaping import as_argument, visible
 from playground.io.garbage import freeze_loaded_code, with_short_collections
 from playground.io.terminal import Outlet, say
 from playground.runs.scenarios.scenario import Scenario
@@ -504,6 +504,13 @@ class ScriptComments(NamedTuple):
 
     preface: Preface
     captions: list[Caption]
+
+    @classmethod
+    def saved_in(cls, origin: Origin | None) -> ScriptComments | None:
+        """Return the notes that a recording has stored; None if it has none."""
+        if origin is None or not origin.notes:
+            return None
+        return cls(Preface(), [Caption(note.at, note.commands, visible(note.text)) for note in origin.notes])
 
 
 class _Cluster(NamedTuple):

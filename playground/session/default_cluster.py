@@ -19,7 +19,6 @@ from playground.session.plugin.showing import Showing
 from playground.session.production import in_production
 from playground.session.set_option import apply_set_options
 from playground.session.spec import LoadSpec, ServiceSpec, Spec, service_of
-from playground.session.workload import WorkloadSpec
 
 APPLICATION = ("app1", "app2")
 """The client machines that run the workloads. There are two, so each side of a partition can have one."""
@@ -83,12 +82,18 @@ def named_cluster(name: str, where: str, source: str = "") -> Spec:
 
 def showcase() -> Spec:
     """Return the cluster that `playground` opens: the preset `dashboard`, with any plug-ins that take part."""
-    return _dashboard_of(_demo_systems())
+    return _dashboard_of(demo_systems())
 
 
 def unlimited_showcase() -> Spec:
     """Return that cluster without its capacity, which would overload a larger or busier one. `--set` builds on it."""
     return replace(showcase(), load=LoadSpec())
+
+
+def demo_systems() -> list[str]:
+    """Return the built-in systems and the plug-ins that have a `Demo.workload`."""
+    candidates = (name for name in names() if name in SIDE_BY_SIDE or name not in BUILT_IN)
+    return [name for name in candidates if load_system(name).demo.workload is not None]
 
 
 def is_screen_load(load: LoadSpec) -> bool:
@@ -108,29 +113,6 @@ def _cluster_of(systems: Iterable[str]) -> Spec:
     return spec.with_application(APPLICATION, [_showing(service).workload for service in services])
 
 
-def _demo_systems() -> list[str]:
-    """Return the built-in systems and the plug-ins that have a `Demo.workload`."""
-    candidates = (name for name in names() if name in SIDE_BY_SIDE or name not in BUILT_IN)
-    return [name for name in candidates if load_system(name).demo.workload is not None]
-
-
-def side_by_side() -> Spec:
-    """One service of each participating system. The clients send no requests by themselves."""
-    return Spec(clients=("c1", "c2", "c3"), services=tuple(map(service_of, _demo_systems())))
-
-
-def working(spec: Spec | None = None, rate: int = 4) -> Spec:
-    """This cluster, or `spec`, with clients that send `rate` requests per second."""
-    spec = spec or side_by_side()
-    first, *others = (_workload(service, rate) for service in spec.services)
-    return replace(
-        spec,
-        services=tuple(_with_demo_settings(service) for service in spec.services),
-        workload=first and replace(first, service=""),
-        workloads=tuple(workload for workload in others if workload is not None),
-    )
-
-
 def _showing(service: ServiceSpec) -> Showing:
     system = system_of(service.kind)
     assert system.demo.workload is not None, f"{service.kind} takes no part in the default cluster."
@@ -141,12 +123,3 @@ def _showing(service: ServiceSpec) -> Showing:
 def _as_shown(service: ServiceSpec) -> ServiceSpec:
     showing = _showing(service)
     return service.with_values(showing.settings, showing.client, showing.own_clients)
-
-
-def _workload(service: ServiceSpec, rate: int) -> WorkloadSpec | None:
-    workload = system_of(service.kind).demo.workload
-    return workload and replace(workload, service=service.name, rate=rate)
-
-
-def _with_demo_settings(service: ServiceSpec) -> ServiceSpec:
-    return replace(service, settings=replace(service.settings, **system_of(service.kind).demo.settings))

@@ -9,15 +9,20 @@ Run alone: python tests/bench/five_systems.py [--seconds 20] [--rate 50] [--node
 from __future__ import annotations
 
 import argparse
+import sys
+from pathlib import Path
 from time import process_time
 from typing import NamedTuple
 
 import msgspec
 from figures import Figure
 
+sys.path.append(str(Path(__file__).parents[1]))
+
+from helpers.small_clusters import side_by_side, working
+
 from nodes.world import World
 from playground.session.assembly import build_world
-from playground.session.default_cluster import side_by_side, working
 from playground.session.spec import Spec
 
 SECOND = 1_000_000

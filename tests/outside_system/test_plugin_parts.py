@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from helpers.screen.boards import Watched
+from helpers.small_clusters import side_by_side
 from helpers.tiers import cases
 from msgspec.structs import replace
 
@@ -19,7 +20,6 @@ from playground.runs.narration.story.monitor import Monitor
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import read_scenario
 from playground.session import recording
-from playground.session.default_cluster import side_by_side
 from playground.session.language import Form, complete, names_of, parse, parse_condition, write
 from playground.session.language.table import language
 from playground.session.planted_bugs.catalogue import planted_bug

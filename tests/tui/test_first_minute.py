@@ -3,8 +3,8 @@
 from contextlib import closing
 
 import pytest
+from helpers.small_clusters import working
 
-from playground.session.default_cluster import working
 from playground.session.spec import Spec
 from playground.status.values import Health
 from tui.live.pace import Pace

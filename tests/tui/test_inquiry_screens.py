@@ -8,6 +8,7 @@ from threading import Event
 
 import pytest
 from helpers.screen.piloting import main_screen, newcomer, without_frames
+from helpers.small_clusters import side_by_side
 from helpers.tiers import cases
 
 from playground.debug.sequence.rows import Mark, Marks, Messages
@@ -15,7 +16,6 @@ from playground.debug.sequence.wording import words_of
 from playground.debug.violations import fatal_moment
 from playground.io.job import Cancelled
 from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import side_by_side
 from playground.session.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config

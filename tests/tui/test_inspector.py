@@ -6,9 +6,9 @@ from contextlib import closing
 
 import pytest
 from helpers.screen.piloting import opened, press, shown, texts
+from helpers.small_clusters import working
 
 from algorithms.machine import Record
-from playground.session.default_cluster import working
 from playground.session.session import replay
 from playground.session.spec import Spec
 from tui.capture.tree import Entry, machine_tree, rows_of

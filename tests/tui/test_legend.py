@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 from helpers.screen.piloting import let_pass, opened, press, shown
+from helpers.small_clusters import working
 
-from playground.session.default_cluster import working
 from tui.config import Config
 from tui.dialogs.modal import Lines
 from tui.drawing.glyphs import UNICODE

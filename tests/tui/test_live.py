@@ -8,12 +8,12 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from helpers.small_clusters import side_by_side
 
 from algorithms.machine import Ok, Save, TimerFired
 from algorithms.ring.machine import RingMachine
 from nodes.observation import Turn
 from playground.io.errors import BadInput
-from playground.session.default_cluster import side_by_side
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.systems.replicated.lookup import in_role

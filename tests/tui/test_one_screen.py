@@ -4,11 +4,11 @@ import re
 
 import pytest
 from helpers.screen.piloting import answer, click_on, let_pass, newcomer, opened, press, shown, texts
+from helpers.small_clusters import working
 from helpers.tiers import cases
 from textual import events
 from textual.actions import parse
 
-from playground.session.default_cluster import working
 from playground.session.events.sentences import sentence
 from tui.config import Config
 from tui.dashboard import layout

@@ -12,6 +12,7 @@ from helpers.tiers import cases
 from rich.console import Console
 
 from playground.checks.verdict import CheckResult
+from playground.debug.stored.saving import origin_of
 from playground.debug.travel.as_script import MARKER, as_file, as_script, header_of
 from playground.debug.travel.sharing import as_scenario
 from playground.io.release import VERSION, writer_of
@@ -164,7 +165,7 @@ def test_a_service_without_a_tile_is_reported_if_the_script_names_it_or_a_check_
 async def test_no_key_is_lost_while_a_run_is_being_saved(monkeypatch):
     typed = threading.Event()
     monkeypatch.setattr(Waiting, "after", 0.0)
-    monkeypatch.setattr("playground.debug.stored.saving.origin_of", lambda run: typed.wait(60) and None)
+    monkeypatch.setattr("playground.debug.stored.saving.origin_of", lambda *run: typed.wait(60) and origin_of(*run))
     async with opened() as (app, pilot):
         await press(pilot, "S", "colon", *"heal", "enter")
         typed.set()

@@ -14,11 +14,12 @@ from helpers.screen.claims import COMMON, ELECTIONS
 from helpers.screen.facts import Facts
 from helpers.screen.patterns import NAME, SOME, names_in, verdicts
 from helpers.screen.step_claims import STEPS, Write
+from helpers.small_clusters import working
 from nodes.observation import Watch
 from playground.io.errors import BadInput
 from playground.runs.narration.following.follower import Follower
 from playground.runs.narration.story.monitor import Monitor
-from playground.session.default_cluster import unlimited_showcase, working
+from playground.session.default_cluster import unlimited_showcase
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
 

@@ -12,7 +12,8 @@ from rich.cells import cell_len
 from textual.pilot import Pilot
 
 from helpers.screen.started import at_work
-from playground.session.default_cluster import showcase, working
+from helpers.small_clusters import working
+from playground.session.default_cluster import showcase
 from playground.session.spec import Spec
 from tui.app import STEADY, PlaygroundApp
 from tui.config import Config

@@ -19,6 +19,7 @@ from random import Random
 
 import pytest
 from helpers.hostile import mutated
+from helpers.small_clusters import side_by_side
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
@@ -26,7 +27,6 @@ import playground
 from playground.cli.check import check
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.session.default_cluster import side_by_side
 from playground.session.language import COMMANDS, parse, write
 from playground.session.session import Session
 from playground.session.variation import MOST_EXAMINED

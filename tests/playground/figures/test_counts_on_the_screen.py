@@ -8,13 +8,13 @@ from contextlib import closing
 import pytest
 from helpers.measured import MadeUp, feed
 from helpers.screen.boards import Watched
+from helpers.small_clusters import working
 
 from algorithms.machine import Failed
 from playground.checks.histories.history import HistoryRecorder
 from playground.figures.measure.requests import End, Kind
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.scenarios.scenario import read_scenario
-from playground.session.default_cluster import working
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session
 from playground.session.timelines import state_of

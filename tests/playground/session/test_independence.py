@@ -6,11 +6,11 @@ Systems share a node's processor and the bandwidth of links, so turns take no ti
 from __future__ import annotations
 
 import pytest
+from helpers.small_clusters import side_by_side
 from msgspec.structs import replace
 
 from algorithms.machine import Invoke
 from nodes.observation import Observation, Turn
-from playground.session.default_cluster import side_by_side
 from playground.session.plugin.catalogue import BUILT_IN, SIDE_BY_SIDE
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session

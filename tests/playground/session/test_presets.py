@@ -48,7 +48,7 @@ def test_a_consumer_in_a_script_skips_records_only_if_it_sets_a_retention_limit(
     steps = "wait 1s\nkill c1\nwait 4s\nrestart c1\nwait 4s"
     unlimited = script(header + steps)[1].figures["broker"]
     limited = script(header + steps, "broker.retention_bytes=65536")[1].figures["broker"]
-    assert unlimited.skipped == 0 < limited.skipped
+    assert unlimited.never_read == 0 < limited.never_read
 
 
 @pytest.mark.parametrize("read", [in_script, in_toml, as_option])

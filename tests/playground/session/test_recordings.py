@@ -7,10 +7,10 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from helpers.small_clusters import side_by_side, working
 from helpers.tiers import cases
 
 from playground.io.errors import BadInput
-from playground.session.default_cluster import side_by_side, working
 from playground.session.recording import Recording, save
 from playground.session.recording import load as load_recording
 from playground.session.session import Session, play_again

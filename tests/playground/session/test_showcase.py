@@ -4,6 +4,7 @@ from collections import Counter, deque
 
 import pytest
 from helpers.screen.hunting import spec_of
+from helpers.small_clusters import side_by_side
 from helpers.tiers import cases
 from msgspec.structs import replace
 
@@ -12,7 +13,7 @@ from playground.runs.commands.implied_targets import in_view
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 from playground.runs.steps.line import Line
-from playground.session.default_cluster import APPLICATION, showcase, side_by_side
+from playground.session.default_cluster import APPLICATION, showcase
 from playground.session.digest import Digest
 from playground.session.language import parse_step
 from playground.session.load import load_of

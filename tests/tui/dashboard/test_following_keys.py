@@ -5,10 +5,10 @@ import re
 import pytest
 from helpers.screen.hunting import spec_of
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
+from helpers.small_clusters import working
 from helpers.tiers import cases
 from textual.actions import SkipAction
 
-from playground.session.default_cluster import working
 from playground.session.spec import Spec
 from tui.dashboard.layout import TILE
 

@@ -4,9 +4,9 @@ from math import inf
 
 import pytest
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, without_frames
+from helpers.small_clusters import working
 
 from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import working
 from playground.session.spec import Spec
 from tui.app import STEADY, PlaygroundApp
 from tui.dashboard.request_strip import ACTION

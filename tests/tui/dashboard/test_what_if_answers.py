@@ -7,6 +7,7 @@ from contextlib import closing
 import pytest
 from helpers.play import random_play
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, without_frames
+from helpers.small_clusters import working
 from helpers.tiers import cases
 from msgspec.structs import replace
 
@@ -18,7 +19,7 @@ from playground.io.job import Job
 from playground.runs.incidents.record import Incident, IncidentKind
 from playground.runs.narration.story.outcome import Account
 from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import showcase, working
+from playground.session.default_cluster import showcase
 from playground.session.recording import Intervention
 from playground.session.session import play_again
 from playground.session.spec import Spec

@@ -4,9 +4,10 @@ from pathlib import Path
 
 import pytest
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
+from helpers.small_clusters import working
 
 from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import showcase, working
+from playground.session.default_cluster import showcase
 from playground.session.recording import read
 from playground.session.spec import Spec, service_of
 from tui.dashboard.form import Form

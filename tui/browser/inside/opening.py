@@ -13,7 +13,7 @@ from playground.io.escaping import brief
 from playground.runs.scenarios.built_in import all_names
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.recording import StoredRun
-from tui.app import PlaygroundApp, prepared
+from tui.app import PlaygroundApp, ScriptComments, prepared
 from tui.control.refusals import refuse_programs
 from tui.screens.main import MainScreen
 
@@ -100,8 +100,11 @@ async def _show_run(stored: StoredRun, make_app: MakeApp) -> None:
     if (divergence := compare(stored)) is not None:
         run, ending = applicable(run)
         account = whole_account(stored, divergence, ending)
+    comments = ScriptComments.saved_in(stored.origin)
     with (
         with_bug(run.plant or None),
-        prepared(recording=run, saved_run=account, origin=stored.origin, make_app=make_app) as screen,
+        prepared(
+            recording=run, saved_run=account, origin=stored.origin, comments=comments, make_app=make_app
+        ) as screen,
     ):
         await screen

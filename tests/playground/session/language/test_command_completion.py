@@ -6,10 +6,10 @@ from functools import cache
 from typing import Any
 
 import pytest
+from helpers.small_clusters import side_by_side
 from helpers.tiers import cases
 
 from playground.io.errors import BadInput
-from playground.session.default_cluster import side_by_side
 from playground.session.language import COMMANDS, complete, parse
 from playground.session.language.complete import WORD
 from playground.session.language.grammar import literals, parser

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import pytest
+from helpers.small_clusters import working
 
 from algorithms.keeper import commands
 from algorithms.keeper.commands import Mode
 from algorithms.machine import Failed, Ok
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import read_scenario
-from playground.session.default_cluster import working
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
 from playground.systems.keeper.lookup import clients
