@@ -76,6 +76,7 @@ def test_other_settings_and_a_node_for_one_service_are_written_out():
         ("production", ['services=["raft"]']),
         ("dashboard", ["nodes=7"]),
         ("dashboard", ["capacity=0"]),
+        ("dashboard", ["regular_arrivals=false"]),
     ],
 )
 def test_a_script_names_the_cluster_and_the_settings_that_the_user_has_chosen(name, settings):
@@ -83,19 +84,16 @@ def test_a_script_names_the_cluster_and_the_settings_that_the_user_has_chosen(na
     assert header.strip().splitlines() == [MARKER, f"use {name}", *(f"set {each}" for each in settings), "seed 1"]
 
 
-@pytest.mark.parametrize("seed", cases(slow=[7], long=range(8, 16)))
-def test_a_script_repeats_random_play(seed):
-    run = random_play(named_cluster("production", "") if seed % 4 == 0 else showcase(), seed, moves=1 + seed % 7)
-    Path("a.chaos").write_text(script := as_script(run))
-    assert not re.search("^set (?!expect)", script, re.MULTILINE)
-    assert digest_of("a.chaos", run.until) == played(run).digest
+@pytest.mark.parametrize("seed", cases(slow=[7], long=range(8, 20)))
+def test_one_use_line_and_the_same_actions_repeat_random_play(seed):
+    name = "production" if seed % 4 == 0 else "dashboard"
+    run = random_play(named_cluster(name, "") if name == "production" else showcase(), seed, moves=1 + seed % 7)
+    header, _, steps = as_script(run).partition("\n\n")
+    assert [line for line in header.splitlines() if "may_fail" not in line] == [MARKER, f"use {name}", f"seed {seed}"]
 
-
-@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 10)))
-def test_the_same_actions_in_a_script_on_the_preset_give_the_dashboards_run(seed):
-    run = random_play(showcase(), seed, moves=2 + seed % 5)
-    steps = as_script(run).partition("\n\n")[2]
-    Path("a.chaos").write_text(f"use dashboard\nseed {seed}\n{steps}")
+    # On the dashboard's cluster, a person who types the same lines gets the same run.
+    is_typed = seed % 2 == 1
+    Path("a.chaos").write_text(f"use {name}\nseed {seed}\n{steps}" if is_typed else f"{header}\n{steps}")
     assert digest_of("a.chaos", run.until) == played(run).digest
 
 

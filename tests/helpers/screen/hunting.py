@@ -21,9 +21,12 @@ from playground.runs.narration.following.follower import Follower
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.default_cluster import unlimited_showcase
 from playground.session.session import Session
+from playground.session.set_option import apply_set_options
 from playground.session.spec import Spec, service_of
 
 MS = 1_000
+PACE_OF_SCRIPTS = ("broker.client.process_time=40ms", "workload.broker.start=300ms")
+"""Without a capacity, only consumers that are this slow fall behind at the load 3."""
 WRITES = {
     "broker": ("produce orders {} v --acks 1", "produce orders {} v --acks all", "produce orders {} v --acks 0"),
     "keeper": ("create /{}",),
@@ -44,7 +47,7 @@ STEP_TABLES = ring_claims.STEPS, record_claims.STEPS, small_claims.STEPS, synod_
 @cache
 def spec_of(kind, settings):
     """The service as the first screen has it, with its workload, or else with its own demonstration's."""
-    whole = unlimited_showcase()
+    whole = apply_set_options(unlimited_showcase(), PACE_OF_SCRIPTS)
     if service := next((each for each in whole.services if each.kind == kind), None):
         first = replace(whole.workload, service=whole.services[0].name)
         work = next(each for each in (first, *whole.workloads) if each.service == kind)
