@@ -212,7 +212,9 @@ class Consumer:
 
     @property
     def is_delaying_rebalance(self) -> bool:
-        """Whether a classic member's next step in a rebalance is waiting for the end of its batch."""
+        """Whether the member's next step in a rebalance is waiting for the end of its batch."""
+        if self._reconciler is not None:
+            return self._delivery.is_busy and bool(self.group) and not self._reconciler.is_reconciled
         return self._delivery.is_busy and (self._is_waiting_to_rejoin() or self._membership.deferred is not None)
 
     @property

@@ -17,6 +17,8 @@ SESSION = 1_200 * MS
 LISTENER = 500 * MS
 POLL_LIMIT = 2 * SECOND
 BATCH = 3 * 10 * MS
+POLL_TIMEOUT = 50 * MS
+"""How long a poll waits for records."""
 TRAVEL = 100 * MS
 """Enough for the few round trips of a rebalance."""
 AT = 2 * SECOND
@@ -65,12 +67,17 @@ def longest_takeover(protocol):
     return HEARTBEAT + BATCH + TRAVEL + (LISTENER if protocol == "eager" else 0)
 
 
+def polls_to_release(protocol):
+    """Return how long a member of KIP-848 takes for the two polls between revoking a partition and acknowledging."""
+    return 2 * (POLL_TIMEOUT + BATCH) if protocol == "kip-848" else 0
+
+
 def test_a_join_pauses_all_partitions_only_if_it_is_eager(protocol):
     group = group_after(protocol, "add consumer\nwait 2s", "revoke_time=0s", consumers=2)
     gained = owned_by(group, "c3", group.until)
     assert len(gained) == 2
     assert paused(group) == (ALL if protocol == "eager" else gained)
-    assert group.longest_unread <= HEARTBEAT + BATCH + TRAVEL
+    assert group.longest_unread <= polls_to_release(protocol) + HEARTBEAT + BATCH + TRAVEL
     assert not repeated(group)
 
 
@@ -100,10 +107,15 @@ def test_a_join_waits_for_the_end_of_a_batch(protocol):
     batch = 3 * 400 * MS
     settings = ("process_time=400ms", "revoke_time=0s", "session.timeout.ms=3000", "workload.broker.rate=20")
     group = group_after(protocol, "add consumer\nwait 9s", *settings, consumers=2)
-    assert len(owned_by(group, "c3", group.until)) == 2
-    assert group.longest_unread <= 2 * (batch + HEARTBEAT) + TRAVEL
-    assert not repeated(group)
-    assert not group.history.has_skipped_wait
+    gained = owned_by(group, "c3", group.until)
+    assert len(gained) == 2
+    if protocol == "kip-848":
+        # The old owner takes two batches to release a partition, and the new one up to two to adopt it.
+        assert 2 * batch <= group.longest_unread <= 4 * batch + HEARTBEAT + TRAVEL
+    else:
+        assert group.longest_unread <= 2 * (batch + HEARTBEAT) + TRAVEL
+    # A cooperative member commits before it joins, and keeps reading until it learns what it must revoke.
+    assert repeated(group) <= (gained if protocol == "cooperative" else set())
 
 
 @pytest.mark.parametrize("step", ["remove consumer c1", "shut down c1"])

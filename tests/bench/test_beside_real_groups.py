@@ -1,0 +1,62 @@
+"""Simulated consumer groups rebalance as the stored ones of a real Kafka broker did. No broker is started."""
+
+import sys
+from pathlib import Path
+
+import pytest
+from helpers.tiers import cases
+
+sys.path.append(str(Path(__file__).parent))  # The benchmarks are scripts, which find `real_systems` beside them.
+
+from beside_real_groups import BUSY, DEPLOY, MEASURED, pairs_of
+from real_systems import store
+from real_systems.comparison import SEEDS
+from real_systems.group_trial import GroupEvent, of_busy_group, unread_times
+
+from playground.systems.broker.rebalance_protocol import KIP_848, PROTOCOLS
+
+NAMES = [f"{experiment}/{protocol}" for experiment in (BUSY, DEPLOY) for protocol in PROTOCOLS]
+KNOWN_DIFFERENCES = {(f"{DEPLOY}/eager", "unread_longest"), (f"{DEPLOY}/eager", "unread_for")}
+"""The metrics that do not agree. The manual gives the reason."""
+EARLIER_TRIAL = (51.2, 41.5, 61.7, 61.4, 57.1)
+"""The seconds until the new member of five other saturated KIP-848 groups on Kafka 4.3.2 had all its partitions."""
+
+
+def test_every_experiment_was_run_five_times_under_stated_conditions():
+    measured = store.read(MEASURED)
+    assert sorted(measured) == sorted(NAMES)
+    for entry in measured.values():
+        assert entry["versions"]["kafka"]
+        assert 0 <= entry["cpu_idle_percent"] <= 100
+        assert {len(values) for values in entry["figures"].values()} == {entry["runs"]}
+        assert entry["runs"] >= 5
+
+
+def test_a_partition_is_unread_during_its_owners_listener_and_while_it_has_no_owner():
+    events = [
+        GroupEvent(0, "c1", "assigned", "0,1,2"),
+        GroupEvent(0, "c2", "assigned", "3,4,5"),
+        GroupEvent(10, "c1", "revoking", "2"),
+        GroupEvent(11, "c1", "revoked", "2"),
+        GroupEvent(14, "c3", "assigned", "2"),
+    ]
+    assert unread_times(events, began=5) == {"0": 1, "1": 1, "2": 4, "3": 0, "4": 0, "5": 0}
+
+
+def test_an_empty_assignment_is_no_first_partition():
+    assignments = [GroupEvent(at, "c3", "assigned", detail) for at, detail in ((2, "-"), (5, "2"), (9, "5"), (12, "-"))]
+    found = of_busy_group([GroupEvent(1, "c3", "start", "-"), *assignments])
+    assert found == {"first_partition_after": 4, "all_partitions_after": 8}
+
+
+@pytest.mark.slow
+def test_the_new_member_of_a_saturated_kip_848_group_waits_as_long_as_in_kafka():
+    (pair,) = [pair for pair in pairs_of(f"{BUSY}/{KIP_848}", [1]) if pair.figure == "all_partitions_after"]
+    assert pair.agrees
+    assert pair._replace(real=EARLIER_TRIAL).agrees
+
+
+@pytest.mark.parametrize("name", cases(long=NAMES))
+def test_the_simulation_agrees_with_the_real_broker(name):
+    differing = {(name, pair.figure) for pair in pairs_of(name, SEEDS) if not pair.agrees}
+    assert differing <= KNOWN_DIFFERENCES
