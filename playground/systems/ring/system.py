@@ -66,7 +66,6 @@ from playground.systems.ring.checks.translator import RingTranslator, answer
 from playground.systems.ring.checks.watcher import RingWatcher
 from playground.systems.ring.checks.weaknesses import as_shown, weaknesses
 from playground.systems.ring.dashboard_defaults import SHOWING
-from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.holders import RingHolders
 from playground.systems.ring.lookup import servers, store_of, value
@@ -289,13 +288,9 @@ class RingInspection(Inspection):
         return f"has no effect on which write wins in {service.name}: clients assign the write timestamps"
 
     def welcome(self, world: World, service: str, node: str) -> Welcome:
-        """Return the command that adds a new node to the ring, with a weight if it needs one for a fair share."""
+        """Return the command that adds a new node to the ring."""
         sentence = f"{node} joins the ring and fetches its share of the keys from their current owners."
-        command = f"{service}: add node {node}"
-        weight = weight_for(world, service, node)
-        if weight != 1:
-            command += f" --weight {weight:g}"
-        return Welcome(sentence, (command,), creates_node=True)
+        return Welcome(sentence, (f"{service}: add node {node}",), creates_node=True)
 
 
 class RingChecking(Checking):

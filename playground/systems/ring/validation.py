@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from algorithms import kv
 from algorithms.machine import Record
 from algorithms.placement.ring import Member
@@ -21,6 +23,7 @@ from nodes.world import World
 from playground.io.errors import BadInput, nearest
 from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask, PlaceSelector, name_of, names_in
+from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.language.spool import spool_of
 from playground.systems.ring.language.verbs import AddNode, Delete, GetFile, PutFile, RemoveNode, RepairNodes, SetWeight
 from playground.systems.ring.lookup import alive, newest, table
@@ -52,13 +55,15 @@ def refusal(ask: Ask, service: str) -> str:
 
 
 def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
-    """The request unchanged. Raises BadInput for what is impossible with the present members and files."""
+    """Fill in a new node's weight. Raise BadInput for what is impossible with the present members and files."""
     ring = table(world, service.name)
     if ring is None:
         return ask
     match ask.request:
         case AddNode(node) if node in _names(ring.goal):
             raise BadInput(f"{node} is already a member of {service.name}")
+        case AddNode(node, None) if (weight := weight_for(world, service.name, node)) != 1:
+            return replace(ask, request=AddNode(node, weight))
         case RemoveNode(who, force=True) if name_of(who) in ring.names and name_of(who) not in _names(ring.goal):
             pass  # Its ordinary removal has begun, and may be blocked.
         case RemoveNode(who) if name_of(who) not in _names(ring.evicted):
@@ -154,7 +159,7 @@ def request(ask: Ask, session: Running) -> Record:
         case Delete(key):
             return commands.Delete(key, quorum)
         case AddNode(node, weight):
-            return commands.AddNode(node, weight)
+            return commands.AddNode(node, weight or 1.0)
         case RemoveNode(who, force):
             return commands.RemoveNode(name_of(who), force)
         case SetWeight(who, weight):

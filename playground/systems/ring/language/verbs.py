@@ -36,7 +36,8 @@ class AddNode(Record, frozen=True):
     """Add `node` to the ring. It is created if it does not exist. An empty name means the next free one."""
 
     node: str
-    weight: float = 1.0
+    weight: float | None = None
+    """None stands for the weight that gives the node a fair share, which is usually 1."""
 
 
 class RemoveNode(Record, frozen=True):
@@ -85,10 +86,10 @@ class Verbs(Words):
     def add_node(self, name: Token | None, flag: Token | None, weight: Token | None) -> Record:
         """Introduces the name for the rest of the sentence."""
         if name is None:
-            return AddNode("", 1.0 if weight is None else _weight(weight))
+            return AddNode("", None if weight is None else _weight(weight))
         if self._names is not None and name not in self._names.nodes:
             self._names = self._names.and_nodes([str(name)])
-        return AddNode(str(name), 1.0 if weight is None else _weight(weight))
+        return AddNode(str(name), None if weight is None else _weight(weight))
 
     def remove_node(self, node: Who, force: Token | None = None) -> Record:
         return RemoveNode(node, force is not None)
@@ -148,7 +149,7 @@ def _check_room(count: int, _: object, nodes: Resolution) -> None:
 
 
 def _write_add_node(request: AddNode) -> str:
-    weight = "" if request.weight == 1 else f"--weight {write_number(request.weight)}"
+    weight = "" if request.weight is None else f"--weight {write_number(request.weight)}"
     return " ".join(filter(None, ("add node", request.node, weight)))
 
 

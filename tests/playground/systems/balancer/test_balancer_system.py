@@ -6,12 +6,14 @@ import pytest
 
 from playground.io.errors import BadInput
 from playground.runs.conditions.inquiry import Inquiry
-from playground.runs.scenarios.scenario import load
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import load, script_scenario
 from playground.search.hunt import Method, hunt
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
 from playground.systems.balancer.checks.checker import BalancerChecker
+from playground.systems.balancer.holders import _pool
 
 SECOND = 1_000_000
 
@@ -75,3 +77,11 @@ def test_a_checker_that_starts_late_finds_nothing_wrong_with_what_it_missed() ->
     session.do("calm")
     session.run_until(3 * SECOND)
     assert checker.violations == ()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("services", ['"balancer"', '"ring", "balancer"'])
+def test_the_pool_follows_added_and_removed_nodes_whatever_else_runs(services: str) -> None:
+    script = f"set services=[{services}]\nadd node\nwait 500ms\nremove node n3\nwait 500ms"
+    world = Run(script_scenario(script, "test.chaos", "test.chaos")).play().session.world
+    assert {"n3", "n6"}.intersection(_pool(world, "balancer")) == {"n6"}
