@@ -13,9 +13,11 @@ from playground.systems.ring.movement import shares_of
 from tui.input.actions import add_machine
 
 RING = """set services=["ring"]
-set nodes=4
+set nodes=3
+set ring.virtual_nodes=2
+set ring.hash=md5
 set ring.preloaded_keys=0
-set ring.initial_tokens=["n1=0 50", "n2=12 62", "n3=25 75", "n4=37 87"]
+set ring.initial_tokens=["n1=0 50", "n2=16 66", "n3=33 83"]
 """
 
 
@@ -38,7 +40,7 @@ def test_the_key_and_a_script_give_the_same_weight():
 
     assert members == members_after("add node")
     assert members[-1].weight > 1
-    assert shares_of(placement(members, spec.services[0].settings))["n5"] >= ENOUGH / 5
+    assert shares_of(placement(members, spec.services[0].settings))["n4"] >= ENOUGH / 4
 
 
 def test_a_stated_weight_of_1_stays():
