@@ -185,7 +185,7 @@ def _is_rebalancing(known: GroupState, clients: Sequence[BrokerClient]) -> bool:
     """From the first member's wish to join until the last has found out where to read."""
     if known.group.state in REBALANCING or known.is_sending_assignments or known.is_finding_offsets:
         return True
-    return any(client.consumer.state_word != "stable" for client in clients)
+    return any(client.consumer.state_word != "stable" or client.consumer.is_revoking for client in clients)
 
 
 def _awaits_metadata(clients: Sequence[BrokerClient], partition: TopicPartition) -> bool:

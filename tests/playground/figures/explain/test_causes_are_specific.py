@@ -105,15 +105,17 @@ def test_removing_the_leader_causes_the_election():
 
 @slow
 def test_a_throttled_reassignment_causes_the_stall_of_its_partitions():
+    """n5 has caught up before its pause, so the leader awaits it afterwards. The move stays open while n4 is down."""
+    move = "reassign orders/0 n1 n2 n3 n4 n5"
     *_, outage = (
         incident
         for incident in incidents(
-            'seed 75; use production; set production_edition=6; set nodes=4; set services=["kafka"]; '
-            "at 4s power-loss n1 for 10s; at 12s disk n1 full; at 16s add consumer; at 17.2s remove node n1; wait 4s"
+            'use production; set nodes=5; set services=["kafka"]; set partitions=1; set broker.controllers=1; '
+            f"at 1s kill n4; at 1s {move}; at 3s {move} --throttle 100B/s; at 3s pause n5 for 12s; wait 5s"
         )
         if incident.is_outage
     )
-    assert [fault.verb for fault in outage.faults] == ["remove node"]
+    assert "reassign" in [fault.verb for fault in outage.faults]
     assert {absentee.state for cause in causes(outage) for absentee in cause.missing} == {NEW_REPLICA}
 
 
