@@ -13,6 +13,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.full_width import SMART_QUOTES, ascii_setting, to_ascii, with_straight_quotes
 from playground.io.ranges import DESIGNS
+from playground.session.migrations import is_retired
 from playground.session.plugin.catalogue import IMITATIONS
 from playground.session.setting_names import plain, real_names_of
 from playground.session.variation import key_of
@@ -113,7 +114,10 @@ def unfixed_alternatives(alternatives: Sequence[Alternatives], settings: Iterabl
 
 
 def designs_of(alternatives: Sequence[Alternatives], where: str) -> list[Design]:
-    """Every combination of the values. Raises BadInput if there are too many."""
+    """Every combination of the values. Raises BadInput if there are too many, or a setting is retired."""
+    for axis in alternatives:
+        if is_retired(axis.key):
+            raise BadInput(f'{where}: the setting "{brief(axis.key)}" is retired, so all its values give the same run')
     _refuse_too_many(alternatives, where)
     return list(product(*([f"{axis.key}={value}" for value in axis.values] for axis in alternatives)))
 

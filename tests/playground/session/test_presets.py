@@ -7,6 +7,7 @@ from helpers.measured import script
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
+from playground.runs.scenarios.compared_designs import designs_of, read_alternatives
 from playground.runs.scenarios.scenario import read_file
 from playground.runs.scenarios.what_if import edited
 from playground.session.default_cluster import DASHBOARD_SETTINGS, named_cluster, showcase, unlimited_showcase
@@ -88,3 +89,14 @@ def test_a_retired_setting_is_dropped_with_one_remark_if_it_chose_other_rules(se
         assert scenario.spec == plain.spec
         assert [setting in remark for remark in scenario.remarks] == [True] * is_remarked
         assert setting not in (*scenario.stated, scenario.typed, scenario.title)
+
+
+def test_a_script_that_compares_a_retired_setting_compares_only_the_others():
+    scenario = read_file("compare nodes=3,5 production_edition=6,7\nwait 1s", "a.chaos")
+    assert [axis.key for axis in scenario.source.alternatives] == ["nodes"]
+    assert any("production_edition=6" in remark for remark in scenario.remarks)
+
+
+def test_an_option_cannot_compare_a_retired_setting():
+    with pytest.raises(BadInput, match="retired"):
+        designs_of(read_alternatives(["production_edition=6,7"], "--compare"), "--compare")
