@@ -123,7 +123,7 @@ def test_what_is_chosen_is_never_written_over() -> None:
     machine = server(proposal(1, ballot(1), "a"), promised=ballot(1), commit=1)
     effects = hear(machine, "n3", accept(ballot(2, "n3"), 1, "b"))
     assert log(machine) == {1: value("a")}
-    assert "put x a is chosen in slot 1, not put x b!" in notes(effects)
+    assert "conflict in slot 1: one command (put x a) has already been chosen" in notes(effects)
 
 
 def test_a_heartbeat_is_answered_by_whoever_has_promised_nothing_higher() -> None:
@@ -166,4 +166,4 @@ def test_nobody_else_leads_in_our_own_ballot() -> None:
     effects = hear(machine, "n2", Heartbeat(machine.state.ballot, 0, 1))
     assert machine.state.role == "preparing"
     assert not sends(effects)
-    assert "a disk was lost" in notes(effects)
+    assert "a disk has been lost" in notes(effects)

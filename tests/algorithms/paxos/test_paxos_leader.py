@@ -138,7 +138,7 @@ def test_holes_are_filled_with_no_ops() -> None:
     found = told(effects, "n2", Accept)
     no_op = NoOp()
     assert found == Accept(Ballot(3, "n1"), 1, (no_op, no_op, no_op, no_op, value("e"), no_op, value("g")), 0)
-    assert "nothing was reported for 1, 2, 3, 4, 6: no-ops fill the holes" in notes(effects)
+    assert "proposes no-ops to fill the empty slots in the log (1, 2, 3, 4 and 6)" in notes(effects)
 
 
 def test_what_is_new_comes_behind_all_that_was_found() -> None:
@@ -237,7 +237,7 @@ def test_a_slot_that_is_chosen_waits_for_those_before_it() -> None:
     accepts(machine, "n1", 1, 2)
     effects = accepts(machine, "n2", 2)
     assert (machine.state.commit_index, machine.state.chosen(2)) == (0, put("2", "c2.1").request)
-    assert "slot 2 is chosen, and waits for slot 1" in notes(effects)
+    assert "knows that slot 2 is chosen, but cannot apply it until slot 1 is chosen too" in notes(effects)
     assert len(answers(accepts(machine, "n3", 1))) == 2
 
 

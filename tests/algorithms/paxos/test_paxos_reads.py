@@ -76,7 +76,7 @@ def test_a_read_waits_until_all_is_chosen_that_phase_1_has_found() -> None:
     machine = preparing(promised=ballot(2))
     promise(machine, "n2", proposal(1, ballot(2), "found"))
     effects = hear(machine, "c1", get())
-    assert "holds a read of x until the log is committed up to 1" in notes(effects)
+    assert "delays a read of x until log entry 1 is committed" in notes(effects)
     assert not answers(answer_round(machine, "n2"))
     choose(machine, "n2")
     assert values(answer_round(machine, "n2")) == ["found"]

@@ -84,7 +84,7 @@ def test_a_configuration_that_is_chosen_in_slot_i_counts_from_i_plus_alpha_on() 
     assert isinstance(found, Accept)
     assert found.values == (Configuration(("n1", "n2")),)
     effects = choose(machine, "n3")
-    assert "acceptors n1 n2 is chosen in slot 1: it counts from slot 5 on" in notes(effects)
+    assert "chosen in slot 1: from slot 5 on, the acceptors are n1 and n2" in notes(effects)
     assert len(machine.state.configuration_for(4).acceptors) == 3
     assert len(machine.state.configuration_for(5).acceptors) == 2
 

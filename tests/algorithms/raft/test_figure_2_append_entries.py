@@ -36,7 +36,7 @@ def test_3_a_conflicting_entry_is_deleted_with_all_that_follow_it() -> None:
     effects = hear(follower, "n2", append_entries(3, (1, 1), (3,)))
     assert terms(follower) == (1, 3)
     assert writes(effects) == [Append("log", 2, entries(2, 3))]
-    assert "truncates its log from index 2 on" in notes(effects)
+    assert "truncates its log from index 2," in notes(effects)
 
 
 def test_3_entries_that_do_not_conflict_stay_even_behind_the_last_new_one() -> None:

@@ -46,7 +46,7 @@ def test_votes_from_a_majority_make_a_leader() -> None:
     assert machine.state.role == "candidate"
     effects = hear(machine, "n3", RequestVoteResponse(1, True))
     assert machine.state.role == "leader"
-    assert "wins term 1 with 3 of 5 votes [Raft 5.2]" in notes(effects)
+    assert "wins the election for term 1 with 3 of 5 votes [Raft 5.2]" in notes(effects)
 
 
 def test_a_voter_counts_once_however_often_it_answers() -> None:

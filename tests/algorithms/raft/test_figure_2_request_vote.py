@@ -36,7 +36,7 @@ def test_2_a_vote_is_given_once_in_a_term() -> None:
     voter = server(term=5, voted_for="n3")
     effects = hear(voter, "n2", ask(5))
     assert told(effects, "n2") == RequestVoteResponse(5, False)
-    assert "it has voted for n3 [Raft 5.2]" in notes(effects)
+    assert "has already gone to n3 [Raft 5.2]" in notes(effects)
 
 
 def test_2_a_new_term_brings_a_new_vote() -> None:
@@ -64,7 +64,7 @@ def test_a_refused_candidate_has_still_shown_a_newer_term() -> None:
     voter = server(log=(1, 1, 2), term=5, voted_for="n3")
     effects = hear(voter, "n2", ask(6, (1, 1)))
     assert writes(effects) == [Save("hard_state", HardState(6, None))]
-    assert "its log ends in term 1, ours in 2 [Raft 5.4.1]" in notes(effects)
+    assert "from term 1, and the voter's is from term 2) [Raft 5.4.1]" in notes(effects)
 
 
 def test_a_vote_is_saved_before_the_response_is_sent() -> None:

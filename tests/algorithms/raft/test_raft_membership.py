@@ -107,7 +107,7 @@ def test_a_learner_that_needs_long_for_a_round_gets_another() -> None:
     machine = settled_leader()
     ask(machine, "n1", "n2", "n4")
     hear(machine, "c1", put("a"))
-    assert "round 2 begins" in notes(acknowledge(machine, "n4", index=2, now=150_000))
+    assert "starts round 2" in notes(acknowledge(machine, "n4", index=2, now=150_000))
     assert machine.state.configuration.learners == ("n4",)
     acknowledge(machine, "n4", now=160_000)
     answer_round(machine, "n4")

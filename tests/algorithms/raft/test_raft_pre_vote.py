@@ -113,7 +113,7 @@ def test_who_hears_a_leader_grants_no_pre_vote() -> None:
     hear(voter, "n2", HEARTBEAT, now=1_000_000)
     effects = hear(voter, "n3", pre_vote(2), now=1_000_000 + SHORTEST - 1)
     assert told(effects, "n3") == RequestVoteResponse(1, False, True)
-    assert "n2 leads [dissertation 9.6]" in notes(effects)
+    assert "considers n2 the leader [dissertation 9.6]" in notes(effects)
 
 
 def test_who_has_not_heard_a_leader_for_the_shortest_timeout_grants_it() -> None:
@@ -183,7 +183,9 @@ def test_a_leader_that_hears_no_majority_steps_down() -> None:
     acknowledge(machine, "n2")
     effects = fire(machine, "check_quorum")
     assert (machine.state.role, machine.state.current_term) == ("follower", 1)
-    assert "steps down: it has heard only 2 of 5 for an election timeout [dissertation 6.2]" in notes(effects)
+    assert "steps down: it heard from only 2 of 5 voters within an election timeout [dissertation 6.2]" in notes(
+        effects
+    )
     assert SetTimer("election", SHORTEST, LONGEST) in effects
     assert CancelTimer("heartbeat") in effects
 

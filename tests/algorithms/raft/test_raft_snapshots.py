@@ -150,7 +150,7 @@ def test_6_a_log_that_has_its_last_entry_is_kept_behind_it() -> None:
     machine = server((1,) * 7 + (2, 2, 3, 3), term=3)
     effects = hear(machine, "n2", WHOLE)
     assert (machine.state.log.first_index, terms(machine)) == (10, (3, 3))
-    assert "keeps the log" in notes(effects)
+    assert "keeps the later entries" in notes(effects)
 
 
 def test_7_another_log_is_discarded() -> None:

@@ -62,7 +62,7 @@ def test_meanwhile_the_leader_takes_no_new_requests() -> None:
 def test_after_an_election_timeout_the_leader_leads_on() -> None:
     machine = settled_leader()
     hear(machine, "c1", REQUEST)
-    assert "leads on [dissertation 3.10]" in notes(fire(machine, "transfer"))
+    assert "remains the leader: n2 did not take over" in notes(fire(machine, "transfer"))
     assert sends(hear(machine, "c1", put("a")), AppendEntries) != []
 
 

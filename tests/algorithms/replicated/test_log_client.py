@@ -71,7 +71,7 @@ def test_a_hint_is_followed_at_once_with_the_same_sequence() -> None:
     ask(machine)
     effects = reply(machine, "n1", "not_leader", leader_hint="n3")
     assert sends(effects) == [Send("n3", request(1, 1))]
-    assert "redirected to n3" in notes(effects)
+    assert "on n3: n1 says that n3 is the leader" in notes(effects)
 
 
 def test_a_leader_that_came_later_is_followed_too() -> None:
@@ -107,7 +107,7 @@ def test_silence_makes_it_try_the_next_server_and_doubt_the_leader() -> None:
     ask(machine)
     effects = fire(machine, "try 7")
     assert sends(effects) == [Send("n2", request(1, 1))]
-    assert "no answer from n1 in 100 ms, tries n2" in notes(effects)
+    assert "no response from n1 in 100 ms and retries its write of the value 1 to x on n2" in notes(effects)
     assert machine.view().believed_leader is None
 
 

@@ -105,7 +105,7 @@ def test_a_partly_written_file_has_not_simply_failed() -> None:
     reply(machine, "n1", "refused", 2, reason="W is 3, but N is only 2")
     effects = reply(machine, "n1", "ok", 3)
     assert outcome(effects) == Unknown("2 of 5 chunks were written, the manifest was not: W is 3, but N is only 2")
-    assert notes(effects)[0].startswith("file put report may or may not be done: 2 of 5")
+    assert notes(effects)[0].startswith("cannot tell whether its upload of report took effect: 2 of 5")
 
 
 def test_an_unknown_chunk_outweighs_a_failed_one() -> None:

@@ -56,7 +56,7 @@ def test_a_hint_is_sent_when_its_target_returns_and_erased_when_that_has_it() ->
     assert counts(machine) == {"n2": 1}
     effects = told(machine, "n2", Stored(store.operation, "x"))
     assert erased(effects) == ["hint/n2/x"]
-    assert notes(effects) == ["has delivered all hints for n2"]
+    assert notes(effects) == ["has delivered all its hints to n2"]
     assert counts(machine) == {}
 
 
@@ -182,7 +182,7 @@ def test_a_hint_that_never_counted_expires_with_a_note() -> None:
     assert erased(fired(machine, "hints", SECOND)) == []
     effects = fired(machine, "hints", SECOND + 1)
     assert erased(effects) == ["hint/n2/x", "hint/n2/y"]
-    assert notes(effects) == ["drops 2 hints for n2, which was down for too long"]
+    assert notes(effects) == ["drops 2 hints for n2: too old by its clock"]
 
 
 def test_a_clock_that_is_set_forward_makes_no_hint_older() -> None:

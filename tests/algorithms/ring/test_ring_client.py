@@ -92,7 +92,9 @@ def test_after_a_timeout_the_next_server_gets_the_same_request() -> None:
     again = fire(machine, "try 1")
     assert targets(again) != targets(first)
     assert message(again) == message(first)
-    assert notes(again) == [f"put x new: no answer from {targets(first)[0]}, asks {targets(again)[0]}"]
+    assert notes(again) == [
+        f"gets no response from {targets(first)[0]} and retries its write of the value new to x on {targets(again)[0]}"
+    ]
 
 
 def test_an_unavailable_coordinator_makes_it_try_another_one_later() -> None:
@@ -133,7 +135,7 @@ def test_a_client_with_a_fixed_coordinator_asks_no_other_server() -> None:
     assert targets(ask(machine, GET)) == ["n2"]
     effects = fire(machine, "try 1")
     assert targets(effects) == ["n2"]
-    assert notes(effects) == ["get x: no answer from n2, asks it again"]
+    assert notes(effects) == ["gets no response from n2 and retries its read of x on the same node"]
 
 
 def test_it_asks_the_present_members() -> None:
@@ -269,7 +271,7 @@ def test_an_impossible_request_fails_at_once() -> None:
     ask(machine, Write("x", 1, Quorum(w=4)))
     effects = reply(machine, "n2", "refused", reason="W is 4, but N is only 3")
     assert outcome(effects) == Failed("W is 4, but N is only 3")
-    assert notes(effects) == ["put x 1 --w 4 failed: W is 4, but N is only 3"]
+    assert notes(effects) == ["gives up on its write of the value 1 to x --w 4: W is 4, but N is only 3"]
 
 
 @pytest.mark.parametrize(("command", "end"), [(Write("x", 1, Quorum(n=5)), Unknown), (Read("x", Quorum(n=5)), Failed)])
@@ -292,7 +294,8 @@ def test_an_unanswered_write_is_unknown_and_names_the_silent_servers() -> None:
     asked = targets(ask(machine)) + targets(fire(machine, "try 1"))
     effects = fire(machine, "deadline 1")
     assert outcome(effects) == Unknown(f"no answer from {', '.join(asked)} in 2 tries")
-    assert notes(effects) == [f"put x new may or may not be done: no answer from {', '.join(asked)} in 2 tries"]
+    reason = f"no answer from {', '.join(asked)} in 2 tries"
+    assert notes(effects) == [f"cannot tell whether its write of the value new to x took effect: {reason}"]
 
 
 def test_a_write_that_stays_uncertain_is_unknown() -> None:

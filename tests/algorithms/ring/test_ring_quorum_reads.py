@@ -85,7 +85,10 @@ def test_concurrent_versions_are_returned_together() -> None:
     holds(machine, FIRST, operation, OURS)
     effects = holds(machine, SECOND, operation, THEIRS)
     assert response(effects).versions == BOTH
-    assert notes(effects)[0] == f"read x from {FIRST} {SECOND}: 2 siblings"
+    assert (
+        notes(effects)[0]
+        == f"completes a read of x with responses from {FIRST} and {SECOND}, and finds 2 conflicting versions"
+    )
 
 
 def test_with_last_write_wins_only_the_latest_version_is_returned() -> None:
@@ -209,7 +212,7 @@ def test_a_replica_with_older_versions_is_repaired_at_once() -> None:
     effects = holds(machine, SECOND, operation, NEW)
     assert is_told(effects)
     assert [(target, store.versions) for target, store in sent(effects, Store)] == [(FIRST, NEW)]
-    assert notes(effects)[1:] == [f"repairs x on {FIRST}"]
+    assert notes(effects)[1:] == [f"starts a read repair of x on {FIRST}"]
     assert sent(holds(machine, THIRD, operation, NEW), Store) == []
     assert machine.view().read_repairs == 1
 

@@ -72,7 +72,9 @@ def test_a_write_is_acknowledged_and_noted_once() -> None:
     machine = coordinator()
     operation = number(write(machine))
     has_it(machine, FIRST, operation)
-    assert notes(has_it(machine, SECOND, operation)) == [f"wrote x on {FIRST} {SECOND}"]
+    assert notes(has_it(machine, SECOND, operation)) == [
+        f"completes a write of x, acknowledged by {FIRST} and {SECOND}"
+    ]
     last = has_it(machine, THIRD, operation)
     assert not is_told(last)
     assert notes(last) == []
@@ -208,7 +210,9 @@ def test_the_next_node_on_the_ring_stands_in_for_a_dead_owner() -> None:
     effects = write(machine)
     assert to(effects, Store) == [FIRST, COORDINATOR, THIRD]
     assert dict(sent(effects, Store))[COORDINATOR].hint_for == SECOND
-    assert notes(effects) == [f"{SECOND} does not answer: {COORDINATOR} keeps x for it"]
+    assert notes(effects) == [
+        f"stands in for the owner {SECOND}, which is unresponsive, and stores the write of x as a hint"
+    ]
 
 
 def test_a_stand_ins_acknowledgement_counts_for_its_owner() -> None:
@@ -250,7 +254,7 @@ def test_an_acknowledged_write_leaves_a_hint_for_a_silent_owner() -> None:
     has_it(machine, SECOND, operation)
     effects = silence(machine, operation, 100_005)
     assert saves(effects) == {f"hint/{THIRD}/x": Hint(THIRD, KEY, NEW, counted=False)}
-    assert notes(effects) == [f"keeps x for {THIRD}, which does not answer"]
+    assert notes(effects) == [f"stores the write of x as a hint, because the owner {THIRD} is unresponsive"]
     assert not machine.state.operations
 
 

@@ -135,7 +135,7 @@ def test_all_nodes_except_homes_must_have_answered() -> None:
     assert not erased(fired(home(*HOMES[1:]), "tombstones", OVER + LOOK))
     effects = fired(home(*ELSEWHERE), "tombstones", OVER + LOOK)
     assert erased(effects)
-    assert notes(effects) == ["drops 1 tombstone: the grace time is over, and no older copy is left"]
+    assert notes(effects) == ["purges 1 tombstone: the grace period is over"]
 
 
 def test_a_hint_for_the_key_keeps_the_tombstone() -> None:

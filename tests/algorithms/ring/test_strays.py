@@ -111,7 +111,7 @@ def test_it_is_erased_when_the_last_home_has_confirmed() -> None:
     found = offers(fired(machine, "strays"))
     effects = [confirm(machine, home, found[home]) for home in H]
     assert [erased(each) for each in effects] == [[], [], [f"key/{K}"]]
-    assert notes(effects[2]) == ["erased 1 stray, which all homes have on disk now"]
+    assert notes(effects[2]) == ["deletes 1 key belonging to other nodes, now that all the owners have stored the data"]
 
 
 def test_duplicate_confirmations_of_a_stray_count_once() -> None:

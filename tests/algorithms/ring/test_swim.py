@@ -74,7 +74,7 @@ def test_a_node_that_no_helper_reaches_is_suspected_4_2() -> None:
     effects = fired(machine, f"probe-failed {ping.sequence}")
     assert machine.state.membership.status(target) == "suspected"
     assert timers(effects)[f"suspicion {target}"] == (SETTINGS.suspicion_time, SETTINGS.suspicion_time)
-    assert notes(effects) == [f"suspects {target}: it answers neither directly nor through others"]
+    assert notes(effects) == [f"suspects that {target} is down: direct and indirect probes have timed out"]
 
 
 def test_an_answer_in_time_keeps_it_alive() -> None:

@@ -164,7 +164,7 @@ def test_it_asks_for_a_session_at_its_first_server() -> None:
 
 def test_a_new_session_is_not_announced_as_the_one_from_before() -> None:
     effects = Hand().say(ConnectResponse(7, "secret", TIMEOUT))
-    assert [each.text for each in effects if isinstance(each, Note)] == ["is connected to n1, session 0x7"]
+    assert [each.text for each in effects if isinstance(each, Note)] == ["connects to n1 with the new session 0x7"]
 
 
 def test_clients_begin_with_different_servers() -> None:

@@ -74,7 +74,7 @@ def test_a_leader_steps_down_if_a_follower_of_the_quorum_has_a_newer_history() -
     talk.own_disk()
     talk.say("n2", AckEpoch(1, Zxid(1, 2)))
     assert talk.state.role == "looking"
-    assert "n2 is ahead" in talk.notes
+    assert "n2 has newer transactions" in talk.notes
 
 
 def test_a_newer_epoch_outranks_a_longer_history() -> None:
@@ -92,7 +92,7 @@ def test_a_leader_steps_down_if_a_voter_has_promised_not_to_follow_it() -> None:
     assert talk.carrier.zab.leads
     talk.knock("n3", FollowerInfo(4))
     assert talk.calls == ["established", "lost"]
-    assert "n3 has accepted epoch 4" in talk.notes
+    assert "n3 has already accepted the newer epoch 4" in talk.notes
 
 
 def test_discovery_may_not_take_longer_than_the_init_limit() -> None:

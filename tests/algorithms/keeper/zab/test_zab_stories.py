@@ -53,9 +53,7 @@ def test_a_proposal_on_a_minority_is_truncated() -> None:
     story.wait(0.1)
     story.world.inject(Heal())
     story.wait(2)
-    assert (
-        f"{story.leader} truncates its log after 0x0_00000000: the rest is not in the leader's history" in story.notes
-    )
+    assert any(note.startswith(f"{story.leader} truncates its log after zxid 0x0_00000000") for note in story.notes)
     assert [story.delivered(name) for name in story.names] == [[Write(2)]] * 3
     assert [story.logged(name) for name in story.names] == [[Write(2)]] * 3
 
