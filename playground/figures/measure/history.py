@@ -24,7 +24,7 @@ Span = tuple[int, int]
 
 
 class Quality(IntEnum):
-    """What clients got in a slice of time. The values are released, so they do not all rank the qualities."""
+    """What clients got in a slice of time. The values are in JSON reports, and do not all rank the qualities."""
 
     NOT_ASKED = 0
     SERVED = 1

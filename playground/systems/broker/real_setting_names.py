@@ -187,7 +187,7 @@ INSTEAD = {
     "replica.socket.timeout.ms": "followers use broker.request.timeout.ms",
     "auto.commit.enable": "the closest supported setting is enable.auto.commit",
     "*.replication.throttled.rate *.replication.throttled.replicas": (
-        'throttle a reassignment, as in "reassign orders/0 n1 n2 n4 --throttle 4kB/s"; with a capacity, '
+        'throttle a reassignment, as in "reassign orders/0 n1 n2 n4 --throttle 4kB/s". With a capacity, '
         "transfer_throttle limits all reassignments in records per second"
     ),
     "group.id": "set the group per consumer, as in broker.client.c1.group.id=billing",
