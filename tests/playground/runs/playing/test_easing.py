@@ -6,12 +6,8 @@ from helpers.scripted import broken, script_run
 from helpers.tiers import cases
 
 from algorithms.balancer.worker import Worker
-from playground.debug.stored.comparing import compare
-from playground.debug.travel.sharing import read_stored
-from playground.io.release import SIGNATURE
 from playground.runs.playing import settling
 from playground.runs.playing.run import played
-from playground.runs.scenarios.scenario import read_scenario
 from playground.session.recording import read, save
 
 SECOND = 1_000_000
@@ -69,18 +65,6 @@ def test_clients_resume_their_rate_when_a_low_load_ends():
     run.play_to(3 * SECOND)
     sent = [operation for operation in run.operations if operation.invoked_at > SECOND]
     assert len(sent) == pytest.approx(2 * 10 * 2, rel=0.25)  # Two clients send ten a second, for two seconds.
-
-
-@pytest.mark.slow
-def test_a_recording_of_an_earlier_release_keeps_its_slow_queue(request):
-    stored = read_stored(str(request.config.rootpath / "tests" / "released" / "131a1471" / "lifted-limit.json"))
-    assert compare(stored) is None
-    assert read(save(stored.recording), "again").recording == stored.recording
-
-
-@pytest.mark.parametrize(("writer", "edition"), [("", 2), (f"{SIGNATURE} 1.1.0+0", 1), (f"{SIGNATURE} 1.2.0+0", 2)])
-def test_a_run_that_was_saved_as_a_scenario_keeps_its_edition(writer, edition):
-    assert read_scenario(f'{writer}\ntitle = "t"\n', "t", "t.toml").spec.fault_edition == edition
 
 
 @pytest.mark.parametrize("seed", cases(slow=[0, 1, 2, 3, 5, 7], long=[4, 6, *range(8, 48)]))

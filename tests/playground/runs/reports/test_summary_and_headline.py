@@ -47,7 +47,7 @@ CHANGES = {
     "consumer group": (BROKER, "add consumer\nwait 2s"),
     "lost writes": (BROKER + "set acks=1\n", "isolate n1\nwait 2s\nkill n1\nheal\nwait 1s"),
     "stale reads": (RING + "set r=1\nset w=1\n", "partition n1 n2 app1 | * for 3s\nwait 1s"),
-    "duplicates": (BROKER, "wait 500ms\nkill c1\nwait 4s"),
+    "duplicates": (BROKER + "set auto_commit_interval=5s\n", "wait 500ms\nkill c1\nwait 4s"),
     "skipped records": (BROKER + SHORT_RETENTION, "kill c1 c2 for 4s\nwait 1s"),
     "replication": (RING, "kill n1\nwait 1s"),
     "client recovery": (RAFT, "kill leader\nwait 2s"),
