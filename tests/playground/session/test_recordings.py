@@ -11,7 +11,7 @@ from helpers.small_clusters import side_by_side, working
 from helpers.tiers import cases
 
 from playground.io.errors import BadInput
-from playground.session.recording import Recording, save
+from playground.session.recording import VERSION, Recording, save
 from playground.session.recording import load as load_recording
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
@@ -120,7 +120,11 @@ def test_what_could_not_have_been_done_is_reported_with_its_number(text: str, se
 
 def test_a_recording_says_what_it_is_in_its_first_lines() -> None:
     lines = save(Recording(Spec(), 1, (), 0)).decode().splitlines()
-    assert lines[1:4] == [' "type": "Recording",', ' "format": "cluster-playground recording",', ' "version": 1,']
+    assert lines[1:4] == [
+        ' "type": "Recording",',
+        ' "format": "cluster-playground recording",',
+        f' "version": {VERSION},',
+    ]
 
 
 def test_a_recording_from_before_there_were_versions_is_still_read() -> None:

@@ -1,7 +1,5 @@
 """Zones: who is in which, what the selector and the network make of that, and where replicas go."""
 
-import json
-
 import pytest
 from helpers.measured import scenario_of, script
 from helpers.releases import playground
@@ -92,11 +90,17 @@ def test_zones_that_cannot_be_meant_are_refused(settings, complaint):
         cluster(*settings)
 
 
-def test_a_recording_keeps_its_zones_and_only_then_needs_the_newer_format():
+def test_a_recording_keeps_its_zones():
     spec = cluster("zones=3", "zone_aware=false", "network.between_zones=20ms", "client_zones=b")
     content = save(Recording(spec, 1, (), 0))
     assert load(content, "t").spec == spec
-    assert json.loads(content)["version"] > json.loads(save(Recording(cluster(), 1, (), 0)))["version"]
+
+
+@pytest.mark.parametrize(("service", "key"), [("ring", "zones"), ("broker", "racks")])
+def test_an_added_node_takes_a_services_own_zones_in_turn_in_toml_too(service, key):
+    text = f'title = "T"\n[cluster]\nnodes = 3\nservices = ["{service}"]\n{service}.{key} = ["a", "b", "c"]'
+    zoning = zoning_of(read_scenario(text, "t", "t.toml").spec)
+    assert [zone_in(zoning, node) for node in ("n4", "n5")] == ["a", "b"]
 
 
 def test_a_script_may_name_the_zones_that_only_the_command_line_gives_it(tmp_path):
