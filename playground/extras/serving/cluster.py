@@ -8,7 +8,6 @@ from collections.abc import Callable, Sequence
 from msgspec.structs import replace
 
 from playground.checks.log_anomalies import consequences_of
-from playground.checks.retired import successors
 from playground.debug.travel.comparison import with_settings
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
@@ -73,7 +72,7 @@ def _with_real_timings() -> str:
 def allowing(scenario: Scenario, checks: Sequence[str]) -> Scenario:
     """The scenario in which these checks may fail too, and those that follow from them. Raises BadInput."""
     known = check_names(scenario.spec)
-    allowed = (*successors(checks, known), *(name for name in consequences_of(checks) if name in known))
+    allowed = (*checks, *(name for name in consequences_of(checks) if name in known))
     if unknown := [each for each in allowed if each not in (*known, EXERCISED)]:
         hint = nearest(unknown[0], known) or f"; valid checks: {', '.join(known)}"
         raise BadInput(f'unknown check "{brief(unknown[0])}"{hint}')

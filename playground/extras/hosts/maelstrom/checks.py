@@ -23,7 +23,7 @@ from playground.extras.hosts.maelstrom.local_services import Status
 from playground.extras.hosts.maelstrom.report import Ledger, lives, overload, repeated_requests, rounded
 from playground.extras.hosts.maelstrom.rules.declared import ASSERTIONS
 from playground.extras.hosts.maelstrom.rules.results import results_of
-from playground.extras.hosts.maelstrom.server import NO_CRASH, PROTOCOL, Offence, Server
+from playground.extras.hosts.maelstrom.server import NO_CRASH, NOT_RECORDED, PROTOCOL, Offence, Server
 from playground.extras.hosts.program.failures import which_exception
 from playground.io.escaping import brief
 
@@ -171,6 +171,8 @@ class Conduct:
         offence = self._first_offences.get(check.name)
         if offence is None:
             return check
+        if offence.sentence == NOT_RECORDED:
+            return _excused(check, _missing_turns(self._world, self._service))
         if offence.is_flood:
             check = _excused(check, overload(self._world, self._service))
         return check.quoting(offence.text.split("\n")[1:])
@@ -203,9 +205,8 @@ class Answers:
         """The three results. A slow computer can excuse lost requests and missed targets, but no wrong answer."""
         service = self._ledger.history.service
         answers = consistency(self._settings, self._ledger.history.operations, expired)
-        availability, targets = (
-            _excused(check, overload(world, service)) for check in (self._availability(), self._targets())
-        )
+        excuse = _missing_turns(world, service) or overload(world, service)
+        availability, targets = (_excused(check, excuse) for check in (self._availability(), self._targets()))
         requests = of_requests(self._settings.workload, self._ledger.history.operations)
         answered = Evidence(seen=(*requests, of_peers(lives(world, service), self._ledger.history.operations)))
         found = (
@@ -242,6 +243,14 @@ class Answers:
                 TARGETS, "pass", "no goals are set; set one, as in --with max_latency=1s", saw_nothing=True
             )
         return CheckResult(TARGETS, "fail" if missed else "pass", "; ".join(missed or met))
+
+
+def _missing_turns(world: World, service: str) -> str:
+    """Return why the servers are not to blame if a replay has left the transcript; otherwise an empty string."""
+    offences = (offence for server in lives(world, service) for offence in server.offences)
+    if any(offence.sentence == NOT_RECORDED for offence in offences):
+        return "the recording has only the servers' output in the saved run, and this run differs from it"
+    return ""
 
 
 def _excused(check: CheckResult, reason: str) -> CheckResult:

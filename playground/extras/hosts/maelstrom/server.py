@@ -70,6 +70,8 @@ from playground.io.deadline import check_time
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, visible_lines
 
+NOT_RECORDED = "cannot go on: the recording ends here, and a recording never starts any code"
+"""How a server ends if it is played from a transcript, and gets an input that the saved run did not have."""
 NO_CRASH = "no-crash"
 PROTOCOL = "protocol"
 
@@ -501,7 +503,7 @@ class Server:
         node = self._settings.node
         if self.guest is None:
             if node and node not in ADMITTED:
-                return Output(end="cannot go on: the recording ends here, and a recording never starts any code")
+                return Output(end=NOT_RECORDED)
             if self._settings.mode not in REPEATABLE and self.lives.name == self.lives.nodes[0]:
                 gc.collect()  # Ends the programs of abandoned worlds, which are kept alive by cycles of references.
             try:

@@ -181,5 +181,8 @@ def test_a_run_in_real_time_replays_without_its_program_and_never_starts_it(prog
     assert digest.hexdigest() == running.digest
     session.do("restart n0")
     assert "the recording ends here" in session.world.machine("n0", "maelstrom").end
+    other_run = played(replace(plain, spec=saved.spec, seed=saved.seed + 1))
+    verdicts = {check.name: check.verdict for check in other_run.result().checks}
+    assert (verdicts["no-crash"], verdicts["availability"]) == ("unknown", "unknown"), "The program is not to blame."
     with pytest.raises(BadInput, match="to allow that, add --node"):
         run(read_scenario(as_scenario(saved, "From a stranger"), "stranger", "stranger.toml"))
