@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 
 import pytest
 from helpers.releases import other_random_numbers, playground
@@ -12,6 +13,7 @@ import tui.app
 from nodes import is_compiled
 from playground.debug.travel.sharing import read_line
 from playground.session.recording import read
+from playground.session.spec import Spec
 from tui.screens.saved_run import SavedRun
 
 pytestmark = pytest.mark.slow
@@ -39,6 +41,19 @@ async def test_the_key_s_and_share_keep_digests_and_what_was_typed(tmp_path):
     first, *_, last = playground("replay", file).out.splitlines()
     assert first.endswith("its verdict: pass")
     assert last == f"digest {origin.digest}"
+
+
+async def test_quitting_saves_the_whole_record_with_the_notes(tmp_path):
+    async with opened(spec=Spec(nodes=("n1", "n2", "n3"))) as (app, _):
+        answer(app, "kill n1")
+        answer(app, "note n1 is down.")
+    app.main.tools.saving.on_quitting()
+    (file,) = (tmp_path / "cluster-playground" / "saved").glob("*.json")
+    origin = read(file.read_bytes(), "").origin
+    assert [(note.commands, note.text) for note in origin.notes] == [(1, "n1 is down.")]
+    report = json.loads(origin.report.content(""))
+    assert (report["verdict"], report["digest"]) == (origin.verdict, origin.digest)
+    assert None not in (origin.history, origin.events)
 
 
 @patches_the_simulator

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from playground.cli.handlers.loading import load_argument
 from playground.io.errors import BadInput
@@ -16,10 +15,6 @@ from playground.session.own_code import OPTIONS, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
 from playground.session.set_option import apply_set_options
 from playground.session.spec import Spec
-
-if TYPE_CHECKING:
-    from playground.session.origin import Origin
-    from playground.session.recording import Recording
 
 SCRIPTING = ("faults", "time", "nemesis_interval", "server_latency", "recovery")
 """The keys of `--with` that ask for a scenario's steps or random faults."""
@@ -130,6 +125,7 @@ def open_recording(run: str, why: bool, check: str, seed: int | None = None, set
 
         if not show_film(told, found.stored.recording):
             return found.code
+    from tui.app import ScriptComments
     from tui.app import play as show
 
     with found.playing():
@@ -139,22 +135,9 @@ def open_recording(run: str, why: bool, check: str, seed: int | None = None, set
             recording, violation = fatal_moment(found.run, check, found.expect)
             return show(recording=recording, violation=violation)
         if isinstance(found.run, Recording):
-            return _show_saved(found.run, found.stored.origin if found.stored else None)
+            origin = found.stored.origin if found.stored else None
+            return show(recording=found.run, origin=origin, comments=ScriptComments.saved_in(origin))
         return _show_finished(found.run)
-
-
-def _show_saved(recording: Recording, origin: Origin | None) -> int:
-    """Show the result of a recording, with its notes. Returns the exit code."""
-    from playground.debug.travel.branches import Caption
-    from playground.debug.travel.script_notes import Preface
-    from playground.io.escaping import visible
-    from tui.app import ScriptComments
-    from tui.app import play as show
-
-    if origin is None or not origin.notes:
-        return show(recording=recording, origin=origin)
-    captions = [Caption(note.at, note.commands, visible(note.text)) for note in origin.notes]
-    return show(recording=recording, origin=origin, comments=ScriptComments(Preface(), captions))
 
 
 def _show_finished(scenario: Scenario) -> int:

@@ -143,8 +143,7 @@ def unverified(stored: StoredRun) -> str:
     if stored.origin.checkpoints or release == this_release():
         return ""
     warning = "This file holds no digest, so the run cannot be verified and may differ from the saved one"
-    odds = "; about one in four does" if release == RELEASE_0BE8155 else ""
-    return ". ".join((warning + odds, *_since(stored))) + "."
+    return ". ".join((warning, *_since(stored))) + "."
 
 
 def _since(stored: StoredRun) -> Iterator[str]:

@@ -27,7 +27,7 @@ PIN = re.compile(rf"^[^#\n]*\b{FAULT_EDITION}[ \t]*=", re.MULTILINE)
 RETIRED_IN_CLUSTER = {FAULT_EDITION: 2, LOAD_EDITION: 3, PRODUCTION_EDITION: 7, PROTOCOL_EDITION: 4, ZONE_EDITION: 2}
 """The retired keys of the table [cluster], each with the value that stood for today's behaviour."""
 
-_OF_PROGRAMS = {RUNTIME_EDITION: 3, "awaits_late_records": True}
+_OF_PROGRAMS: dict[str, object] = {RUNTIME_EDITION: 3, "awaits_late_records": True}
 RETIRED_IN_SYSTEM: dict[str, dict[str, object]] = {
     "broker": {
         "exact_auto_commit": True,

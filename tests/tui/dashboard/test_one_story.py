@@ -105,7 +105,7 @@ def test_tiles_overview_what_if_result_and_a_saved_run_agree_with_the_report(see
 
 
 def test_a_saved_run_opens_before_its_final_healing_which_is_still_to_come():
-    recording, origin = stored_run_of(scenario_of('set services=["raft"]\nwait 1s\nkill n1 n2 n3\nwait 1s'))
+    recording, origin, _ = stored_run_of(scenario_of('set services=["raft"]\nwait 1s\nkill n1 n2 n3\nwait 1s'))
     with closing(new_cluster_run(recording.spec, recording.seed, Pace(UNLIMITED))) as run:
         go_to_result(run, recording, origin)
         assert run.is_at_the_end

@@ -339,7 +339,7 @@ def test_a_program_that_uses_the_api_still_runs(name, enter):
 
 
 def fields_of(value, path=""):
-    """Yield the path of each field in a JSON value."""
+    """Yield the path of each field in a JSON value, and again with its type unless it is null."""
     if isinstance(value, dict):
         for key, inner in value.items():
             inner_path = f"{path}.{'*' if key[:1].isupper() else key}"  # The types of messages are data.
@@ -348,6 +348,8 @@ def fields_of(value, path=""):
     elif isinstance(value, list):
         for inner in value:
             yield from fields_of(inner, path)
+    elif value is not None:
+        yield f"{path}: {'number' if type(value) in (int, float) else type(value).__name__}"
 
 
 def missing_fields(then, now):
