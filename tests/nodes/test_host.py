@@ -26,12 +26,12 @@ def hosted(
     world: World,
     body: Callable[[Host], Awaitable[None]],
     clock: SteppingClock | None = None,
-    patience: int = 600 * SECOND,
+    idle_timeout: int = 600 * SECOND,
 ) -> None:
     """Run `body` beside `world` in virtual time."""
 
     async def main() -> None:
-        async with open_host(world, patience) as host:
+        async with open_host(world, idle_timeout) as host:
             await body(host)
 
     trio.run(main, clock=clock or SteppingClock())

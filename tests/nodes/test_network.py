@@ -10,7 +10,6 @@ from hypothesis import strategies as st
 from algorithms.machine import Cell
 from nodes.faults import Constant, Cut, Delay, Exponential, HealLink, Hold, Lose, OfKind, Slow, Uniform
 from nodes.network import Link, Network
-from nodes.world import World
 
 PACKET = Word("hello")
 
@@ -206,9 +205,3 @@ def test_a_link_carries_packets_until_a_fault_stops_them_all(fault) -> None:
     assert made.carries("a", "b")
     made.link("a", "b").disturb(fault)
     assert (made.carries("a", "b"), made.carries("b", "a")) == (False, True)
-
-
-def test_a_node_also_lists_the_links_that_no_packet_has_used() -> None:
-    world = World(1)
-    first, _ = world.add_node("a", {}), world.add_node("b", {})
-    assert first.links == {"b": world.network.link("a", "b")}

@@ -58,7 +58,7 @@ def test_the_json_report_has_the_numbers_of_a_run(tmp_path: Path) -> None:
     path = tmp_path / "report.json"
     assert _main(["run", "raft-leader-crash", "--json", str(path)]) == 0
     stats = json.loads(path.read_text(encoding="utf-8"))["stats"]
-    assert stats["elections"] == {"raft": 2}
+    assert stats["leaders_elected"] == {"raft": 2}
     assert sum(stats["lost"].values()) == stats["messages_lost"]
     assert sum(each["messages"] for each in stats["sent"]["raft"].values()) >= stats["messages_sent"]
     assert stats["disk_syncs"] > 10
