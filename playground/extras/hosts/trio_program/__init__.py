@@ -1,4 +1,4 @@
-"""The system `trio_program`: users' programs with real files, and optionally inside the playground's own process.
+"""A system for users' programs that have real files, and that may run inside the playground's own process.
 
 Start with `system`, which chooses the runtime. By default, each program gets a process, and keeps its `real_files`.
 The shared runtime runs Trio programs in the playground's process, where they can start subprocesses: `machine` presents
