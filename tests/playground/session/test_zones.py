@@ -96,9 +96,11 @@ def test_a_recording_keeps_its_zones():
     assert load(content, "t").spec == spec
 
 
-@pytest.mark.parametrize(("service", "key"), [("ring", "zones"), ("broker", "racks")])
-def test_an_added_node_takes_a_services_own_zones_in_turn_in_toml_too(service, key):
-    text = f'title = "T"\n[cluster]\nnodes = 3\nservices = ["{service}"]\n{service}.{key} = ["a", "b", "c"]'
+@pytest.mark.parametrize(
+    ("service", "setting"), [("ring", 'zones = ["n1=a", "n2=b", "n3=c"]'), ("broker", 'racks = ["a", "b", "c"]')]
+)
+def test_an_added_node_takes_a_services_own_zones_in_turn_in_toml_too(service, setting):
+    text = f'title = "T"\n[cluster]\nnodes = 3\nservices = ["{service}"]\n{service}.{setting}'
     zoning = zoning_of(read_scenario(text, "t", "t.toml").spec)
     assert [zone_in(zoning, node) for node in ("n4", "n5")] == ["a", "b"]
 
