@@ -12,8 +12,9 @@ from helpers.screen.piloting import answer, opened, press, shown
 import tui.app
 from nodes import is_compiled
 from playground.debug.travel.sharing import read_line
+from playground.session.default_cluster import named_cluster
 from playground.session.recording import read
-from playground.session.spec import Spec
+from playground.session.variation import varied
 from tui.screens.saved_run import SavedRun
 
 pytestmark = pytest.mark.slow
@@ -44,7 +45,8 @@ async def test_the_key_s_and_share_keep_digests_and_what_was_typed(tmp_path):
 
 
 async def test_quitting_saves_the_whole_record_with_the_notes(tmp_path):
-    async with opened(spec=Spec(nodes=("n1", "n2", "n3"))) as (app, _):
+    spec = varied(named_cluster("dashboard", "test"), ['services=["raft"]', "nodes=3"])
+    async with opened(spec=spec) as (app, _):
         answer(app, "kill n1")
         answer(app, "note n1 is down.")
     app.main.tools.saving.on_quitting()

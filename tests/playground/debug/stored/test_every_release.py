@@ -15,8 +15,10 @@ import subprocess
 import sys
 import zlib
 from base64 import b64decode
+from collections import defaultdict
 from contextlib import closing
 from pathlib import Path
+from types import NoneType
 from xml.etree import ElementTree
 
 import msgspec
@@ -57,7 +59,7 @@ NO_LONGER_CONFIRMED = {
     **{name: "its seed gives other random numbers" for name in RECORDINGS if name.startswith("f575810/")},
     "0be8155/diverging/old-ring-cannot-open.json": "a node has already joined the ring when it is added",
     "0be8155/explored.json": "the file does not name its planted bug",
-    "49eb6c43/recording-kafka-program.json": "Kafka's responses come at other times, so the cut loses none",
+    "49eb6c43/recording-kafka-program.json": "clocks now advance, so aiokafka does not retry the expired batch",
     "c06ae8ac/early-gossip.json": "programs now get their topology only after all have replied to init",
 }
 """The recordings whose replay exits with code 3, with the reason. All others keep their verdict and failed checks."""
@@ -339,22 +341,33 @@ def test_a_program_that_uses_the_api_still_runs(name, enter):
 
 
 def fields_of(value, path=""):
-    """Yield the path of each field in a JSON value, and again with its type unless it is null."""
+    """Yield the path of each field in a JSON value, with the type of each value that it holds."""
+    yield path, float if type(value) is int else type(value)
     if isinstance(value, dict):
         for key, inner in value.items():
-            inner_path = f"{path}.{'*' if key[:1].isupper() else key}"  # The types of messages are data.
-            yield inner_path
-            yield from fields_of(inner, inner_path)
+            yield from fields_of(inner, f"{path}.{'*' if key[:1].isupper() else key}")  # Message types are data.
     elif isinstance(value, list):
         for inner in value:
-            yield from fields_of(inner, path)
-    elif value is not None:
-        yield f"{path}: {'number' if type(value) in (int, float) else type(value).__name__}"
+            yield from (field for field in fields_of(inner, path) if field[0] != path)
+
+
+def types_in(file):
+    types = defaultdict(set)
+    for path, kind in fields_of(json.loads(file.read_bytes())):
+        types[path] |= {kind} - {NoneType}  # Whether a field is null depends on the run.
+    return types
 
 
 def missing_fields(then, now):
-    missing = set(fields_of(json.loads(then.read_bytes()))) - set(fields_of(json.loads(now.read_bytes())))
-    return sorted(path for path in missing if not REMOVED_FIELDS.search(path) and not DATA_KEYS.search(path))
+    """Return the fields of the first JSON file that the second lacks, or in which it has another type."""
+    today = types_in(now)
+    missing = []
+    for path, types in types_in(then).items():
+        if REMOVED_FIELDS.search(path) or DATA_KEYS.search(path):
+            continue
+        if path not in today or (types and today[path] and types.isdisjoint(today[path])):
+            missing.append(path)
+    return missing
 
 
 @pytest.mark.parametrize("name", in_tiers([*REPORTS]))
