@@ -22,7 +22,8 @@ def test_a_plain_election_is_zabs_phases_and_each_stops_with_its_message_in_the_
 
 
 def test_the_newer_history_beats_the_higher_number_and_the_other_gets_the_difference():
-    walk = Walk(started("keeper")).do("cut n5 -> n4", "create /a on c1").run(100_000).do("kill n5").run()
+    # After a kill, the others would elect n3 before n4 noticed, because the cut also stops the connection reset.
+    walk = Walk(started("keeper")).do("cut n5 -> n4", "create /a on c1").run(100_000).do("power-loss n5").run()
     walk.assert_told(
         "n4 changes its vote to n3 (Notification), because n3 has a newer",
         "n3 has the votes",
