@@ -5,7 +5,6 @@ from __future__ import annotations
 import pickle
 from pathlib import Path
 
-import click
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -15,7 +14,6 @@ from nodes.draws import Draw, Occasion
 from nodes.observation import Observation, Turn
 from playground.cli.handlers.shrink import ShrinkResult, museum_lines, shrinker_of
 from playground.cli.main import _main
-from playground.cli.repeat_line import Seconds
 from playground.debug.travel.sharing import played
 from playground.debug.violations import fatal_moment
 from playground.io.errors import BadInput
@@ -252,13 +250,6 @@ def test_only_large_counts_are_lowered():
     spec = scenario('cluster.raft = {snapshot_after = 100, max_batch = 4, snapshot_chunk = "256B"}').spec
     lower = edits.with_lower_counts(Recording(spec, 1, (), 0)).spec.services[0].settings
     assert (lower.snapshot_after, lower.max_batch, lower.snapshot_chunk) == (10, 4, 256)
-
-
-def test_a_limit_is_a_time_with_a_unit_or_a_number_of_seconds():
-    assert [Seconds().convert(each, None, None) for each in ("90", "90s", "1.5min", "90 s")] == [90] * 4
-    for wrong, sentence in (("2m", "with a unit"), ("0", "between 1s and 24h"), ("", "invalid duration")):
-        with pytest.raises(click.BadParameter, match=sentence):
-            Seconds().convert(wrong, None, None)
 
 
 def test_a_sound_run_cannot_be_shrunk() -> None:

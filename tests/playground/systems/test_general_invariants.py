@@ -44,7 +44,11 @@ ACKNOWLEDGEMENTS = {
         "update.version + 1)",
         "that it has version 1 of epoch 1, but has not synced that version",
     ),
-    "ring.writes:store": ("state.join(message.key, message.versions, is_mutation=True)", "pass", "that it has stored a, but has not"),
+    "ring.writes:store": (
+        "state.join(message.key, message.versions, is_mutation=True)",
+        "pass",
+        "that it has stored a, but has not",
+    ),
     "keeper.zab.broadcast:accept_proposal": (
         "Ack(transaction.zxid)",
         "Ack(transaction.zxid.next())",
