@@ -2,6 +2,7 @@
 
 import sys
 from pathlib import Path
+from statistics import median
 
 import pytest
 from helpers.tiers import cases
@@ -16,8 +17,14 @@ from real_systems.group_trial import GroupEvent, of_busy_group, unread_times
 from playground.systems.broker.rebalance_protocol import KIP_848, PROTOCOLS
 
 NAMES = [f"{experiment}/{protocol}" for experiment in (BUSY, DEPLOY) for protocol in PROTOCOLS]
-KNOWN_DIFFERENCES = {(f"{DEPLOY}/eager", "unread_longest"), (f"{DEPLOY}/eager", "unread_for")}
+IN_CI = f"{DEPLOY}/cooperative"
+KNOWN_DIFFERENCES = {(f"{DEPLOY}/eager", "unread_longest")}
 """The metrics that do not agree. The manual gives the reason."""
+BY_PHASE = {
+    *((f"{BUSY}/eager", metric) for metric in ("first_partition_after", "all_partitions_after")),
+    *((f"{DEPLOY}/{KIP_848}", metric) for metric in ("unread_total", "unread_longest", "unread_for")),
+}
+"""These depend on where in a batch or between two heartbeats a member joins, so medians of five differ by chance."""
 EARLIER_TRIAL = (51.2, 41.5, 61.7, 61.4, 57.1)
 """The seconds until the new member of five other saturated KIP-848 groups on Kafka 4.3.2 had all its partitions."""
 
@@ -56,7 +63,18 @@ def test_the_new_member_of_a_saturated_kip_848_group_waits_as_long_as_in_kafka()
     assert pair._replace(real=EARLIER_TRIAL).agrees
 
 
-@pytest.mark.parametrize("name", cases(long=NAMES))
+@pytest.mark.parametrize("name", cases(slow=[IN_CI], long=[name for name in NAMES if name != IN_CI]))
 def test_the_simulation_agrees_with_the_real_broker(name):
-    differing = {(name, pair.figure) for pair in pairs_of(name, SEEDS) if not pair.agrees}
-    assert differing <= KNOWN_DIFFERENCES
+    for pair in pairs_of(name, SEEDS):
+        if (name, pair.figure) in BY_PHASE:
+            assert any(min(pair.real) <= value <= max(pair.real) for value in pair.simulated), pair
+        elif (name, pair.figure) not in KNOWN_DIFFERENCES:
+            assert pair.agrees, pair
+
+
+def test_the_real_broker_shows_what_the_example_claims():
+    real = {protocol: store.read(MEASURED)[f"{DEPLOY}/{protocol}"]["figures"] for protocol in PROTOCOLS}
+    unread = {protocol: metrics["unread_total"] for protocol, metrics in real.items()}
+    assert min(unread, key=lambda protocol: median(unread[protocol])) == KIP_848
+    assert max(unread, key=lambda protocol: max(unread[protocol]) - min(unread[protocol])) == KIP_848
+    assert [protocol for protocol, metrics in real.items() if any(metrics["read_twice"])] == ["cooperative"]

@@ -9,10 +9,10 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from algorithms.ring.settings import RingSettings
+from algorithms.units import SECOND
 from playground.session.language.values import Ask, Command
 from playground.session.plugin.checking import Checker, Weakness, erases_disks, injects
 from playground.session.spec import ServiceSpec
-from playground.status.words import lasting
 from playground.systems.ring.checks.acknowledged import (
     ACKNOWLEDGED_WRITES,
     SMALL_QUORUM,
@@ -77,7 +77,7 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
 
 def _disk_weaknesses(settings: RingSettings, commands: Sequence[Command]) -> Iterator[Weakness]:
     if settings.syncs_periodically:
-        period = lasting(settings.commitlog_sync_period)
+        period = f"{settings.commitlog_sync_period / SECOND:g} s"
         explanation = f"replicas sync their commit log only every {period}, so a power loss can erase recent writes"
         checks = (*LOSS, "durable-copies", "strict-reads", "monotonic-reads")
         yield Weakness(checks, explanation, "commitlog_sync=batch", name=UNSYNCED, needs_evidence=True)
