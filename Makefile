@@ -1,5 +1,5 @@
 # Two commands on a fresh machine that has only Python, git and make: `make play` and `make test`.
-# A Python of your choice: make PYTHON=python3.12 play
+# A Python of your choice: make PYTHON=python3.15 play
 
 PYTHON ?= python3
 VENV := .venv
@@ -128,8 +128,8 @@ clean:
 # The stamps say what is installed; they are older than pyproject.toml or constraints.txt once those change.
 
 $(VENV)/.made:
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' \
-	  || { echo "Python 3.11 or later is needed. Name one: make PYTHON=python3.12 play"; exit 1; }
+	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 15))' \
+	  || { echo "Python 3.15 or later is needed. Name one: make PYTHON=python3.15 play"; exit 1; }
 	$(PYTHON) -m venv $(VENV)
 	@touch $@
 

@@ -121,7 +121,7 @@ class Store:
     def snapshot(self) -> Pairs:
         """The whole store as a value."""
         keys = sorted(self._values)
-        return Pairs(tuple(map(Pair, keys, map(self._values.get, keys))))
+        return Pairs(tuple(map(Pair, keys, map(self._values.get, keys), strict=False)))
 
     def restore(self, pairs: Pairs) -> None:
         """Replace the contents by those of a snapshot."""

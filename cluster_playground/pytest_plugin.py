@@ -72,7 +72,7 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-def pytest_load_initial_conftests() -> Generator[None, Any, None]:
+def pytest_load_initial_conftests() -> Generator[None, Any]:
     """Name them also if a conftest.py cannot be imported, since pytest then ends without a summary."""
     outcome = yield
     if outcome.excinfo:
@@ -147,7 +147,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-def pytest_pycollect_makeitem() -> Generator[None, Any, None]:
+def pytest_pycollect_makeitem() -> Generator[None, Any]:
     """Take the tests with a cluster back from the plugins that claim async tests."""
     outcome = yield
     items = None if outcome.excinfo else outcome.get_result()

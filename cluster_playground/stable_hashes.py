@@ -1,10 +1,9 @@
-"""Makes the hashes of `None` and of plain objects the same in every process, and with them the order of sets.
+"""Makes the hashes of plain objects the same in every process, and with them the order of sets.
 
 `PYTHONHASHSEED` pins only the hashes of texts and bytes. An object without a `__hash__` of its own is hashed by its
-address, and so is `None` before Python 3.12. A set of tasks, of connections or of tuples with a `None` in them would
-then be visited in another order in each process.
+address. A set of tasks or of connections would then be visited in another order in each process.
 
-Python offers no switch for this, so `pin` changes two slots of the interpreter. It is only for the processes in which
+Python offers no switch for this, so `pin` changes a slot of the interpreter. It is only for the processes in which
 simulated programs run, and must come before their other imports: a dictionary cannot find a key whose hash has changed.
 """
 
@@ -15,8 +14,6 @@ from _weakref import ref
 from functools import partial
 from itertools import count
 
-HASH_OF_NONE = 0xFCA86420
-"""The constant of Python 3.12."""
 SLOTS_SEARCHED = 32
 
 _counter = count(1)
@@ -41,8 +38,6 @@ def pin() -> None:
         return known[0]
 
     _set_hash(object, by_number)
-    if sys.version_info < (3, 12):
-        _set_hash(type(None), lambda self: HASH_OF_NONE)
 
 
 def count_anew() -> None:
@@ -70,7 +65,7 @@ def _set_hash(kind: type, function: object) -> None:
         def __hash__(self) -> int:
             return 0
 
-    def slots(of: type) -> "ctypes.Array[ctypes.c_void_p]":
+    def slots(of: type) -> ctypes.Array[ctypes.c_void_p]:
         return (ctypes.c_void_p * SLOTS_SEARCHED).from_address(id(of))
 
     # A list is unhashable, so the slot in which it has this function is `tp_hash`.

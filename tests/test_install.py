@@ -167,8 +167,7 @@ def test_a_command_that_installs_and_opens_it_works(command: str, source: Path) 
     assert "✓ raft-leader-crash" in run(command, source)
 
 
-@pytest.mark.parametrize("python", ["3.11", "3.12", "3.13", "3.14"])
 @pytest.mark.parametrize("system", ["x86_64-pc-windows-msvc", "aarch64-apple-darwin"])
-def test_the_dependencies_have_wheels_for_laptops(system: str, python: str) -> None:
-    target = f"--python-platform {system} --python-version {python} --only-binary :all:"
+def test_the_dependencies_have_wheels_for_laptops(system: str) -> None:
+    target = f"--python-platform {system} --python-version 3.15 --only-binary :all:"
     assert "msgspec==" in run(f"uv pip compile pyproject.toml --constraint constraints.txt {target}", ROOT)

@@ -23,11 +23,10 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        python: ["3.11", "3.14"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     env:
-      UV_PYTHON: ${{ matrix.python }}
+      UV_PYTHON: "3.15"
     steps:
       - uses: actions/checkout@v4
         with:
@@ -51,10 +50,10 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 26
       # Tests are skipped if their program is missing. The runner image already includes Chromium.
       - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends tmux kcat redis-tools zsh fish
       - run: make test-ci
@@ -69,10 +68,10 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 26
       # Tests that need one of these programs are skipped where it is missing.
       - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends tmux kcat redis-server zookeeper zsh fish
       - run: make test-long

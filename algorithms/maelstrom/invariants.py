@@ -12,31 +12,29 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from types import FunctionType
-from typing import Literal, TypeVar
+from typing import Literal
 
 When = Literal["always", "in_the_end", "sometimes"]
 MARK = "holds_when"
 """The attribute of a rule's function that has its `When`."""
 
-Function = TypeVar("Function", bound=Callable[..., object])
 
-
-def always(rule: Function) -> Function:
+def always[Function: Callable[..., object]](rule: Function) -> Function:
     """The rule must hold after every step."""
     return _marked(rule, "always")
 
 
-def in_the_end(rule: Function) -> Function:
+def in_the_end[Function: Callable[..., object]](rule: Function) -> Function:
     """The rule must come to hold once the faults and the requests have ended."""
     return _marked(rule, "in_the_end")
 
 
-def sometimes(rule: Function) -> Function:
+def sometimes[Function: Callable[..., object]](rule: Function) -> Function:
     """The rule must hold after some step of some run. Otherwise there is no pass."""
     return _marked(rule, "sometimes")
 
 
-def _marked(rule: Function, when: When) -> Function:
+def _marked[Function: Callable[..., object]](rule: Function, when: When) -> Function:
     function = getattr(rule, "__func__", rule)  # It may be a static method.
     if not isinstance(function, FunctionType):
         raise TypeError(f"@{when} stands directly above a def, whose name is the rule's")

@@ -6,7 +6,8 @@ from and to the other members.
 
 from __future__ import annotations
 
-from typing import ClassVar
+from collections.abc import Callable
+from typing import Any, ClassVar
 
 from msgspec.structs import replace
 
@@ -273,7 +274,7 @@ class MemberMachine(ForwardingMachine):
     on_message = ForwardingMachine.on_message | handlers(
         open_stream, link_heartbeat, take_answer, disconnected, connect, take_or_defer, take_publish, published
     )
-    on_timer: ClassVar = {
+    on_timer: ClassVar[dict[str, Callable[[Any], None]]] = {
         **ForwardingMachine.on_timer,
         "link_heartbeat": lambda state: state.streams.send_heartbeats(),
         "read_timeout": lambda state: state.streams.check_read_timeouts(),

@@ -13,7 +13,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, ClassVar, Literal, Protocol, TypeVar
+from typing import Any, ClassVar, Literal, Protocol
 
 from algorithms import kv
 from algorithms.listing import ListKeys, page_of_keys
@@ -43,8 +43,6 @@ from algorithms.machine import (
 from algorithms.replicated import rules
 from algorithms.replicated.messages import Carried, ChangeConfiguration, ClientCommand, ClientResponse, KeepAlive
 from algorithms.replicated.state_machine import StateMachine
-
-R = TypeVar("R", bound=Record)
 
 Status = Literal["ok", "not_leader", "session_expired", "in_progress"]
 
@@ -321,7 +319,7 @@ class Server(Explaining, ABC):
 
     # ------------------------------------------------------------ booting
 
-    def whole_records(self, journal: Journal, kind: type[R], rule: Rule) -> tuple[R, ...]:
+    def whole_records[R: Record](self, journal: Journal, kind: type[R], rule: Rule) -> tuple[R, ...]:
         """The records of the log on disk, without the last one if that is torn; it is dropped on disk too."""
         records = journal.records
         if records and isinstance(records[-1], Torn):

@@ -6,19 +6,18 @@ Nothing here is on disk: after a restart the node compares and sends again.
 from __future__ import annotations
 
 from collections import deque
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from algorithms.ring.merkle import Tree
 from algorithms.ring.table import Ring, Span
 from algorithms.ring.versions import Versions
 
-S = TypeVar("S")
 """The class of the server's state. It holds the exchanges, so this module cannot import it."""
 SOON = 2_000_000
 """A parcel that is due within this time is not hurried when its node is reachable again (us)."""
 
 
-class Purpose(Protocol[S]):
+class Purpose[S](Protocol):
     """Why a node compares keys with a peer, and what it does about the result."""
 
     @property
@@ -39,7 +38,7 @@ class Purpose(Protocol[S]):
         """Continue after the peer has not answered, or the ring has changed. Some keys may have come."""
 
 
-class Exchange(Generic[S]):
+class Exchange[S]:
     """One comparison that this node started."""
 
     __slots__ = (

@@ -17,7 +17,7 @@ async def main():
             if found is None:
                 await asyncio.wait_for(store.set(user, f"profile of {user}"), 0.5)
             print("served", user)
-        except (TimeoutError, redis.RedisError):
+        except TimeoutError, redis.RedisError:
             print("unavailable")
         await asyncio.sleep(0.1)
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
-from typing import TypeVarTuple
 
 import trio
 from outcome import Error, Value
@@ -21,8 +20,6 @@ from nodes.host.waiters import Stuck, WaitingRoom
 from nodes.node import Node
 from nodes.observation import NO_SERVICE, Booted, Crashed, Injected, Observation, Watch
 from nodes.world import World
-
-Ts = TypeVarTuple("Ts")
 
 BURST = 20_000
 """The most agenda items between two returns to Trio, so that Ctrl-C works."""
@@ -110,7 +107,7 @@ class Host:
         """Carry out a fault now."""
         self.world.inject(fault)
 
-    async def spawn(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
+    async def spawn[*Ts](self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
         """Start a task that belongs to the present life of `node`. The end of that life cancels it."""
         await self._refuse_if_closed()
         host = self.world.node(node)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -11,8 +11,6 @@ from playground.checks.drawing import Proof, proof_text
 from playground.checks.histories.history import Operation
 from playground.checks.holds import Holds
 from playground.checks.search import LOOK_AT_THE_CLOCK, never
-
-T = TypeVar("T")
 
 
 class OutOfTime(Exception):
@@ -47,11 +45,11 @@ class Terms(msgspec.Struct, frozen=True):
     lacks_marks: bool = False
     """Whether the format has no place to mark the final reads."""
 
-    def in_time(self, items: Iterable[T]) -> Iterator[T]:
+    def in_time[T](self, items: Iterable[T]) -> Iterator[T]:
         """The items of a long loop. Raises OutOfTime."""
         return iter(items) if self.expired is never else self._until_expired(items)
 
-    def _until_expired(self, items: Iterable[T]) -> Iterator[T]:
+    def _until_expired[T](self, items: Iterable[T]) -> Iterator[T]:
         for count, item in enumerate(items):
             if count % LOOK_AT_THE_CLOCK == 0 and self.expired():
                 raise OutOfTime

@@ -24,7 +24,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any, ClassVar, Generic, NamedTuple, TypeVar
+from typing import Any, ClassVar, NamedTuple
 
 from algorithms.machine import (
     Append,
@@ -56,9 +56,6 @@ WRITES = frozenset((Append, Save, Trim, Erase))
 TRIAL_BOOTS = 2
 """How many turns with the same types of writes are cut short on trial. A boot costs as much as a hundred turns."""
 
-S = TypeVar("S")
-M = TypeVar("M")
-
 
 class Derived(NamedTuple):
     """A value that a server keeps although it follows from others."""
@@ -69,7 +66,7 @@ class Derived(NamedTuple):
     rebuilt: object
 
 
-class ProtocolInvariants(Generic[S]):
+class ProtocolInvariants[S]:
     """A checker of the servers of one service, which are instances of `machine` and have a `state` of type `S`."""
 
     names = (INVARIANTS,)
@@ -282,7 +279,7 @@ class ProtocolInvariants(Generic[S]):
             self._tried[kinds] += 1
             if self._tried[kinds] <= TRIAL_BOOTS and not self.world.node(turn.node).disk.full:
                 self._must_boot(turn, writes)
-        return self._audits.wants((kinds, truncates), truncates)
+        return self._audits.wants((kinds, truncates), truncates)  # type: ignore[arg-type]  # Classes are hashable.
 
     def _audit(self, turn: Turn, state: S) -> None:
         """Compare a server with its rebuilt values, and with a spare machine that boots from what it has written."""
@@ -341,7 +338,7 @@ def _differing(sentence: str, what: str, one: object, other: object) -> str:
     return sentence.format(first, f"its {what} at {place}" if place else f"its {what}", second)
 
 
-def sent(turn: Turn, kind: type[M]) -> Iterator[M]:
+def sent[M](turn: Turn, kind: type[M]) -> Iterator[M]:
     """The messages of this type that a turn sends."""
     for effect in turn.effects:
         if type(effect) is Send and type(effect.message) is kind:

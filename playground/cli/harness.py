@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 
@@ -24,8 +24,6 @@ IGNORED_FLAGS = ("--no-ssh", "--strict-host-key-checking", "--leave-db-running",
 """Options that Maelstrom inherits from Jepsen. They concern remote machines and Jepsen's own log."""
 DAY = 86_400
 
-F = TypeVar("F", bound=Callable[..., Any])
-
 
 @click.group(OWN_CODE, cls=Commands, invoke_without_command=True)
 @click.pass_context
@@ -38,13 +36,15 @@ def harness(context: click.Context) -> None:
         say(context.get_help())
 
 
-def _ignoring(command: F) -> F:
+def _ignoring[F: Callable[..., Any]](command: F) -> F:
     for name in (*IGNORED, *IGNORED_FLAGS):
         command = click.option(name, is_flag=name in IGNORED_FLAGS, hidden=True, expose_value=False)(command)
     return command
 
 
-def _number(name: str, default: float | None, least: float, most: float, help: str) -> Callable[[F], F]:
+def _number[F: Callable[..., Any]](
+    name: str, default: float | None, least: float, most: float, help: str
+) -> Callable[[F], F]:
     kind = click.FloatRange(least, most) if isinstance(least, float) else click.IntRange(int(least), int(most))
     return click.option(name, type=kind, default=default, metavar="N", help=help)
 

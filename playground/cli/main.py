@@ -663,7 +663,7 @@ def _run(arguments: list[str]) -> int:
         return _dispatch_with_retry(arguments)
     except (BadInput, click.ClickException) as error:
         return _report_errors(*_describe_bad_input(error, arguments))
-    except (KeyboardInterrupt, click.Abort):
+    except KeyboardInterrupt, click.Abort:
         return STOPPED
     except OSError as error:
         default_source = "standard output" if error.errno in STREAM_ERRNOS else "operating system error"

@@ -16,7 +16,7 @@ def is_in_endless_loop(source: bytes, line: int) -> bool:
     """
     try:
         tree = ast.parse(source)
-    except (SyntaxError, ValueError, RecursionError):
+    except SyntaxError, ValueError, RecursionError:
         return False
     loops = (node for node in ast.walk(tree) if isinstance(node, ast.While))
     return any(loop.lineno <= line <= (loop.body[-1].end_lineno or 0) and _never_ends(loop) for loop in loops)

@@ -133,7 +133,7 @@ def written(value: object) -> str:
     """The `repr` of a value, shortened for an error message."""
     try:
         return brief(repr(value))
-    except (RecursionError, ValueError):  # Nested without end, or a number of thousands of digits.
+    except RecursionError, ValueError:  # Nested without end, or a number of thousands of digits.
         return f"this {type(value).__name__}"
 
 

@@ -10,9 +10,7 @@ from contextvars import ContextVar, copy_context
 from functools import partial
 from threading import Event, Thread
 from time import monotonic
-from typing import Any, ClassVar, Generic, Protocol, TypeVar
-
-T = TypeVar("T")
+from typing import Any, ClassVar, Protocol
 
 _JOB: ContextVar[Job[Any] | None] = ContextVar("job", default=None)
 
@@ -76,7 +74,7 @@ class InThread:
             self._cancelled.wait(seconds)
 
 
-class Job(Generic[T]):
+class Job[T]:
     """Starts `work` at once."""
 
     make_runner: ClassVar[Callable[[Event], Runner]] = InThread

@@ -66,7 +66,7 @@ class Output:
         try:
             mode = os.stat(path).st_mode if path else 0
             self.is_device = not stat.S_ISREG(mode)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             mode = 0
             self.is_device = False
         if not path or stat.S_ISDIR(mode):

@@ -5,15 +5,12 @@ from __future__ import annotations
 import pickle
 import zlib
 from collections.abc import Iterator
-from typing import Generic, TypeVar
-
-Item = TypeVar("Item")
 
 BLOCK = 2_048
 """The number of items that are compressed together."""
 
 
-class PackedList(Generic[Item]):
+class PackedList[Item]:
     """An append-only list whose older items are compressed: one that resembles its neighbours takes a few bytes.
 
     Unlike a cap, it changes no answer. Items must be immutable values, because iteration yields copies.

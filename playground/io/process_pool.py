@@ -4,29 +4,22 @@ All workers of a `ProcessPoolExecutor` send their results through one pipe. Once
 result, it waits for the rest or for the end of the file, and no longer notices that a worker has died. The end of the
 file comes only when every worker and this process have closed the pipe.
 
-The pool has no public access to its pipes, so this module uses private members. They are the same in Python 3.11 to
-3.14.
+The pool has no public access to its pipes, so this module uses private members.
 """
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable
 from concurrent.futures import Future, ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
-from contextlib import suppress
 from multiprocessing.connection import wait
 from multiprocessing.context import BaseContext
 from multiprocessing.process import BaseProcess
 from threading import Event, Lock, Thread
-from typing import Any, TypeVar
-
-Done = TypeVar("Done")
+from typing import Any
 
 WATCH_INTERVAL = 0.2
 """The seconds between two checks for a dead worker."""
-CLOSES_TASK_PIPE = sys.version_info >= (3, 11, 5)
-"""Whether a broken pool closes its pipe for tasks by itself. Debian 12 has Python 3.11.2."""
 
 
 class WatchedPool(ProcessPoolExecutor):
@@ -40,7 +33,7 @@ class WatchedPool(ProcessPoolExecutor):
         self._changing_workers = Lock()
         """Keeps `submit` from starting a worker while `end` terminates the others."""
 
-    def submit(self, work: Callable[..., Done], /, *arguments: Any, **options: Any) -> Future[Done]:
+    def submit[Done](self, work: Callable[..., Done], /, *arguments: Any, **options: Any) -> Future[Done]:
         """Schedule the work. Raises BrokenProcessPool if a worker has died."""
         with self._changing_workers:
             if self._has_ended:
@@ -70,15 +63,6 @@ class WatchedPool(ProcessPoolExecutor):
             for worker in self._workers():
                 worker.terminate()
             close_result_pipe(self)
-            if not CLOSES_TASK_PIPE:
-                self._close_task_pipe()
-
-    def _close_task_pipe(self) -> None:
-        """Close this process's reading end of the pipe for tasks, or a large task would wait forever to be read."""
-        tasks = getattr(self, "_call_queue", None)  # It is None after a shutdown.
-        if tasks is not None:
-            with suppress(OSError):  # An idle pool closes it too, once it has noticed the deaths.
-                tasks._reader.close()
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Shut down as any pool does. Call `end` first if work may still be in progress."""

@@ -22,16 +22,13 @@ from multiprocessing import get_context, parent_process
 from multiprocessing.context import BaseContext
 from shutil import rmtree
 from threading import Thread, active_count
-from typing import Any, TypeVar
+from typing import Any
 
 from playground.io.deadline import check_time, forget_deadline
 from playground.io.errors import BadInput
 from playground.io.process_pool import WatchedPool
 from playground.io.ranges import MOST_JOBS
 from playground.io.signals import interrupts_held
-
-Task = TypeVar("Task")
-Done = TypeVar("Done")
 
 PULSE = 0.2
 """The most seconds of one wait."""
@@ -48,7 +45,7 @@ class Workers(Executor):
     def __str__(self) -> str:
         return "1 process"
 
-    def submit(self, work: Callable[..., Done], /, *arguments: Any, **options: Any) -> Future[Done]:
+    def submit[Done](self, work: Callable[..., Done], /, *arguments: Any, **options: Any) -> Future[Done]:
         """As in `Executor`."""
         future = Future[Done]()
         future.set_result(work(*arguments, **options))
@@ -78,7 +75,7 @@ class Processes(Workers):
     def __str__(self) -> str:
         return f"{self._jobs} processes"
 
-    def submit(self, work: Callable[..., Done], /, *arguments: Any, **options: Any) -> Future[Done]:
+    def submit[Done](self, work: Callable[..., Done], /, *arguments: Any, **options: Any) -> Future[Done]:
         with interrupts_held():
             try:
                 future = self._pool.submit(work, *arguments, **options)
@@ -93,7 +90,7 @@ class Processes(Workers):
         self._losses.append("a sweep worker died, possibly because it ran out of memory")
         self._pool.end()
         self._pool.shutdown()
-        while self._unfinished:  # Before Python 3.12, a pool may lose what is submitted while it breaks.
+        while self._unfinished:  # A future that the broken pool has not completed would be awaited forever.
             self._unfinished.pop().set_exception(death)
         self._pool = self._new_pool()
 
@@ -112,8 +109,8 @@ class Processes(Workers):
 def _worker_context() -> BaseContext:
     """Choose how workers start, so that they need not import the project again where that is safe.
 
-    From Python 3.14 on, Linux uses a fork server, because a fork would inherit the locks that other threads hold. macOS
-    and Windows keep their own way: the system libraries of the one do not survive a fork, and the other has none.
+    On Linux, Python uses a fork server, because a fork would inherit the locks that other threads hold. macOS and
+    Windows keep their own way: the system libraries of the one do not survive a fork, and the other has none.
     """
     context = get_context()
     if sys.platform == "linux" and context.get_start_method() == "forkserver":
@@ -140,7 +137,7 @@ def pool_size(jobs: int) -> int:
     return min(jobs, 61) if sys.platform == "win32" else jobs
 
 
-def spread(work: Callable[[Task], Done], tasks: Sequence[Task], jobs: int) -> Iterator[Done]:
+def spread[Task, Done](work: Callable[[Task], Done], tasks: Sequence[Task], jobs: int) -> Iterator[Done]:
     """Do `work` for every task in several processes, and yield the results in the order of the tasks. Closing the
     iterator ends the processes.
 
@@ -158,7 +155,7 @@ def spread(work: Callable[[Task], Done], tasks: Sequence[Task], jobs: int) -> It
             raise BadInput("a sweep worker was killed, possibly because it ran out of memory; try --jobs 1") from None
 
 
-def result_of(future: Future[Done]) -> Done:
+def result_of[Done](future: Future[Done]) -> Done:
     """Like `future.result()`, which Ctrl-C does not interrupt on Windows. Raises TimeIsUp."""
     while not future.done():
         check_time()

@@ -6,7 +6,9 @@ import ast
 import os
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
+from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
+from types import ModuleType
 from typing import NamedTuple
 
 from playground.io.errors import BadInput
@@ -110,3 +112,11 @@ def _own_files(imported: Import, importer: Path, root: Path) -> Iterator[Path]:
 
 def _files_of(module: Path) -> Iterator[Path]:
     return filter(os.path.isfile, (module / "__init__.py", module.with_name(f"{module.name}.py")))
+
+
+def empty_module(name: str, path: str) -> ModuleType:
+    """Create the module in which to execute a user's file. Without a loader, each traceback would cause a warning."""
+    module = ModuleType(name)
+    module.__file__ = path
+    module.__spec__ = ModuleSpec(name, SourceFileLoader(name, path), origin=path)
+    return module

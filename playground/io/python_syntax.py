@@ -17,7 +17,7 @@ def parsed(source: str | bytes) -> ast.Module:
     try:
         with warnings.catch_warnings(action="ignore"):
             return ast.parse(source)
-    except (SyntaxError, ValueError, RecursionError):
+    except SyntaxError, ValueError, RecursionError:
         return ast.parse("")
 
 
@@ -33,7 +33,7 @@ def bare_code(source: str | bytes) -> str:
                 node.value = ""
     try:
         return ast.unparse(tree)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return ""
 
 

@@ -13,7 +13,7 @@ from base64 import b64decode
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import cache, lru_cache
-from typing import Any, Literal, TypeVar, get_args, get_origin, get_type_hints
+from typing import Any, Literal, get_args, get_origin, get_type_hints
 
 import msgspec
 
@@ -32,9 +32,6 @@ from playground.io.escaping import brief, visible, written
 from playground.io.full_width import with_straight_quotes
 from playground.io.ranges import TIME_OR_NONE, WHOLE, Range, Ranges, range_of
 
-Settings = TypeVar("Settings", bound=Record)
-
-
 DEEPEST = 50
 """The most tables inside each other."""
 
@@ -45,20 +42,19 @@ def read_toml(source: str, where: str) -> Table:
     try:
         return Table(tomllib.loads(source), where, source)
     except tomllib.TOMLDecodeError as error:
-        raise BadInput(f"{where} is not valid TOML: {error}{_notation_hint(source, str(error))}") from None
+        raise BadInput(f"{where} is not valid TOML: {error}{_notation_hint(error)}") from None
     except RecursionError:
         raise BadInput(f"{where} cannot be read: its tables or lists are nested too deeply") from None
     except ValueError as error:  # Python refuses to read numbers with thousands of digits.
         raise BadInput(f"{where} is not valid TOML: {error}") from None
 
 
-def _notation_hint(source: str, error: str) -> str:
+def _notation_hint(error: tomllib.TOMLDecodeError) -> str:
     """Name the cause of a syntax error if it is a notation that a chaos script accepts, but TOML does not."""
-    place = re.search(r"line (\d+), column (\d+)", error)  # The error has fields only from Python 3.14 on.
-    if place is None:
+    if error.pos >= len(error.doc):
         return ""
-    line = source.split("\n")[int(place[1]) - 1]
-    rest = line[int(place[2]) - 1 :]
+    line = error.doc.split("\n")[error.lineno - 1]
+    rest = line[error.colno - 1 :]
     if re.match(r",\d{3}", rest):
         return "; TOML has no thousands separators, so write 1000 or 1_000"
     if with_straight_quotes(rest or line) != (rest or line):
@@ -252,7 +248,9 @@ class Table:
         other._read = self._read
         return other
 
-    def settings(self, kind: type[Settings], ranges: Ranges, usual: Settings | None = None) -> Settings:
+    def settings[Settings: Record](
+        self, kind: type[Settings], ranges: Ranges, usual: Settings | None = None
+    ) -> Settings:
         """The whole table as a record of settings, each within its range. Missing ones have the value in `usual`."""
         hints = types_of_fields(kind)
         found = {name: self._setting(name, hint) for name, hint in hints.items() if self.has(name)}

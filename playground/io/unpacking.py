@@ -27,7 +27,7 @@ def unpack(packed: Callable[[], bytes], most: int, what: str) -> bytes:
     stream = zlib.decompressobj()
     try:
         content = stream.decompress(packed(), most + 1)
-    except (ValueError, zlib.error):
+    except ValueError, zlib.error:
         raise Damaged(f"{what} is damaged") from None
     if len(content) > most:
         raise BadInput(f"{what} is too large: it unpacks to more than {written(most)}")

@@ -103,7 +103,7 @@ def heat_lines(found: Sequence[HuntResult]) -> list[str]:
         (bug, *(f"{BLOCKS[_heat(hunt)] * 2} {_words(hunt)}" for hunt in by)) for (_, bug), by in _cells(found).items()
     ]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+    return ["  ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in rows]
 
 
 def heat_map(found: Sequence[HuntResult]) -> str:

@@ -27,7 +27,7 @@ def story_of(stored: StoredRun | None) -> FailureDescription | None:
         return None
     try:
         told = msgspec.json.decode(stored.origin.story.content(WHAT), type=FailureDescription)
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         raise BadInput(f"{WHAT} is damaged") from None
     if not is_hosted(stored.recording.spec) or told.servers != stored.recording.spec.nodes:
         raise BadInput(f"{WHAT} is about other servers than the run")

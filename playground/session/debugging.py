@@ -79,7 +79,7 @@ class Debugging:
                 print(visible_lines(shown.expandtabs()))
             try:
                 command = "q" if self.has_quit else input(visible(prompt))
-            except (EOFError, KeyboardInterrupt):
+            except EOFError, KeyboardInterrupt:
                 print()
                 command = "q"
         if command.strip() in LEAVING:

@@ -64,7 +64,7 @@ def crash_handler(spec: Spec, seed: int | str) -> Iterator[CrashHandler]:
     handler = CrashHandler(spec, seed)
     try:
         yield handler
-    except (BadInput, RunFailed):
+    except BadInput, RunFailed:
         raise
     except Exception as error:
         raise Crash(error, handler.recording()) from error

@@ -10,7 +10,7 @@ from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from importlib import import_module
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from playground.io.escaping import as_argument
 from playground.session.plugin.catalogue import OWN_CODE, module_of
@@ -20,8 +20,6 @@ from playground.session.sandboxing import is_sandboxed
 if TYPE_CHECKING:
     from playground.session.spec import Spec
 
-S = TypeVar("S")
-"""A scenario, whose type belongs to a higher layer."""
 
 ONLY_READING = ContextVar("ONLY_READING", default=False)
 """Set while a cluster is read that will not run. Its programs then need not exist, and nobody has to trust them."""
@@ -55,7 +53,7 @@ class Hosting(Protocol):
     def workload_of(self, spec: Spec) -> str:
         """The name of what the clients of those servers ask for."""
 
-    def varied(self, scenario: S, changes: str, node: str = "") -> S:
+    def varied[Scenario](self, scenario: Scenario, changes: str, node: str = "") -> Scenario:
         """The scenario with changes like `nodes=25,faults=partition`, for the code `node` if that is known."""
 
     def with_defaults(self, spec: Spec) -> Spec:

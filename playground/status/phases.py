@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from algorithms.machine import Record
 
@@ -13,8 +13,6 @@ LEAST_SHARE = 0.1
 """A cause that explains less of the trouble is not worth its words."""
 MOST_TOLD = 3
 MOST_KEPT = 50
-
-CauseT = TypeVar("CauseT", bound=Hashable)
 
 
 class Phase(Record, frozen=True):
@@ -29,7 +27,7 @@ class Phase(Record, frozen=True):
         return self.until - self.since
 
 
-class _Seen(NamedTuple, Generic[CauseT]):
+class _Seen[CauseT: Hashable](NamedTuple):
     """A `Phase` whose cause is not worded yet."""
 
     cause: CauseT
@@ -41,7 +39,7 @@ class _Seen(NamedTuple, Generic[CauseT]):
         return self.until - self.since
 
 
-class Phases(Generic[CauseT]):
+class Phases[CauseT: Hashable]:
     """Give `add` what each look at a trouble has shown, in the order of time."""
 
     def __init__(self) -> None:

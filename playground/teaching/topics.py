@@ -16,7 +16,7 @@ from difflib import get_close_matches
 from functools import cache
 from itertools import chain, pairwise
 from math import log
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 WORD = re.compile(r"[\u4e00-\u9fff]|[^\W_\u4e00-\u9fff]+")
 """Chinese has no spaces, so each of its characters is a word."""
@@ -44,8 +44,6 @@ IN_TERM = 6
 SATURATION = 12
 """The count at which a word earns half of what it can."""
 
-Key = TypeVar("Key")
-
 
 class Document(NamedTuple):
     """The searchable text of a lesson or a scenario. `terms` are the technical terms that it introduces."""
@@ -56,14 +54,14 @@ class Document(NamedTuple):
     body: str = ""
 
 
-class Hit(NamedTuple, Generic[Key]):
+class Hit[Key](NamedTuple):
     """A document that a search has found. Unless it `is_on_topic`, it only touches on what was asked."""
 
     key: Key
     is_on_topic: bool
 
 
-class TopicIndex(Generic[Key]):
+class TopicIndex[Key]:
     """Documents by their keys, ready for many searches."""
 
     def __init__(self, documents: Mapping[Key, Document]) -> None:

@@ -19,7 +19,7 @@ from contextvars import ContextVar
 from functools import cached_property, partial, wraps
 from importlib import import_module
 from random import Random
-from typing import TYPE_CHECKING, Any, TypeVar, TypeVarTuple, cast, overload
+from typing import TYPE_CHECKING, Any, cast, overload
 
 import trio
 
@@ -58,10 +58,6 @@ from playground.testing.balance import Holdings, Move, holdings_of, moves_of
 from playground.testing.events import EventKind, EventSource, EventStream
 from playground.testing.on_demand import OnDemandRun
 from playground.testing.reports import HtmlReport, report_data, report_markdown, report_page, report_text
-
-T = TypeVar("T")
-Ts = TypeVarTuple("Ts")
-
 
 _NODE: ContextVar[str] = ContextVar("node")
 """The node on which the calling task was spawned."""
@@ -336,7 +332,7 @@ class Cluster(TypedFaults):
     def ask(self, question: str) -> Any: ...
 
     @overload
-    def ask(self, question: str, kind: type[T]) -> T: ...
+    def ask[T](self, question: str, kind: type[T]) -> T: ...
 
     def ask(self, question: str, kind: type | None = None) -> Any:
         """The answer to a question such as `leader(raft)`: a name, a number, a truth value, a list or None. A time is
@@ -383,11 +379,11 @@ class Cluster(TypedFaults):
         question.refuse_if_impossible()
         return question.answer()[0]
 
-    async def spawn(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
+    async def spawn[*Ts](self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
         """Start a task on `node`. A crash of the node cancels it."""
         await self.host.spawn(node, self._on(node, partial(task, *args)))
 
-    async def install(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
+    async def install[*Ts](self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
         """Start a task on `node` at every boot, like a server."""
         if self.host.is_closed:
             raise self.host.closed_error()
@@ -414,7 +410,7 @@ class Cluster(TypedFaults):
         return self.session.leader(Inquiry(self.session).service(service))
 
 
-def run(main: Callable[[*Ts], Awaitable[T]], *args: *Ts, pace: Pace | None = None) -> T:
+def run[*Ts, T](main: Callable[[*Ts], Awaitable[T]], *args: *Ts, pace: Pace | None = None) -> T:
     """`trio.run` in simulated time, at full speed or at a `pace` such as `Pace(1, time.monotonic)`."""
     with seeded_batches(Random(0)):  # Tasks may race before a cluster with its own seed is open.
         return trio.run(main, *args, clock=SteppingClock(pace=pace))

@@ -184,4 +184,4 @@ def on_simloom(seed: int) -> Driver:
 
 
 RIVALS: dict[str, Callable[[int], Driver]] = {"simpy": SimpyDriver, "simloop": on_simloop, "simloom": on_simloom}
-"""By the name of the package. The last two need Python 3.12."""
+"""By the name of the package."""

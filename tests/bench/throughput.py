@@ -82,7 +82,7 @@ def main() -> int:
     print(f"Turns a second; a bare heap is 1 (Python {platform.python_version()})")
     met = [report(contest, chosen.rounds) for contest in CONTESTS]
     if missing := [name for name in RIVALS if not find_spec(name)]:
-        print(f"  not installed, and left out: {', '.join(missing)} (simloop and simloom need Python 3.12)")
+        print(f"  not installed, and left out: {', '.join(missing)}")
     return int(not all(met))
 
 

@@ -51,7 +51,7 @@ def attributes_of(kind):
 
 def _assigned_in(method):
     for load, store in pairwise(dis.get_instructions(method)):
-        # From Python 3.13 on, one instruction can load two variables.
+        # One instruction can load two variables.
         target = load.argval[-1] if isinstance(load.argval, tuple) and load.argval else load.argval
         if store.opname == "STORE_ATTR" and target == "self":
             yield store.argval

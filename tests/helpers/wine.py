@@ -23,7 +23,7 @@ ROOT = Path(__file__).parents[2]
 FOLDER = Path(os.environ.get("WINE_FOLDER") or ROOT / "build" / "wine").absolute()
 PYTHON = FOLDER / "python"
 PACKAGES = PYTHON / "Lib" / "site-packages"
-VERSION = "3.12"
+VERSION = "3.15"
 MISSING = [
     each for each in ("wine", "wineserver", *(() if PYTHON.exists() else ["micromamba"])) if not shutil.which(each)
 ]

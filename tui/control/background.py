@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from textual.actions import SkipAction
 from textual.screen import Screen
@@ -13,8 +13,6 @@ from playground.io.job import Job
 from tui.control.playback import Playback
 from tui.control.voice import Voice
 from tui.dialogs.progress import INTERVAL, Progress
-
-T = TypeVar("T")
 
 KEY_SECONDS = 0.04
 """Real seconds for which a job rests after a key."""
@@ -33,7 +31,7 @@ class Background:
         self.job: Job[Any] | None = None
         self._timer: Timer | None = None
 
-    def ask(self, doing: str, work: Callable[[], T], then: Callable[[T], str]) -> str:
+    def ask[T](self, doing: str, work: Callable[[], T], then: Callable[[T], str]) -> str:
         """Pause, do `work`, which must leave the run alone, and pass its result to `then`. Returns what to say now."""
         self.cancel()
         self._playback.stand_still()

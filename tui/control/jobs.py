@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 from textual.dom import DOMNode
 
@@ -11,8 +10,6 @@ from playground.io.job import Job
 from tui.control.playback import Playback
 from tui.control.voice import Voice
 from tui.input.key_commands import CannotNow
-
-T = TypeVar("T")
 
 
 class Jobs:
@@ -23,7 +20,7 @@ class Jobs:
         self._playback = playback
         self._voice = voice
 
-    def work_out(self, doing: str, work: Callable[[], T], then: Callable[[T], str]) -> str:
+    def work_out[T](self, doing: str, work: Callable[[], T], then: Callable[[T], str]) -> str:
         """Do `work`, which must leave the shown run alone, and pass its result to `then`. Returns what that says.
 
         If it takes more than a moment, the run pauses, this returns `doing`, and the user can wait or cancel.
@@ -41,7 +38,7 @@ class Jobs:
         app.push_screen(Waiting(doing, job, lambda: voice.attempt(lambda: voice.say(then(job.result())))))
         return f"{doing} ..."
 
-    def meanwhile(self, doing: str, job: Job[T], then: Callable[[T], str]) -> str:
+    def meanwhile[T](self, doing: str, job: Job[T], then: Callable[[T], str]) -> str:
         """As `work_out`, for a job that needs no waiting for: the run and the keys go on."""
         from tui.dialogs.progress import INTERVAL
         from tui.dialogs.waiting import Waiting
@@ -61,7 +58,7 @@ class Jobs:
         timer = self._screen.set_interval(INTERVAL, look)
         return doing
 
-    def repaint_after(self, job: Job[T]) -> None:
+    def repaint_after[T](self, job: Job[T]) -> None:
         """Paint the screen once the job has ended. While time stands, no frame would show its result."""
         from tui.dialogs.progress import INTERVAL
 

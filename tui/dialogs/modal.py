@@ -7,7 +7,7 @@ screen below.
 from __future__ import annotations
 
 from functools import lru_cache
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from rich.segment import Segment
 from rich.style import Style
@@ -26,10 +26,8 @@ from textual.widgets import OptionList
 from tui.dialogs.steady import SteadyScreen
 from tui.input.keys import BY_ACTION
 
-T = TypeVar("T")
 
-
-class Modal(ModalScreen[T], SteadyScreen[T]):
+class Modal[T](ModalScreen[T], SteadyScreen[T]):
     """The base of every menu and list."""
 
     BINDINGS: ClassVar[list[BindingType]] = [

@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 from textual import events
 from textual.geometry import Offset
 from textual.screen import Screen
 from textual.widget import Widget
 
-Result = TypeVar("Result")
 
-
-class SteadyScreen(Screen[Result]):
+class SteadyScreen[Result](Screen[Result]):
     """Works around three races in Textual 8.2."""
 
     def on_resize(self, event: events.Resize) -> None:

@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import Enum
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from msgspec import Struct
 
@@ -238,14 +238,11 @@ class _Variants(NamedTuple):
     ascii: str
 
 
-_Key = TypeVar("_Key")
-
-
-def _unicode_column(table: Mapping[_Key, _Variants]) -> dict[_Key, str]:
+def _unicode_column[Key](table: Mapping[Key, _Variants]) -> dict[Key, str]:
     return {key: variants.unicode for key, variants in table.items()}
 
 
-def _ascii_column(table: Mapping[_Key, _Variants]) -> dict[_Key, str]:
+def _ascii_column[Key](table: Mapping[Key, _Variants]) -> dict[Key, str]:
     return {key: variants.ascii for key, variants in table.items()}
 
 

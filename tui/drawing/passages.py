@@ -110,7 +110,7 @@ def _side_by_side(items: Sequence[Sequence[Strip]], width: int) -> list[Strip]:
         widths = [max((line.cell_length for line in lines[at::count]), default=0) + GUTTER for at in range(count)]
         if sum(widths) - GUTTER <= width:
             rows = (lines[first : first + count] for first in range(0, len(lines), count))
-            return [Strip.join(map(Strip.adjust_cell_length, row, widths)) for row in rows]
+            return [Strip.join(map(Strip.adjust_cell_length, row, widths, strict=False)) for row in rows]
     return lines
 
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache
 from itertools import islice
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from algorithms.machine import Record
 from nodes.world import World
@@ -25,8 +25,6 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.frame.moment import Moment
 from tui.frame.screen_time import Glide, ScreenTime
-
-T = TypeVar("T")
 
 FRESH = 0.12
 """Seconds of screen time for which a costly value is used again."""
@@ -58,7 +56,7 @@ class Memory:
     """What one tile keeps from picture to picture. Nothing in it changes what is true, only how soon it is shown."""
 
     glide: Glide = field(default_factory=Glide)
-    values: dict[Hashable, tuple[Hashable, Any]] = field(default_factory=dict)
+    values: dict[Hashable, tuple[object, Any]] = field(default_factory=dict)
     edition: int = 0
     """Grows whenever the values that are taken from the world must be taken again."""
     taken_for: object = None
@@ -156,11 +154,11 @@ class Scene:
         """What the service's machines have noted lately, the newest first."""
         return (line for line in islice(reversed(self.lines), RECENT_LINES) if line.service == self.spec.name)
 
-    def recent(self, take: Callable[[Moment, ServiceSpec], T]) -> T:
+    def recent[T](self, take: Callable[[Moment, ServiceSpec], T]) -> T:
         """The result of `take`. While time runs it may be a tenth of a second old, but it knows the present nodes."""
         return self.cached(take, self._edition(), lambda: take(self.moment, self.spec))
 
-    def lately(self, canvas: Canvas, make: Callable[[], T]) -> T:
+    def lately[T](self, canvas: Canvas, make: Callable[[], T]) -> T:
         """Like `recent`, for the one value of a picture that needs more than the moment, such as its graph.
 
         It names no machine that the canvas lacks: a consumer may come or go between two editions.
@@ -180,7 +178,7 @@ class Scene:
 
         canvas.paste(self.cached(name, (self._edition(), canvas.width, canvas.height, canvas.look), paint))
 
-    def cached(self, name: Hashable, key: Hashable, make: Callable[[], T]) -> T:
+    def cached[T](self, name: Hashable, key: object, make: Callable[[], T]) -> T:
         """The result of `make`, which is called again only when `key` has changed."""
         if name not in self.memory.values or self.memory.values[name][0] != key:
             self.memory.values[name] = (key, make())

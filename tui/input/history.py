@@ -84,7 +84,7 @@ def _read(path: Path | None) -> list[str]:
                 file.seek(0)
                 file.truncate()
                 file.write("".join(f"{line}\n" for line in lines[-LONGEST:]).encode())
-    except (OSError, UnicodeDecodeError):
+    except OSError, UnicodeDecodeError:
         return []
     return lines
 

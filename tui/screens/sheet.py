@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from string import ascii_letters, digits
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from textual import events
 from textual.app import ComposeResult
@@ -22,8 +22,6 @@ from tui.drawing.glyphs import SETS, Glyphs
 from tui.drawing.style import Look
 from tui.widgets.part import Part
 from tui.widgets.parts import MOVES
-
-T = TypeVar("T")
 
 SIGNS = {
     "space": " ", "minus": "-", "plus": "+", "equals_sign": "=", "comma": ",", "full_stop": ".", "slash": "/",
@@ -125,7 +123,7 @@ class Sheet(Page):
     def draw_header(self, header: Canvas) -> None:
         draw_header(header, self._picture)
 
-    def work_out(self, doing: str, work: Callable[[], T], then: Callable[[T], None]) -> None:
+    def work_out[T](self, doing: str, work: Callable[[], T], then: Callable[[T], None]) -> None:
         """As `Jobs.work_out`, for a result that changes this page."""
 
         def show(result: T) -> str:

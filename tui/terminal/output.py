@@ -94,7 +94,9 @@ class Output(CompositorUpdate):
         line = self._wanted[y]
         shown = self._shown.get(y, [])
         self._shown[y] = line.copy()
-        return compress(count(), map(ne, line, shown)) if len(shown) == len(line) else iter(range(len(line)))
+        return (
+            compress(count(), map(ne, line, shown, strict=False)) if len(shown) == len(line) else iter(range(len(line)))
+        )
 
 
 def _same_blank(one: Pen, other: Pen) -> bool:

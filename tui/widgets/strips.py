@@ -15,6 +15,6 @@ def strip_of(row: Row) -> Strip:
     """The row as Textual paints it."""
     chars, styles = row
     width = len(chars)
-    edges = (*compress(range(width), map(is_not, styles, (None, *styles))), width)
+    edges = (*compress(range(width), map(is_not, styles, (None, *styles), strict=False)), width)
     new = tuple.__new__  # The constructor of a named tuple is Python, and a frame has hundreds of segments.
     return Strip([new(Segment, ("".join(chars[a:b]), styles[a], None)) for a, b in pairwise(edges)], width)

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable
+from typing import Any
 
 from msgspec.structs import asdict, replace
 
@@ -73,7 +74,8 @@ def with_assignment_epochs(before: ConsumerMember, member: ConsumerMember) -> Me
         known[entry.partition] if entry in before.assigned or entry in member.revoking else member.epoch
         for entry in member.held
     )
-    return MemberWithEpochs(**asdict(member) | {"assigned_in": epochs})
+    fields: dict[str, Any] = asdict(member) | {"assigned_in": epochs}
+    return MemberWithEpochs(**fields)
 
 
 def _may_own_any(owned: Owned | None, partitions: Assignment) -> bool:

@@ -6,6 +6,8 @@ them by the time of the append. The present is the real date, which the request 
 
 from __future__ import annotations
 
+from typing import Any
+
 from msgspec.structs import asdict, astuple
 
 from algorithms.broker.log.partition_log import PartitionLog
@@ -45,7 +47,8 @@ def stamped(state: State, topic: str, batch: RecordBatch, date: int) -> RecordBa
     if not date or _settings(state, topic)[TYPE] == "CreateTime":
         return batch
     records = tuple(KeyValue(record.key, record.value, date) for record in batch.records)
-    return StampedBatch(**asdict(batch) | {"records": records}, log_append_time=date)
+    fields: dict[str, Any] = asdict(batch) | {"records": records}
+    return StampedBatch(**fields, log_append_time=date)
 
 
 def with_stamp(answer: PartitionProduceResponse, log: PartitionLog) -> PartitionProduceResponse:

@@ -8,6 +8,8 @@ A transaction that was left open is aborted before its producer receives a new e
 
 from __future__ import annotations
 
+from typing import Any
+
 import msgspec
 
 from algorithms.broker import rules
@@ -214,7 +216,8 @@ def end(state: State, transaction: Transaction, source: str, request: EndTxnRequ
             state.explain(rule, transactional_id=now.transactional_id, partitions=now.partitions)
             after = _prepared(now, prepared, raises_epoch, fresh)
             if request.keeps_epoch:
-                after = SequencedState(**msgspec.structs.asdict(after) | {"sequence": marker_sequence(now) + 1})
+                fields: dict[str, Any] = msgspec.structs.asdict(after) | {"sequence": marker_sequence(now) + 1}
+                after = SequencedState(**fields)
             change(state, transaction, Changed(after, "end", _asker(source, request)))
 
 

@@ -55,7 +55,9 @@ class _Stamps:
 
     def steps_back(self) -> list[int]:
         """The positions at which the value is lower than before."""
-        return list(compress(islice(self.positions, 1, None), map(gt, self.values, islice(self.values, 1, None))))
+        return list(
+            compress(islice(self.positions, 1, None), map(gt, self.values, islice(self.values, 1, None), strict=False))
+        )
 
 
 class Chronology:

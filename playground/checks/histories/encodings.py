@@ -53,7 +53,7 @@ def text_lines(source: BinaryIO, name: str, notes: dict[str, None]) -> Iterator[
     """The numbered lines of a file. Limits apply to the unpacked text. Raises BadInput."""
     try:
         yield from _cleaned(lines(_as_utf8(source, name), name), notes)
-    except (gzip.BadGzipFile, EOFError, zlib.error):
+    except gzip.BadGzipFile, EOFError, zlib.error:
         raise BadInput(f"{name} cannot be read: it is a damaged or incomplete gzip file.") from None
     except UnicodeError:
         raise BadInput(f"{name} cannot be read: it begins as UTF-16 or UTF-32 text, and is damaged.") from None

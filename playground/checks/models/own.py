@@ -27,6 +27,7 @@ from playground.checks.objects import Specification, linearizable
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible, written
 from playground.io.input_file import read_text
+from playground.io.python_sources import empty_module
 
 
 class OwnModel(NamedTuple):
@@ -100,9 +101,8 @@ def load_model(given: object) -> OwnModel:
 @lru_cache(maxsize=1)
 def _imported(name: str, path: str, source: str) -> ModuleType:
     """The file as a module. It runs once, however many histories are checked, and can import its neighbours."""
-    module = ModuleType("_playground_model")
+    module = empty_module("_playground_model", path)
     folder = os.path.dirname(path)
-    module.__file__ = path
     sys.modules[module.__name__] = module  # A dataclass looks for its module there.
     sys.path.insert(0, folder)
     try:
@@ -175,7 +175,7 @@ class _OwnSpecification(Specification):
     def describe(self, state: Any) -> str:
         try:
             return brief(msgspec.json.encode(self._states[state], order="deterministic").decode())
-        except (TypeError, ValueError):  # The state is more than JSON can say.
+        except TypeError, ValueError:  # The state is more than JSON can say.
             return ""
 
     def _step(self, state: int, operation: Operation) -> Hashable:
@@ -208,7 +208,7 @@ class _OwnSpecification(Specification):
         if kind is object:
             return self._sentinels.setdefault(id(value), value)
         if kind in (bool, float, bytes):
-            return kind, value
+            return cast(Hashable, (kind, value))
         if kind in (list, tuple, dict):
             return kind, *map(self._frozen, value.items() if kind is dict else value)
         if kind in (set, frozenset):

@@ -82,7 +82,7 @@ def _answers(asked: list[Any], done: list[Any]) -> bool:
         return False
     if all(step[0] in READS for step in asked + done):  # Reads alone may come back in any order.
         return sorted(repr(step[1:2]) for step in asked) == sorted(repr(step[1:2]) for step in done)
-    return all(map(_answers_step, asked, done))
+    return all(map(_answers_step, asked, done, strict=False))
 
 
 def _answers_step(asked: list[Any], done: list[Any]) -> bool:

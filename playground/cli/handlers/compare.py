@@ -215,7 +215,7 @@ class Comparison:
         if output := outputs.get("--json"):
             output.write(content + b"\n")
         if output := outputs.get("--junit"):
-            output.write(junit(list(map(_suite, self.scenarios, results))))
+            output.write(junit(list(map(_suite, self.scenarios, results, strict=False))))
         if output := outputs.get("--html"):
             output.write(shown.page(shown.headline, decision.outcome))
         if shown.findings and (output := outputs.get("--markdown")):

@@ -11,7 +11,7 @@ from bisect import bisect_left
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass
 from itertools import pairwise
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -40,8 +40,6 @@ MOST_TILES_OF_A_CLIP = 120
 """The same for a clip, of which a page may have many."""
 LONGEST = 400
 """Characters of an event or a status."""
-
-Item = TypeVar("Item")
 
 
 @dataclass(slots=True)
@@ -270,7 +268,7 @@ def _service(camera: _Camera, service: str, messages: list[_Message]) -> dict[st
     }
 
 
-def _nearest(items: list[Item], time: Callable[[Item], int], marks: list[int], most: int) -> list[Item]:
+def _nearest[Item](items: list[Item], time: Callable[[Item], int], marks: list[int], most: int) -> list[Item]:
     """Up to `most` items in their order: those that are nearest in time to a mark."""
 
     def distance(place: int) -> int:

@@ -6,7 +6,7 @@ The reader has no terminal, so the document explains its own notation and has no
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -26,8 +26,6 @@ from playground.runs.scenarios.compared_designs import Design, heading_of
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.timings import short_timeouts
 from playground.session.variation import format_for_title
-
-T = TypeVar("T")
 
 MOST_VALUES = 4
 """The answer quotes this many values of a metric. Of more, it quotes only the lowest and the highest."""
@@ -146,7 +144,7 @@ def _with_compare_line(script: str, subject: Subject) -> str:
     return "\n".join(lines)
 
 
-def _distinct(values: Mapping[Design, T]) -> Iterator[tuple[str, T]]:
+def _distinct[T](values: Mapping[Design, T]) -> Iterator[tuple[str, T]]:
     """Yield each distinct value with a line that names its configurations. The line is empty if all have that value."""
     seen: list[T] = []
     for value in values.values():

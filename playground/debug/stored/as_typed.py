@@ -6,7 +6,6 @@ from bisect import bisect_right
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
-from typing import TypeVar
 
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
@@ -19,8 +18,6 @@ from playground.session.recording import Intervention, Name, Recording
 WHERE = "the recording"
 GRID = 5_000
 """Virtual time between two tries of a selector that denotes nobody yet, microseconds."""
-
-T = TypeVar("T")
 
 
 class AsTyped:
@@ -61,7 +58,7 @@ class AsTyped:
     def _go_to(self, at: int) -> Iterator[int]:
         return self._running.follow((), max(at, self._session.world.now))
 
-    def _retry_until(self, attempt: Callable[[], T], latest: int) -> T:
+    def _retry_until[T](self, attempt: Callable[[], T], latest: int) -> T:
         while self._session.world.now < latest:
             with suppress(BadInput):
                 return attempt()

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -29,8 +29,6 @@ SCROLLED = 2_000
 """The same in a whole account."""
 LONGEST_LINE = 500
 ENDS = {"invoke": "begins", "ok": "ok", "fail": "failed", "info": "outcome unknown"}
-
-T = TypeVar("T")
 
 
 class _Event(msgspec.Struct):
@@ -192,14 +190,14 @@ def _as_saved(event: _Event) -> Words | None:
     return AS_SAVED.words(sentence=(visible(event.sentence),)) if event.sentence else None
 
 
-def _decoded(packed: PackedLines, kind: type[T], what: str) -> list[T]:
+def _decoded[T](packed: PackedLines, kind: type[T], what: str) -> list[T]:
     try:
         return msgspec.json.Decoder(kind).decode_lines(packed.content(what))
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
         raise BadInput(f"{what} is damaged") from None
 
 
-def _near(items: list[T], times: list[int], moment: int, before: int, most: int) -> list[T]:
+def _near[T](items: list[T], times: list[int], moment: int, before: int, most: int) -> list[T]:
     first = max(0, min(bisect_right(times, moment) - before, len(items) - most))
     return items[first : first + most]
 

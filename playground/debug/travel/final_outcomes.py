@@ -50,7 +50,7 @@ def final_outcomes(run: Recording, read: Callable[[Recording], Scenario]) -> Fin
             return FinalOutcomes(run)
         with Run.guarded(replace(scenario, is_lean=True)) as trial:
             findings = trial.play().result().by_design
-    except (BadInput, RunFailed):  # The session must be saved all the same.
+    except BadInput, RunFailed:  # The session must be saved all the same.
         return FinalOutcomes(run)
 
     numbers = [line.number for line in trial.scenario.lines if isinstance(line.step, At)]

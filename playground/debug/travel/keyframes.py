@@ -62,8 +62,8 @@ class _Frozen(NamedTuple):
         maxlen = container.maxlen if type(container) is deque else None
         return (
             (type(container), len(container), maxlen) == (self.kind, sum(map(len, self.items)), self.maxlen)
-            and all(map(is_, chain(*self.items), container))
-            and (not self.values or all(map(is_, chain(*self.values), container.values())))
+            and all(map(is_, chain(*self.items), container, strict=False))
+            and (not self.values or all(map(is_, chain(*self.values), container.values(), strict=False)))
         )
 
     def thaw(self) -> object:
@@ -154,7 +154,7 @@ class _Writer(pickle.Pickler):
         for start, end in _bounds(items):
             for column, alike, found in zip(columns, known.get(id(items[start]), ((), ())), slices, strict=True):
                 new = column[start:end]
-                is_same = len(alike) == len(new) and all(map(is_, alike, new))
+                is_same = len(alike) == len(new) and all(map(is_, alike, new, strict=False))
                 if not (is_same or self._are_constant(new)):
                     return None
                 found += [alike if is_same else new] if new else []

@@ -91,7 +91,7 @@ class Gradebook:
         """In the order of the submissions. Each is graded in a copy, where the sandbox lets it read no other."""
         scratch = Path(self._open.enter_context(TemporaryDirectory(prefix="playground-class-")))
         paths = [scratch / str(number) / self._lab.skeleton.name for number in range(len(self.submissions))]
-        refusals = list(map(_copied, self.submissions, paths))
+        refusals = list(map(_copied, self.submissions, paths, strict=False))
         # The members of a group have the very same files, which are graded once.
         ready = {
             tuple(submission.files): str(path)

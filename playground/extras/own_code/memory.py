@@ -28,7 +28,7 @@ class Memory:
         try:
             encoded, was_gone = msgspec.json.decode(self._path.read_bytes(), type=tuple[msgspec.Raw, bool])
             recipe = decode_recipe(bytes(encoded))
-        except (OSError, msgspec.DecodeError):
+        except OSError, msgspec.DecodeError:
             return None
         return Retrial(recipe, was_gone=was_gone)
 

@@ -111,7 +111,7 @@ def recipe_in(path: str) -> Recipe:
     try:
         recipe = decode_recipe(PackedLines(packed).content(what))
         options = msgspec.convert(recipe.flags, Options)
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         raise BadInput(f"{what} is damaged") from None
     lines = filter(None, (options.rules, *filter(is_command, options.writes)))
     accesses = [consent.Access("start", line, tuple(files_of(line))) for line in lines]

@@ -16,7 +16,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
-from typing import Any, TypeVar, overload
+from typing import Any, overload
 
 from msgspec.structs import replace
 
@@ -42,8 +42,6 @@ from playground.session.plugin.running import Done
 from playground.session.session import Session
 from playground.session.spec import Spec, with_gateways
 from playground.session.variation import varied
-
-T = TypeVar("T")
 
 
 class Served:
@@ -72,7 +70,7 @@ class Served:
         if self._remote.is_finishing:
             self._checked()
 
-    def _call(self, function: Callable[[], T]) -> T:
+    def _call[T](self, function: Callable[[], T]) -> T:
         try:
             return self._remote.submit(function).result()
         except HasEnded:
@@ -82,7 +80,7 @@ class Served:
         except NotYet:
             raise TimeoutError("the condition cannot come true, because the run has ended") from None
 
-    def look(self, function: Callable[[Session], T]) -> T:
+    def look[T](self, function: Callable[[Session], T]) -> T:
         """Call `function` while the world stands still."""
         return self._call(lambda: function(self.run.session))
 
@@ -98,7 +96,7 @@ class Served:
     def until(self, condition: str, within: float = ...) -> Any: ...
 
     @overload
-    def until(self, condition: Callable[[Session], T], within: float = ...) -> T: ...
+    def until[T](self, condition: Callable[[Session], T], within: float = ...) -> T: ...
 
     def until(self, condition: str | Callable[[Session], Any], within: float = 120.0) -> Any:
         """Wait until a condition is true, and return its value. It is a text such as `leader(raft)`, or a function of

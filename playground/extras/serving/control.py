@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from contextlib import suppress
 from http import HTTPStatus
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 import trio
@@ -19,8 +19,6 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.session.language import read_duration
 from playground.session.plugin.running import Done
-
-T = TypeVar("T")
 
 LONGEST_REQUEST = 60.0
 """Seconds for which `/do` waits for the outcome of a client's request."""
@@ -80,7 +78,7 @@ class Control:
             self._remote.mistakes.append(sentence := f"{path} met a bug of the playground: {type(bug).__name__}: {bug}")
             raise Refused(HTTPStatus.INTERNAL_SERVER_ERROR, sentence) from None
 
-    async def _call(self, function: Callable[[], T]) -> T:
+    async def _call[T](self, function: Callable[[], T]) -> T:
         future = self._remote.submit(function)
         try:
             return await _result(future)
@@ -140,7 +138,7 @@ class Control:
         return msgspec.json.decode(report)
 
 
-async def _result(future: Future[T]) -> T:
+async def _result[T](future: Future[T]) -> T:
     is_done = trio.Event()
     token = trio.lowlevel.current_trio_token()
 
@@ -153,7 +151,7 @@ async def _result(future: Future[T]) -> T:
     return future.result()
 
 
-def _read(body: bytes, kind: type[T], example: str) -> T:
+def _read[T](body: bytes, kind: type[T], example: str) -> T:
     try:
         return msgspec.json.decode(body, type=kind)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:

@@ -11,7 +11,6 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
-from typing import Generic, TypeVar
 
 from msgspec.structs import replace
 
@@ -166,10 +165,7 @@ def framed(data: bytes) -> bytes:
     return len(data).to_bytes(LENGTH) + data
 
 
-C = TypeVar("C", bound=Connection)
-
-
-class Gateway(ABC, Generic[C]):
+class Gateway[C: Connection](ABC):
     """All connections of one client node to one service. `C` is the adapter's own kind of connection."""
 
     most_under_way = 1

@@ -8,7 +8,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from functools import cache
-from typing import Any, TypeVar
+from typing import Any
 
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.extras.serving.server import Server, real_now
@@ -24,7 +24,6 @@ from playground.session.language.values import Group
 from playground.session.plugin.running import Done
 from playground.session.session import Session
 
-T = TypeVar("T")
 Submitted = tuple[Callable[[], Any], Future[Any]]
 
 LOOK = 5_000
@@ -63,7 +62,7 @@ class Remote:
         self._names: dict[str, Group] = {}
         server.chores.append(self._attend)
 
-    def submit(self, function: Callable[[], T]) -> Future[T]:
+    def submit[T](self, function: Callable[[], T]) -> Future[T]:
         """Have `function` called while the world stands still. The future may be cancelled, and may get HasEnded."""
         future: Future[T] = Future()
         self.was_called = True
@@ -102,7 +101,7 @@ class Remote:
             self._call(*self._due[0])
             self._due.popleft()
 
-    def _call(self, function: Callable[[], T], future: Future[T]) -> None:
+    def _call[T](self, function: Callable[[], T], future: Future[T]) -> None:
         if future.cancelled():
             return
         commands = len(self.session.interventions)

@@ -64,7 +64,7 @@ def _is_taken(port: int) -> bool:
     """A cluster that was killed leaves its file behind, but its port is free."""
     try:
         socket.create_server((HOST, port)).close()
-    except (OSError, OverflowError):
+    except OSError, OverflowError:
         return True
     return False
 
@@ -102,7 +102,7 @@ def call(url: str | None, path: str, body: Mapping[str, str] | None = None) -> d
             )
             response = connection.getresponse()
             reply = dict(json.loads(response.read()))
-    except (OSError, HTTPException, ValueError, TypeError):
+    except OSError, HTTPException, ValueError, TypeError:
         raise BadInput(f"no served cluster answers at http://{HOST}:{port}") from None
     if response.status != HTTPStatus.OK:
         raise (TimeoutError if response.status == HTTPStatus.CONFLICT else BadInput)(

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from typing import TypeVar
 
 from playground.figures.measure.intervals import Interval, joined, times_of
 from playground.figures.measure.service_context import ServiceContext
@@ -12,8 +11,6 @@ from playground.figures.record import CausePhase
 from playground.status.causes import Cause, Reason, common_cause, rule_of
 from playground.status.slow_threshold import CLIENT_IDLE_TIME, HOPS, LONG, VERY_LONG
 from playground.status.state import WHOLE
-
-T = TypeVar("T")
 
 
 def request_cause(log: OutageLog, client: str, since: int, until: int) -> Cause | None:
@@ -119,7 +116,7 @@ def _diagnosed_phases(
             yield CausePhase(cause, part.start, part.stop)
 
 
-def _for_shard(by_shard: Mapping[str, T], shard: str) -> list[T]:
+def _for_shard[T](by_shard: Mapping[str, T], shard: str) -> list[T]:
     """Return the values that concern a shard. `WHOLE` stands for all shards, both as a key and as the argument."""
     return [value for key, value in by_shard.items() if WHOLE in (key, shard) or key == shard]
 

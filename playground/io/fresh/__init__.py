@@ -137,7 +137,7 @@ class Child:
             if self.most_memory:
                 self._watch_memory()
             return line.receive_bytes()
-        except (EOFError, OSError):
+        except EOFError, OSError:
             self._errors.seek(0)
             output = self._errors.read().decode(errors="replace")
             self.kill()

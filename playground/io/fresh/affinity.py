@@ -45,7 +45,7 @@ def stay() -> int:
         return ANYWHERE
     try:
         _set_affinity(0, (processor := _current(),))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ANYWHERE
     return processor
 

@@ -72,7 +72,7 @@ class ChildLine(Line):
         before = self.peer_processor
         try:
             content = Line.receive_bytes(self)
-        except (EOFError, OSError):
+        except EOFError, OSError:
             _exit(0)
         if self.peer_processor != before:
             follow(self.peer_processor)

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeVar
 
 from algorithms.units import MS
 from nodes.random_streams import RandomStream
-
-T = TypeVar("T")
 
 
 class Choices:
@@ -33,7 +30,7 @@ class Choices:
         """The time until the next of independent events, which therefore come in bursts."""
         return 1 + int(self.rng.exponential() * mean)
 
-    def any(self, among: Sequence[T]) -> T:
+    def any[T](self, among: Sequence[T]) -> T:
         return among[int(self.rng.random() * len(among))]
 
     def shuffled(self, names: tuple[str, ...]) -> tuple[str, ...]:

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import reduce
 from itertools import count, islice
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -39,8 +39,6 @@ from playground.session.set_option import apply_set_options
 from playground.session.spec import Spec
 from playground.session.table_conversion import cluster_table, workload_table
 from playground.session.workload import WorkloadSpec
-
-T = TypeVar("T")
 
 FAMILIES = (
     ([name for name, kind in KINDS.items() if kind.takes_out], 1.0),
@@ -223,7 +221,7 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
     profile = profile_of(chaos)
     chaos = replace(chaos, fixed=all_fixed(chaos, spec))
 
-    def pick(choice: str, among: Sequence[T], fixed: T) -> T:
+    def pick[T](choice: str, among: Sequence[T], fixed: T) -> T:
         return fixed if choice in chaos.fixed else among[_rng(chaos, seed, choice).below(len(among))]
 
     kinds = _kinds(chaos, _rng(chaos, seed, "kinds"), spec)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from nodes.observation import Observation, Turn
 from nodes.world import World
@@ -68,16 +68,13 @@ class Life(Protocol):
     def claiming_lines(self) -> list[str]: ...
 
 
-L = TypeVar("L", bound=Life)
-
-
 def machine_on(world: World, node: str, service: str) -> object:
     """The machine of the node's program; None while it is down."""
     machine = world.machine(node, service)
     return getattr(machine, "client", machine)  # A workload wraps its client.
 
 
-class Lives(Generic[L]):
+class Lives[L: Life]:
     """Attach `observe` to the turns of the service."""
 
     def __init__(self, world: World, service: str) -> None:

@@ -18,7 +18,6 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 from importlib import import_module
-from typing import TypeVar
 
 from algorithms.machine import Received, TimerFired
 from algorithms.units import MS
@@ -28,8 +27,6 @@ from playground.runs.chaos.read_back import read_with_two_clients
 from playground.runs.chaos.stage import GLANCE, MOMENT, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
-
-T = TypeVar("T")
 
 
 class AimedDraws:
@@ -45,7 +42,7 @@ class AimedDraws:
     def between(self, least: int, most: int) -> int:
         return least if self._picker.sometimes(0.6) else self._picker.between(least, most)
 
-    def any(self, among: Sequence[T]) -> T:
+    def any[T](self, among: Sequence[T]) -> T:
         return self._picker.any(among)
 
     def target(self, among: Sequence[str]) -> str:

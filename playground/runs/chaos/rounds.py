@@ -12,7 +12,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from itertools import permutations
-from typing import TypeVar
 
 from algorithms.units import MS, SECOND
 from nodes.observation import Watch
@@ -274,9 +273,6 @@ class Rounds:
             yield from injector.pause(MS // 2, 4 * MS)
 
 
-Odds = TypeVar("Odds", int, float)
-
-
-def _only_if(applies: bool, drawn: Odds) -> Odds:
+def _only_if[Odds: (int, float)](applies: bool, drawn: Odds) -> Odds:
     """The odds are drawn either way, because a draw that is left out would shift all later ones."""
     return drawn if applies else 0

@@ -5,12 +5,10 @@ from __future__ import annotations
 from bisect import insort
 from collections.abc import Callable, Iterator
 from itertools import count
-from typing import Generic, NamedTuple, TypeVar
-
-T = TypeVar("T")
+from typing import NamedTuple
 
 
-class Entry(NamedTuple, Generic[T]):
+class Entry[T](NamedTuple):
     """`ticket` keeps the entries of one instant in the order in which they were added."""
 
     at: int
@@ -18,7 +16,7 @@ class Entry(NamedTuple, Generic[T]):
     what: T
 
 
-class Timetable(Generic[T]):
+class Timetable[T]:
     """Iterating yields the entries, the earliest first. Times are microseconds."""
 
     def __init__(self) -> None:

@@ -86,7 +86,7 @@ def _restore_zones(command: Command, typed: Command | None) -> Command:
         case OnLinks(fault, sources, targets, both), OnNodes("heal"):
             return OnLinks(fault, _as_zones(sources, typed.nodes), targets, both)
         case Partition(sides), Partition(typed_sides) if len(sides) == len(typed_sides):
-            return Partition(tuple(map(_as_zones, sides, typed_sides)))
+            return Partition(tuple(map(_as_zones, sides, typed_sides, strict=False)))
     return command
 
 

@@ -43,7 +43,7 @@ def moving_service(session: Session, command: Command) -> str:
     return ""
 
 
-def until_answered(session: Callable[[], Session], command: Command) -> Generator[int, None, None]:
+def until_answered(session: Callable[[], Session], command: Command) -> Generator[int]:
     """Wait until the earlier changes have their responses, so that this command cannot overtake them."""
     service = moving_service(session(), command)
     if not service:

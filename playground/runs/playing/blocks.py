@@ -15,12 +15,8 @@ from itertools import islice
 from opcode import opmap
 from traceback import walk_stack
 from types import CodeType, FrameType
-from typing import Any, NamedTuple, ParamSpec, TypeVar
+from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
-
-F = TypeVar("F")
-P = ParamSpec("P")
-T = TypeVar("T")
 
 DEEPEST_CALLER = 8
 """Through how many functions a block may be returned to the statement that throws it away."""
@@ -68,7 +64,7 @@ def block_use_in(session: object) -> BlockUse:
     return _USES.setdefault(session, BlockUse())
 
 
-class WatchedBlock(AbstractAsyncContextManager[T]):
+class WatchedBlock[T](AbstractAsyncContextManager[T]):
     """What `asynccontextmanager` has made, with the warning. `call` is its name there."""
 
     def __init__(self, manager: Any, call: str, use: BlockUse | None = None) -> None:
@@ -92,7 +88,7 @@ class WatchedBlock(AbstractAsyncContextManager[T]):
     async def __aexit__(self, *error: object) -> None:
         await self._manager.__aexit__(*error)
 
-    def __call__(self, function: F) -> F:
+    def __call__[F](self, function: F) -> F:
         """Decorate an async function, so that each call runs in such a block."""
         self._is_used = True
         self._use.is_settled = True
@@ -106,7 +102,7 @@ class WatchedBlock(AbstractAsyncContextManager[T]):
             warnings.warn(self._warning, RuntimeWarning, stacklevel=2)
 
 
-def block(function: Callable[P, AsyncIterator[T]]) -> Callable[P, WatchedBlock[T]]:
+def block[**P, T](function: Callable[P, AsyncIterator[T]]) -> Callable[P, WatchedBlock[T]]:
     """Like `asynccontextmanager`, for a block that users enter and that swallows no exception.
 
     The block of a method reports to the `_block_use` of its object.

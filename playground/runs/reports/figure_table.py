@@ -232,7 +232,7 @@ def _lay_out(rows: Sequence[Row], separator: str, cell_width: int) -> list[str]:
     lines = []
     for texts in grid:
         if any(texts):
-            padded = map(str.ljust, texts, column_widths)
+            padded = map(str.ljust, texts, column_widths, strict=False)
             lines.append(separator.join(padded).rstrip())
     return lines
 

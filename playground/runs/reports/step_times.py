@@ -71,7 +71,7 @@ def _has_effect(boundary: Boundary, repeats: Collection[FaultSpan], part_ends: C
 def times_between(boundaries: Sequence[Boundary], end: int) -> list[range]:
     """Return the time from each boundary to the next. The last time includes the instant `end`."""
     starts = [boundary.at for boundary in boundaries]
-    return list(map(range, starts, [*starts[1:], end + 1]))
+    return list(map(range, starts, [*starts[1:], end + 1], strict=False))
 
 
 def _simultaneous(faults: Sequence[FaultSpan], apart: Collection[FaultSpan]) -> Iterator[list[FaultSpan]]:

@@ -33,7 +33,7 @@ GRID = 1_000
 LONGEST_WAIT = 5_000_000
 """How long a command of a chaos script waits for the leader that it names, or for its answer, microseconds."""
 
-Thread = Generator[int, None, None]
+Thread = Generator[int]
 """Yields the time at which it wants to resume."""
 
 

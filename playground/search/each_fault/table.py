@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from enum import Enum, auto
 from itertools import zip_longest
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.figures.measure.moves import expired_sessions
@@ -19,8 +19,6 @@ from playground.runs.scenarios.single_fault import KINDS, NO_FAULT, SingleFault
 from playground.search.each_fault.effects import Effect
 from playground.status.unavailability import Work
 from playground.status.words import lasting, listed
-
-T = TypeVar("T")
 
 GAP = "  "
 NARROWEST = 16
@@ -46,7 +44,7 @@ class FaultRow(NamedTuple):
     lost: str
 
 
-def grouped(items: Iterable[T], key: Callable[[T], Hashable]) -> list[list[T]]:
+def grouped[T](items: Iterable[T], key: Callable[[T], Hashable]) -> list[list[T]]:
     """The items with equal keys, in the order of the first of each."""
     groups: dict[Hashable, list[T]] = {}
     for item in items:
@@ -221,5 +219,5 @@ def lines_of(grid: Sequence[Sequence[str]], width: int) -> list[str]:
 
 
 def _laid_out(grid: Sequence[Sequence[str]], widths: Sequence[int]) -> list[str]:
-    lines = (line for row in grid for line in zip_longest(*map(wrapped, row, widths), fillvalue=""))
-    return [GAP.join(map(str.ljust, line, widths)).rstrip() for line in lines]
+    lines = (line for row in grid for line in zip_longest(*map(wrapped, row, widths, strict=False), fillvalue=""))
+    return [GAP.join(map(str.ljust, line, widths, strict=False)).rstrip() for line in lines]

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import pickle
 from collections.abc import Hashable, Iterator, Sequence
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from algorithms.machine import (
     Append,
@@ -43,10 +43,8 @@ CRASH = "crash"
 CRASH_IN_TURN = "crash in the turn"
 TICK = "tick"
 
-T = TypeVar("T", bound=Hashable)
 
-
-class Numbers(Generic[T]):
+class Numbers[T: Hashable]:
     """Numbers values from 0 on, as they come."""
 
     def __init__(self) -> None:

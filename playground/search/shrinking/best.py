@@ -117,7 +117,7 @@ class SmallestFailure:
         self._tried.add(key + bytes(follows))
         try:
             attempt = self._shown(Trial(run, self._expect.settle, self._bug, self.service, leaders))
-        except (BadInput, MachineFailed):  # Such a cluster cannot even boot.
+        except BadInput, MachineFailed:  # Such a cluster cannot even boot.
             return False
         if follows and not attempt.has_swapped:
             self._tried.add(key)

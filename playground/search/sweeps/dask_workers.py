@@ -13,7 +13,7 @@ from concurrent.futures import Future
 from contextlib import ExitStack, contextmanager, suppress
 from functools import lru_cache
 from importlib import metadata
-from typing import Any, TypeVar
+from typing import Any
 
 import dask
 from distributed import Client, KilledWorker, LocalCluster
@@ -25,8 +25,6 @@ from playground.io.escaping import brief
 from playground.io.processes import Workers
 from playground.search.sweeps.batch import forget_scenarios, version
 from playground.session.own_code import hosting
-
-T = TypeVar("T")
 
 LOCAL = "local"
 WORKER_TIMEOUT = 60.0
@@ -61,7 +59,7 @@ def refuse_unfit(threads: dict[str, int], installed: dict[str, dict[str, str]]) 
             raise BadInput(f'{sentence}; start it with "--nthreads 1 --nworkers {count}"')
 
 
-def afresh(sweep: str, work: Callable[..., T], /, *arguments: Any, **options: Any) -> T:
+def afresh[T](sweep: str, work: Callable[..., T], /, *arguments: Any, **options: Any) -> T:
     """Do the work on a worker. It outlives sweeps, and people edit their nodes between two of them."""
     _turn_to(sweep)
     return work(*arguments, **options)
@@ -130,7 +128,7 @@ class DaskWorkers(Workers):
             reason = brief(str(error).partition("\n")[0] or type(error).__name__, 200)
             raise BadInput(f'the Dask cluster "{brief(self._address)}" {trouble} ({reason})') from None
 
-    def submit(self, work: Callable[..., T], /, *arguments: Any, **options: Any) -> Future[T]:
+    def submit[T](self, work: Callable[..., T], /, *arguments: Any, **options: Any) -> Future[T]:
         with self._asking("is gone"):
             future: Future[T] = self._executor.submit(afresh, self._sweep, work, *arguments, **options)
         return future

@@ -85,7 +85,7 @@ def sweeps_text(summaries: Sequence[Summary]) -> str:
         return 'no sweep is stored yet; "playground sweep NAME" runs one'
     rows = [("sweep", "began", "scenario", "seeds", "runs", "failed", "CPU", "version", ""), *map(_row, summaries)]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return "\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
+    return "\n".join("  ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in rows)
 
 
 def _row(summary: Summary) -> tuple[str, ...]:

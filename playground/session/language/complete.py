@@ -111,7 +111,7 @@ def _samples(accepted: set[str]) -> list[str]:
 def _follow(tokens: list[Token], words: str) -> bool:
     """Whether `tokens` end with these words, in the notation of `Forms.names`."""
     wanted = words.split()
-    return len(tokens) >= len(wanted) and all(map(_fits, wanted, tokens[-len(wanted) :]))
+    return len(tokens) >= len(wanted) and all(map(_fits, wanted, tokens[-len(wanted) :], strict=False))
 
 
 def _fits(word: str, token: Token) -> bool:

@@ -375,6 +375,6 @@ def _quoting_hint(tokenized: TokenizedLine, text: str, start: str, names: Names 
     quoted_text = f'{text[: reserved.start_pos]}"{reserved}"{text[reserved.end_pos :]}'
     try:
         Builder(names).transform(_parse_tree(quoted_text, start))
-    except (UnexpectedInput, VisitError, GrammarError):
+    except UnexpectedInput, VisitError, GrammarError:
         return ""
     return f'; {reserved} is a reserved word, so quote it to use it as a name: "{reserved}"'

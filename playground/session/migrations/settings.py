@@ -86,5 +86,5 @@ def _as_retired(setting: str, kinds: Mapping[str, str]) -> list[Dropped]:
 def _parsed(text: str) -> object:
     try:
         return tomllib.loads(f"value = {text}")["value"]
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return text

@@ -17,7 +17,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import cache
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, cast, runtime_checkable
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, cast, runtime_checkable
 
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
@@ -253,7 +253,6 @@ def _loaded(entry: EntryPoint) -> Installed:
 
 # ---------------------------------------------------------------- the command language
 
-Function = TypeVar("Function", bound=Callable[..., Any])
 
 _IN_USE: dict[str, Installed] = {}
 _JOINED: dict[str, Forms] = {}
@@ -286,7 +285,7 @@ def command_packages() -> tuple[str, ...]:
     return tuple(name for name, package_forms in all_forms().items() if package_forms.verbs)
 
 
-def cached_per_language(function: Function) -> Function:
+def cached_per_language[Function: Callable[..., Any]](function: Function) -> Function:
     """Like `functools.cache`, for what is made from `all_forms`: it is made again when a plug-in has joined."""
     _CACHES.append(cache(function))
     return cast(Function, _CACHES[-1])

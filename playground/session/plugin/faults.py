@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol
 
 from playground.session.language.steps import StepActions
 from playground.session.language.values import Ask
@@ -19,8 +19,6 @@ if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec, Spec
     from playground.status.unavailability import Work
 
-T = TypeVar("T")
-
 
 class FaultDraws(Protocol):
     """The nodes of a run, and the random choices that its seed makes for the fault schedule."""
@@ -33,7 +31,7 @@ class FaultDraws(Protocol):
     def between(self, least: int, most: int) -> int:
         """Both ends are possible."""
 
-    def any(self, among: Sequence[T]) -> T:
+    def any[T](self, among: Sequence[T]) -> T:
         """Each is equally likely."""
 
     def target(self, among: Sequence[str]) -> str:

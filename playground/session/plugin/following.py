@@ -11,7 +11,7 @@ from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import chain
 from types import MappingProxyType
-from typing import Any, TypeVar
+from typing import Any
 
 from algorithms.machine import Append, Erase, Note, Record, Rule, Save, Send, Trim, Words
 from nodes.observation import Turn
@@ -25,7 +25,6 @@ from playground.status.words import listed
 ONLY_SENT = "sent"
 """The answer that a tracer's `success` gives for a write that nobody acknowledges."""
 
-M = TypeVar("M", bound=Record)
 
 WRITES = (Save, Append, Trim, Erase)
 LONGEST_NAME = 24
@@ -347,7 +346,7 @@ class Following:
         return f"put x {number}" if is_write else "get x"
 
 
-def sends(turn: Turn, kind: type[M]) -> Iterator[tuple[str, M]]:
+def sends[M: Record](turn: Turn, kind: type[M]) -> Iterator[tuple[str, M]]:
     """The target and the message of each `Send` of this type."""
     for effect in turn.effects:
         if type(effect) is Send and isinstance(effect.message, kind):

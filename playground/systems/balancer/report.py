@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import TypeVar
 
 from algorithms.balancer import Worker
 from algorithms.balancer.messages import Busy, Finished, Job, Pool, Response
@@ -14,10 +13,8 @@ from nodes.world import World
 from playground.session.plugin.system import Section
 from playground.status.holdings import imbalance
 
-V = TypeVar("V", bound=Record)
 
-
-def views(world: World, service: str, kind: type[V]) -> dict[str, V]:
+def views[V: Record](world: World, service: str, kind: type[V]) -> dict[str, V]:
     """The views of this kind, by node. Nodes that are down have none."""
     return {name: view for name in world.names if isinstance(view := world.view(name, service), kind)}
 

@@ -15,7 +15,7 @@ its disk. The states, images and replicas in the results are not copies, so call
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.groups.group import Group, Member
@@ -33,9 +33,6 @@ from algorithms.broker.view import BrokerClientView
 from algorithms.machine import Record
 from nodes.world import World
 from playground.checks import calls
-
-T = TypeVar("T")
-"""What a coordinator manages: a group or a transaction."""
 
 Log = tuple[TopicPartition, int]
 """A partition and its topic's id, because a later topic may have the same name."""
@@ -217,7 +214,7 @@ def separate_controllers(world: World, service: str) -> tuple[str, ...]:
 # ---------------------------------------------------------------- groups and transactions
 
 
-def _at_newest_coordinators(
+def _at_newest_coordinators[T](
     world: World, service: str, coordinated: Callable[[State], Mapping[TopicPartition, Mapping[str, T]]]
 ) -> dict[str, tuple[T, str]]:
     """Return each group or transaction with its coordinator, by name.

@@ -103,7 +103,7 @@ if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec, Spec
 
 
-MESSAGES = (
+MESSAGES: tuple[type[Record], ...] = (
     *Request.__subclasses__(),
     *Response.__subclasses__(),
     MetadataQuorum,

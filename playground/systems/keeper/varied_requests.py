@@ -7,7 +7,6 @@ numbers.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeVar
 from zlib import crc32
 
 from msgspec.structs import replace
@@ -18,8 +17,6 @@ from algorithms.keeper.errors import Error
 from algorithms.keeper.tree.acl import digest_of
 from algorithms.machine import Failed, Ok, Record
 from algorithms.units import MS
-
-T = TypeVar("T")
 
 SHARED = "/shared"
 SEMAPHORE = "/semaphore"
@@ -50,7 +47,7 @@ class Choices:
     def __init__(self, key: str, value: str) -> None:
         self._left = crc32(f"{value} {key}".encode()) * 0x9E3779B97F4A7C15 >> 24
 
-    def of(self, among: Sequence[T]) -> T:
+    def of[T](self, among: Sequence[T]) -> T:
         """One of these."""
         self._left, place = divmod(self._left, len(among))
         return among[place]

@@ -14,7 +14,7 @@ from collections.abc import Callable, Mapping
 from functools import cache
 from hashlib import sha256
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import tomli_w
 from msgspec.structs import asdict, replace
@@ -28,8 +28,6 @@ HOME = Path(__file__).resolve().parent
 SPOKEN = ("title", "about", "part", "text", "why", "hints")
 """The fields of a lesson's records that are for people."""
 CODE = re.compile(r"`[^`]+`")
-
-Worded = TypeVar("Worded", Lesson, Cover)
 
 
 def read_catalogue(path: Path) -> dict[str, str]:
@@ -90,7 +88,7 @@ def id_of(paragraph: str) -> str:
     return sha256(" ".join(paragraph.split()).encode()).hexdigest()[:8]
 
 
-def translated(original: Worded, catalogue: Mapping[str, str]) -> Worded:
+def translated[Worded: (Lesson, Cover)](original: Worded, catalogue: Mapping[str, str]) -> Worded:
     """The original, with each paragraph that the catalogue has replaced."""
     found: Worded = _reworded(original, lambda text: catalogue.get(id_of(text), text)) if catalogue else original
     return found

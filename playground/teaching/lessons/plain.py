@@ -218,7 +218,7 @@ class _Dialogue:
         rows = []
         if scene.conversation is not None:
             rows = list(scene.conversation.layout(scene.session.recording(), 0).sentences())
-        known = sum(1 for _ in takewhile(bool, map(eq, rows, self.rows)))
+        known = sum(1 for _ in takewhile(bool, map(eq, rows, self.rows, strict=False)))
         self.rows = rows
         if rows[known:]:
             self.print("\n".join(rows[known:]))

@@ -87,7 +87,7 @@ def table_text(records: list[dict[str, object]]) -> str:
     }
     table = [list(forms), *([form.format(**record) for form in forms.values()] for record in records if record["page"])]
     widths = [max(map(len, column)) for column in zip(*table, strict=True)]
-    lines = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in table] if table[1:] else []
+    lines = ["  ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in table] if table[1:] else []
     return "\n".join([*lines, f"{sum(bool(record['done']) for record in records)} of {len(records)} lessons finished"])
 
 

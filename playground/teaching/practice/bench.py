@@ -8,7 +8,7 @@ delay, lose or repeat a message that was sent, and fire a timer that is set. Dis
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from algorithms.machine import (
     CancelTimer,
@@ -25,8 +25,6 @@ from algorithms.machine import (
     Words,
 )
 from playground.teaching.practice.draws import Draws
-
-M = TypeVar("M", bound=Machine)
 
 CLIENT = "client"
 """The sender of requests. It is no machine, so what is sent to it stays in `MachineHarness.replies`."""
@@ -68,7 +66,7 @@ def among(nodes: Collection[str]) -> Filter:
     return lambda packet: packet.source in nodes and packet.target in nodes
 
 
-class MachineHarness(Generic[M]):
+class MachineHarness[M: Machine]:
     """The machines are started at once, with empty disks."""
 
     def __init__(self, machines: Mapping[str, M], draws: Draws) -> None:

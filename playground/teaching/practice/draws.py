@@ -3,11 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import TypeVar
 
 from nodes.random_streams import RandomStream
-
-T = TypeVar("T")
 
 
 class Draws:
@@ -20,7 +17,7 @@ class Draws:
         """Both ends are possible."""
         return least + self._stream.below(most - least + 1)
 
-    def any(self, among: Sequence[T]) -> T:
+    def any[T](self, among: Sequence[T]) -> T:
         """Each is equally likely."""
         return among[self._stream.below(len(among))]
 
@@ -28,10 +25,10 @@ class Draws:
         """True with this probability."""
         return self._stream.random() < probability
 
-    def shuffled(self, items: Iterable[T]) -> list[T]:
+    def shuffled[T](self, items: Iterable[T]) -> list[T]:
         """The same items in a random order."""
         return sorted(items, key=lambda _: self._stream.random())
 
-    def some(self, count: int, among: Iterable[T]) -> list[T]:
+    def some[T](self, count: int, among: Iterable[T]) -> list[T]:
         """So many different items, in a random order."""
         return self.shuffled(among)[:count]

@@ -105,7 +105,7 @@ class PracticeStore:
                 sentence = f"it has version {version} of the format, and this playground reads up to {VERSION}"
                 raise BadInput(f"{self._name} was saved by a newer playground: {sentence}")
             return msgspec.json.decode(text, type=_Stored).kinds
-        except (msgspec.DecodeError, RecursionError):
+        except msgspec.DecodeError, RecursionError:
             raise BadInput(f"{self._name} is damaged; move it away to keep your progress again") from None
 
     def save(self, changed: Mapping[str, Standing]) -> None:

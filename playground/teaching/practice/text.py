@@ -52,7 +52,7 @@ def _log_lines(picture: LogPicture) -> list[str]:
 def aligned(rows: Sequence[Sequence[str]]) -> list[str]:
     """The rows as lines, with their cells in columns."""
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return ["   ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+    return ["   ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in rows]
 
 
 def question_text(case: Case) -> str:

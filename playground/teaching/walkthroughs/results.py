@@ -67,7 +67,7 @@ def _format_block(block: ReportBlock) -> Passage:
 def _aligned(rows: Sequence[Sequence[str]]) -> Iterator[str]:
     widths = [max(map(cell_len, column)) for column in zip(*rows, strict=True)]
     for row in rows:
-        yield "  ".join(map(set_cell_size, row, widths)).rstrip()
+        yield "  ".join(map(set_cell_size, row, widths, strict=False)).rstrip()
 
 
 def _responses(run: Run) -> Iterator[StepResult]:

@@ -19,6 +19,8 @@ from types import ModuleType
 from typing import Any
 from urllib.parse import unquote
 
+from playground.io.python_sources import empty_module
+
 PATH = "<path>"
 """An argument that is a path is written as this word and its text."""
 
@@ -32,8 +34,7 @@ def load(file: str, name: str) -> ModuleType:
         from _pytest.assertion.rewrite import rewrite_asserts
 
         rewrite_asserts(tree, source, str(path))
-    module = sys.modules[name] = ModuleType(name)
-    module.__file__ = str(path)
+    module = sys.modules[name] = empty_module(name, str(path))
     module.__package__ = name.rpartition(".")[0]
     sys.path.insert(0, str(path.parents[min(name.count("."), len(path.parents) - 1)]))
     exec(compile(tree, str(path), "exec", dont_inherit=True), vars(module))

@@ -169,6 +169,6 @@ def _save(item: pytest.Function, toml: bytes) -> str:
         else:
             folder = config.cache.mkdir("chaos") if hasattr(config, "cache") else state_folder() / "chaos"
         path = keep_new(folder, f"{name}-{zlib.crc32(item.nodeid.encode()):08x}", ".toml", toml)
-    except (OSError, BadInput):
+    except OSError, BadInput:
         return ""
     return _shown(path)

@@ -8,12 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from random import Random
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from real_systems.experiment import SYSTEM_OF, written_list
 from real_systems.measuring import SYSTEMS
-
-T = TypeVar("T")
 
 FAULTS = {
     "kill": ("kill {node} for {length}s",),
@@ -114,7 +112,7 @@ def draw(seed: int, count: int, start_times: Mapping[str, float]) -> dict[str, s
     return dict(next(streams[number % len(streams)]) for number in range(count))
 
 
-def _dealt(cards: Sequence[T], rng: Random) -> Iterator[T]:
+def _dealt[T](cards: Sequence[T], rng: Random) -> Iterator[T]:
     """All of them in a random order, again and again. A small draw thus has each in its share."""
     while True:
         yield from rng.sample(cards, len(cards))

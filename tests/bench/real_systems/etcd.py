@@ -173,7 +173,7 @@ def _post(server: str, path: str, request: dict[str, Any], timeout: float) -> di
         with closing(HTTPConnection(address_of(server), 2379, timeout=timeout)) as connection:
             connection.request("POST", f"/v3/{path}", json.dumps(request))
             return json.load(connection.getresponse())
-    except (OSError, HTTPException, ValueError):
+    except OSError, HTTPException, ValueError:
         return {}
 
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import ProduceRecord
@@ -65,7 +63,6 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer, Asked, Effect, Event, Received, Record, Send, SetTimer, Started, TimerFired
 
 SERVERS = ("n1", "n2", "n3")
-Kind = TypeVar("Kind", bound=Request)
 
 
 def partition(number: int, topic: str = "orders") -> TopicPartition:
@@ -154,11 +151,11 @@ class Talk:
         """No broker answers this request, so it times out."""
         return self.fire(f"request {request.correlation_id}")
 
-    def take(self, kind: type[Kind]) -> Kind:
+    def take[Kind: Request](self, kind: type[Kind]) -> Kind:
         """Remove and return the oldest request of this kind."""
         return self.take_from(kind)[1]
 
-    def take_from(self, kind: type[Kind]) -> tuple[str, Kind]:
+    def take_from[Kind: Request](self, kind: type[Kind]) -> tuple[str, Kind]:
         """The same, with the broker that the request went to."""
         for place, (target, request) in enumerate(self.requests):
             if isinstance(request, kind):
@@ -177,7 +174,7 @@ class Talk:
         response, fields = USUAL[type(request)]
         return self.answer(request, response, **fields)
 
-    def until(self, kind: type[Kind]) -> Kind:
+    def until[Kind: Request](self, kind: type[Kind]) -> Kind:
         """Serve other requests, except long polls, and let time pass, until there is one of this kind. Take that."""
         for _ in range(50):
             if self.has(kind):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from typing import TypeVar
 
 from algorithms.channels.channels import Arrived, Broken, Channels
 from algorithms.channels.segment import Segment
@@ -36,7 +35,6 @@ from algorithms.machine import (
 
 SECOND = 1_000_000
 USUAL = KeeperSettings()
-Kind = TypeVar("Kind", bound=Record)
 Asked = Write | Read | AddWatch | RemoveWatches | AddAuth | CloseSession
 
 
@@ -217,6 +215,6 @@ class Client:
             elif isinstance(each, Broken):
                 self.broken = True
 
-    def all_of(self, kind: type[Kind]) -> list[Kind]:
+    def all_of[Kind: Record](self, kind: type[Kind]) -> list[Kind]:
         """The received messages of one kind."""
         return [each for each in self.heard if isinstance(each, kind)]

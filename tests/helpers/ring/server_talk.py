@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TypeVar
 
 from algorithms.machine import (
     CancelTimer,
@@ -26,7 +25,6 @@ from algorithms.ring.settings import RingSettings
 NODES = ("n1", "n2", "n3", "n4", "n5")
 NOTHING = Saved()
 USUAL = RingSettings()
-Kind = TypeVar("Kind")
 
 
 def booted(
@@ -57,7 +55,7 @@ def fired(machine: RingMachine, timer: str, now: int = 0) -> list[Effect]:
     return machine.handle(TimerFired(timer), now)
 
 
-def sent(effects: list[Effect], kind: type[Kind]) -> list[tuple[str, Kind]]:
+def sent[Kind](effects: list[Effect], kind: type[Kind]) -> list[tuple[str, Kind]]:
     """The messages of this type with their targets."""
     sends = [each for each in effects if isinstance(each, Send)]
     return [(each.target, each.message) for each in sends if isinstance(each.message, kind)]

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import reduce
 from random import Random
-from typing import TypeVar
 
 from hypothesis import strategies as st
 
@@ -16,10 +15,9 @@ ACTORS = ("a", "b", "c")
 MOST = 4
 """The most dots of one actor in drawn histories."""
 EVERY_DOT = tuple(Dot(actor, counter) for actor in ACTORS for counter in range(1, MOST + 1))
-Made = TypeVar("Made")
 
 
-def at_random(make: Callable[[Random], Made]) -> st.SearchStrategy[Made]:
+def at_random[Made](make: Callable[[Random], Made]) -> st.SearchStrategy[Made]:
     """What `make` builds from a drawn seed. That costs a fraction of drawing each part, but it does not shrink."""
     return st.integers(0, 2**32).map(lambda seed: make(Random(seed)))
 

@@ -171,7 +171,7 @@ BAD = [
     ('{"process":2,"type":"invoke","f":"put","key":"x","value":1,"time":"now"}', '"time" must be a number of nanosec'),
     ("[" * 100_000, "line 2: this is not JSON"),
     (
-        f'{{"process": 9, "type": "invoke", "f": "put", "key": "x", "value": {"[" * 500}1.0{"]" * 500}}}',
+        f'{{"process": 9, "type": "invoke", "f": "put", "key": "x", "value": {"[" * 2000}1.0{"]" * 2000}}}',
         "line 2: its value is nested too deeply",
     ),
     ('{"process":2,"type":"invoke","f":"put","key":"x","value":NaN}', "line 2: this is not JSON"),

@@ -101,7 +101,7 @@ def test_keyframes_over_their_budget_are_thinned_out_evenly() -> None:
         keyframes.add(Keyframe(session))
     times = [0, *(each.at // SECOND for each in keyframes.kept)]
     assert len(keyframes.kept) <= 9
-    assert max(map(int.__sub__, times[1:], times)) <= 10
+    assert max(map(int.__sub__, times[1:], times, strict=False)) <= 10
     assert keyframes.before(40 * SECOND, RUN.interventions) is None
 
 

@@ -38,4 +38,4 @@ def test_the_wheels_are_the_tested_versions():
     lines = re.findall(r"^([\w-]+)==([\w.]+)", (Path(__file__).parents[3] / "constraints.txt").read_text(), re.M)
     tested = {name.lower().replace("-", "_"): version for name, version in lines}
     wheels = [each for each in packages.pinned() if each.registry == "pypi"]
-    assert {each.name for each in wheels if each.version != tested[each.name]} <= {"msgspec"}
+    assert {each.name for each in wheels if each.version != tested[each.name]} == set()

@@ -31,7 +31,7 @@ def played(seed, steps):
         for _ in range(steps):
             try:
                 board.do(*random_move(chance, board.run.session))
-            except (BadInput, CannotNow):
+            except BadInput, CannotNow:
                 continue
             for wait in (0, chance.randrange(300), chance.randrange(1_200)):
                 board.do(then=wait * MS)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -10,8 +10,6 @@ from algorithms.machine import Record
 from playground.extras.hosts.maelstrom.settings import NAME, MaelstromSettings
 from playground.io.errors import BadInput
 from playground.session.spec import ServiceSpec, Spec
-
-Settings = TypeVar("Settings", bound=Record)
 
 
 def hosted(spec: Spec) -> ServiceSpec:
@@ -47,5 +45,5 @@ def with_clients(service: ServiceSpec, server: str, duplicates: str) -> ServiceS
     )
 
 
-def _filled(settings: Settings, name: str, value: str) -> Settings:
+def _filled[Settings: Record](settings: Settings, name: str, value: str) -> Settings:
     return replace(settings, **{name: getattr(settings, name) or value})

@@ -167,18 +167,20 @@ class Process:
         """Where its threads and tasks wait in the program's own code."""
         try:
             self._child = child = self._child or self.start(self._launch)
-            answer: Waiting = decode_result(child.ask_bytes(encode((0, 0, [Where()]))))[1][0]
+            answer = decode_result(child.ask_bytes(encode((0, 0, [Where()]))))[1][0]
         except fresh.Ended:
             return Waiting(())
+        assert isinstance(answer, Waiting), f"The program has responded with {answer}."
         return answer
 
     def drain(self) -> Drained:
         """Flush the program's file buffers, and return the writes. The run cannot continue afterwards."""
         try:
             self._child = child = self._child or self.start(self._launch)
-            answer: Drained = decode_result(child.ask_bytes(encode((0, 0, [Drain()]))))[1][0]
+            answer = decode_result(child.ask_bytes(encode((0, 0, [Drain()]))))[1][0]
         except fresh.Ended:
             return Drained(())
+        assert isinstance(answer, Drained), f"The program has responded with {answer}."
         return answer
 
     def close(self) -> None:

@@ -7,7 +7,7 @@ import re
 import sys
 from collections.abc import Iterable
 from importlib import metadata
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -18,8 +18,6 @@ from playground.io.python_sources import own_sources
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
-
-S = TypeVar("S")
 
 
 def fingerprint(service: ServiceSpec) -> tuple[dict[str, str], dict[str, str]]:
@@ -59,7 +57,7 @@ def portable(service: ServiceSpec) -> ServiceSpec:
     return replace(service, settings=_portable(service.settings), client=_portable(service.client), special=special)
 
 
-def _portable(settings: S) -> S:
+def _portable[S](settings: S) -> S:
     assert isinstance(settings, ServerSettings | ClientSettings), "These are the system's settings."
     changes: dict[str, object] = {
         "program": portable_line(settings.program),

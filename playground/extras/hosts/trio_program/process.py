@@ -108,8 +108,9 @@ class Process(trio.abc.Clock):
 
     def run(self, main: Callable[..., Awaitable[Any]], *arguments: object, **options: Any) -> Any:
         """In place of `trio.run`: with the node's clock and network."""
+        options["clock"] = self
         try:
-            result = run_trio(self._supervise, main, arguments, **options | {"clock": self})
+            result = run_trio(self._supervise, main, arguments, **options)
         finally:
             self.is_in_trio = False
         if self._is_killed:

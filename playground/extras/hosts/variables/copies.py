@@ -94,7 +94,7 @@ def _quick_fingerprint(value: Any) -> object:
 def _fingerprint(value: object) -> bytes | None:
     try:
         _Fingerprinter(written := BytesIO()).dump(value)
-    except (pickle.PicklingError, RecursionError):
+    except pickle.PicklingError, RecursionError:
         return None
     return written.getvalue()
 
@@ -186,7 +186,7 @@ def value_of(copy: str, classes: Mapping[str, type] | None = None) -> Any:
     """
     try:
         return json.loads(copy, object_hook=partial(_untagged, classes or {}) if '"$"' in copy else None)
-    except (ValueError, TypeError, LookupError, AttributeError, RecursionError):
+    except ValueError, TypeError, LookupError, AttributeError, RecursionError:
         return LEFT_OUT
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from types import SimpleNamespace
-from typing import TypeVar
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import DescribeClusterRequest, DescribeClusterResponse, Request, Response
@@ -16,8 +15,6 @@ MOST_TOPICS = 100
 """How many topics one request may create, alter or delete."""
 SPREADING = 100_000
 """How long a decision of the controller takes to reach the other brokers, with its next heartbeat (us)."""
-
-T = TypeVar("T")
 
 
 class Inquiry(Call[DescribeClusterResponse]):
@@ -68,7 +65,7 @@ def has_started(response: Response) -> bool:
     return response.error is not Error.BROKER_NOT_AVAILABLE
 
 
-def limited(topics: list[T]) -> list[T]:
+def limited[T](topics: list[T]) -> list[T]:
     """The topics of a request. Raises ProtocolError if they are too many."""
     if len(topics) > MOST_TOPICS:
         raise ProtocolError(f"a request for {len(topics):,} topics, and the limit is {MOST_TOPICS}")

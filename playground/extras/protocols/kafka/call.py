@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from types import SimpleNamespace
-from typing import Any, ClassVar, Generic, NamedTuple, TypeVar
+from typing import Any, ClassVar, NamedTuple
 from uuid import UUID
 
 from algorithms.broker.errors import Error
@@ -122,10 +122,7 @@ class Context(NamedTuple):
         return [self.address(name) for name in dict.fromkeys(brokers) if name in self.brokers.ports]
 
 
-R = TypeVar("R", bound=Response)
-
-
-class Call(ABC, Generic[R]):
+class Call[R: Response](ABC):
     """The translation of one request. `R` is what the simulated broker responds with."""
 
     key: ClassVar[int]

@@ -263,7 +263,7 @@ def _write(buffer: BytesIO, schema: Any, values: Fields) -> None:
     is_flexible = schema.__flexible__
     for each in _parts(schema):
         if isinstance(each, _Numbers):
-            buffer.write(each.format.pack(*map(values.get, each.names, each.defaults)))
+            buffer.write(each.format.pack(*map(values.get, each.names, each.defaults, strict=False)))
         elif each.primitive is None or each.is_array:
             _write_field(buffer, each, values.get(each.name, each.default), is_flexible)
         else:

@@ -73,7 +73,7 @@ def outcome_of(command: Record, data: bytes) -> Record:
 def _stored_value(text: str) -> kv.Value:
     try:
         value = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return text
     return text if isinstance(value, list | dict) else value
 

@@ -7,7 +7,6 @@ On it, each request is the list of its words and each answer a `Frame`. The simu
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TypeVar
 
 import msgspec
 
@@ -15,7 +14,6 @@ from algorithms.machine import Record
 from playground.extras.serving.gateway import LENGTH, framed
 
 PORT = 6379
-T = TypeVar("T")
 
 
 class Position(Record, frozen=True):
@@ -71,7 +69,7 @@ class Unpacker:
     def __init__(self) -> None:
         self._buffer = bytearray()
 
-    def take(self, unread: bytearray, kind: type[T]) -> Iterator[T]:
+    def take[T](self, unread: bytearray, kind: type[T]) -> Iterator[T]:
         buffer = self._buffer
         buffer += unread
         unread.clear()

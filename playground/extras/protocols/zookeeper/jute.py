@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 from algorithms.binary import NULL, as_bytes, as_text
 from algorithms.keeper.commands import Acl
 from algorithms.keeper.messages import Stat
 from algorithms.units import MS
 from playground.extras.serving.gateway import ProtocolError, framed
-
-T = TypeVar("T")
 
 PERMISSIONS = {"c": 4, "d": 8, "r": 1, "w": 2, "a": 16}
 """The bit of each (ZooDefs.Perms)."""
@@ -57,7 +54,7 @@ class Reader:
         """A string. Clients write an empty one as null."""
         return self.data().removeprefix(NULL)
 
-    def vector(self, item: Callable[[], T]) -> tuple[T, ...]:
+    def vector[T](self, item: Callable[[], T]) -> tuple[T, ...]:
         return tuple(item() for _ in range(self.integer()))
 
     def acl(self) -> Acl:
@@ -74,7 +71,7 @@ def data(text: str) -> bytes:
     return integer(-1) if text == NULL else framed(as_bytes(text))
 
 
-def vector(items: Sequence[T], item: Callable[[T], bytes]) -> bytes:
+def vector[T](items: Sequence[T], item: Callable[[T], bytes]) -> bytes:
     return integer(len(items)) + b"".join(map(item, items))
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import struct
 from collections.abc import Callable, Sequence
 from enum import IntEnum
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from algorithms.keeper import commands, messages
 from algorithms.keeper.client.state import Sendable
@@ -18,8 +18,6 @@ from algorithms.units import MS
 from playground.extras.protocols.zookeeper import jute
 from playground.extras.protocols.zookeeper.jute import Reader
 from playground.extras.serving.gateway import framed
-
-T = TypeVar("T")
 
 LONGEST_FRAME = 0xFFFFF
 """Bytes (jute.maxbuffer)."""
@@ -147,7 +145,7 @@ def read_request(xid: int, code: int, read: Reader) -> Request:
     return Request(xid, (code,), operation)
 
 
-def _parts(read: Reader, part: Callable[[int, Reader], T]) -> tuple[tuple[int, ...], tuple[T, ...]]:
+def _parts[T](read: Reader, part: Callable[[int, Reader], T]) -> tuple[tuple[int, ...], tuple[T, ...]]:
     """The codes and the operations of a multi."""
     codes: list[int] = []
     parts: list[T] = []

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterable, Mapping, Sequence
 from enum import Enum, auto
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -84,10 +84,9 @@ class Members(NamedTuple):
     """The clients whose present batch takes longer than the maximum poll interval."""
 
 
-_CauseT = TypeVar("_CauseT", bound=Cause | Unavailability | LagCause)
-
-
-def first_fault(samples: Mapping[_CauseT, int], first_seen: Mapping[_CauseT, int]) -> tuple[Cause | None, int]:
+def first_fault[CauseT: Cause | Unavailability | LagCause](
+    samples: Mapping[CauseT, int], first_seen: Mapping[CauseT, int]
+) -> tuple[Cause | None, int]:
     """Return the first cause of a lag that names nodes and has a good part of the `samples`, and when it started."""
     least = LEAST_SHARE * sum(samples.values())
     for cause, count in samples.items():

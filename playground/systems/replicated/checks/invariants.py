@@ -5,8 +5,6 @@ Linearizability notices a stale store only if the key that is read has changed. 
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 from algorithms import kv
 from algorithms.machine import Send, TimerFired
 from algorithms.replicated.messages import ChangeConfiguration, ClientRequest, ClientResponse
@@ -16,13 +14,11 @@ from nodes.world import World
 from playground.checks.invariants import ProtocolInvariants
 from playground.systems.replicated.checks.tenure import Electorates, Tenure
 
-S = TypeVar("S", bound=Server)
-
 TIMED_OUT = TimerFired("election")
 HEARTBEAT = TimerFired("heartbeat")
 
 
-class ReadInvariants(ProtocolInvariants[S]):
+class ReadInvariants[S: Server](ProtocolInvariants[S]):
     """A read is answered from a store with all that any server had committed when the read arrived, and a
     server does not begin a change again that it has ended, or that a later one of the same client has replaced."""
 

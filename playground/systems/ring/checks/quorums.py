@@ -7,8 +7,6 @@ the table that the coordinator had when it reported success (Dynamo 4.5, 4.6).
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 from algorithms.machine import Event, Received, TimerFired, counted
 from algorithms.ring.messages import Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
 from nodes.observation import Turn
@@ -17,7 +15,6 @@ from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks.evidence import Evidence
 
 DISTINCT_REPLICAS = "distinct-replicas"
-Value = TypeVar("Value")
 OPEN = 10_000
 """The number of operations whose answers are remembered. Older ones have ended long ago."""
 
@@ -83,7 +80,7 @@ class Quorums:
         return self.found.result(DISTINCT_REPLICAS, size)
 
 
-def _keep(books: dict[tuple[str, int], Value], name: tuple[str, int], value: Value) -> None:
+def _keep[Value](books: dict[tuple[str, int], Value], name: tuple[str, int], value: Value) -> None:
     books[name] = value
     if len(books) > OPEN:
         del books[next(iter(books))]

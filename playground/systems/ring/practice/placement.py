@@ -48,7 +48,7 @@ def _tokens(draws: Draws, nodes: Sequence[str], tokens_per_node: int) -> list[Po
     shifts = sorted(draws.between(0, slack) for _ in owners)
     start = draws.between(0, POSITIONS - 1)
     positions = ((start + TOKEN_GAP * number + shift) % POSITIONS for number, shift in enumerate(shifts))
-    return sorted(map(Point, positions, owners))
+    return sorted(map(Point, positions, owners, strict=False))
 
 
 def _keys(draws: Draws, tokens: Sequence[Point], most: int) -> list[Point]:

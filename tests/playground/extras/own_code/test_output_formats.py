@@ -40,7 +40,7 @@ def test_exactly_the_stored_ids_are_found(encode, stored):
 @pytest.mark.parametrize("encode", UNDELIMITED.values(), ids=UNDELIMITED)
 @given(following=st.lists(st.sampled_from(b"0123\x01"), min_size=len(RECORDS), max_size=len(RECORDS)))
 def test_an_id_is_found_even_if_the_next_byte_is_a_digit(encode, following):
-    data = b"".join(map(encode, RECORDS, following))
+    data = b"".join(map(encode, RECORDS, following, strict=False))
     assert all(has_id(data, record, RECORDS) for record in RECORDS)
 
 

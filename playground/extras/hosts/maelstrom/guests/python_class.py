@@ -19,7 +19,7 @@ from enum import Enum
 from functools import cached_property, lru_cache
 from pathlib import Path
 from types import ModuleType, SimpleNamespace
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -39,12 +39,10 @@ from playground.extras.hosts.variables.reader import Reader, role_constants
 from playground.io.environments import use_environment
 from playground.io.errors import BadInput
 from playground.io.long_computations import long_limit
-from playground.io.python_sources import Source, is_own, own_sources
+from playground.io.python_sources import Source, empty_module, is_own, own_sources
 from playground.io.run_limits import OverLimit
 from playground.session.debugging import DEBUGGING
 from playground.session.sandboxing import is_sandboxed
-
-T = TypeVar("T")
 
 MODULE = "own_node"
 ROLES = ("leader", "follower", "candidate", "pre_candidate")
@@ -106,8 +104,7 @@ class Code:
 
     def execute(self) -> ModuleType:
         """Raises what the file raises."""
-        module = ModuleType(MODULE)
-        module.__file__ = self.path
+        module = empty_module(MODULE, self.path)
         self.modules = OwnModules(self.imports, module)
         with self.modules:
             exec(self._compiled, vars(module))
@@ -130,12 +127,12 @@ class Code:
         long_limit()  # A mistake in its variable must not pass for the class's own exception.
         return self.guarded(self.load)
 
-    def guarded(self, loading: Callable[[], T]) -> T:
+    def guarded[T](self, loading: Callable[[], T]) -> T:
         """The result of `load` or `execute`. Whatever goes wrong in it raises BadInput."""
         try:
             with supervised(), self.surroundings.at(0, []):
                 return loading()
-        except (BadInput, KeyboardInterrupt):
+        except BadInput, KeyboardInterrupt:
             raise
         except RealIO as error:
             raise self.refusal(error) from None

@@ -199,7 +199,7 @@ def _compiled(content: bytes, path: Path) -> bytes:
     """Empty if it does not compile, which the program's own process then reports."""
     try:
         return marshal.dumps(compile(content, path, "exec", dont_inherit=True))
-    except (SyntaxError, ValueError, RecursionError):
+    except SyntaxError, ValueError, RecursionError:
         return b""
 
 

@@ -22,7 +22,7 @@ from functools import partial
 from importlib import import_module
 from pathlib import Path
 from pkgutil import resolve_name
-from typing import IO, TypeVar
+from typing import IO
 
 import msgspec
 
@@ -35,7 +35,6 @@ from playground.io.notices import warn
 from playground.io.run_limits import NO_RETURN, NO_TIME_LEFT
 from playground.io.sandbox import SECONDS, confine
 
-T = TypeVar("T")
 Life = Callable[[IO[bytes], IO[bytes]], None]
 """Confines its process, and then answers each line of input."""
 
@@ -148,7 +147,7 @@ class _Pipes:
     def recv(self, most: int) -> bytes:
         return self._in_time(lambda: self._output.read(most))
 
-    def _in_time(self, transfer: Callable[[], T]) -> T:
+    def _in_time[T](self, transfer: Callable[[], T]) -> T:
         if self._output.closed:
             raise BrokenPipeError
         try:

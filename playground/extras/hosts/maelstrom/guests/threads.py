@@ -61,7 +61,7 @@ def may_have_timer(pid: int) -> bool:
         tasks = list(_tasks(pid))
         processes = dict.fromkeys(process for process, _ in tasks)
         return not all(_waits_for_ever(folder) for _, folder in tasks) or any(map(_has_kernel_timer, processes))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return True
 
 

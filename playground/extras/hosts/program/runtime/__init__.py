@@ -13,8 +13,7 @@ These parts rely on the interpreter's internals. With a new version of Python, f
 
 - `guards.py`, `stand_ins.py`, `grpc/finder.py`: Three finders refuse, adapt or replace libraries, and an audit hook
   stops real I/O. See `test_program_guards.py`, `test_program_libraries.py`, and the folder grpc_suite.
-- `threads.py`, `scheduler.py`: They use private members of threading and _thread, which changed in 3.13. See
-  `test_program_threads.py`.
+- `threads.py`, `scheduler.py`: They use private members of threading and _thread. See `test_program_threads.py`.
 - `spinning.py`: It replaces `SourceFileLoader.get_code`, and adds a call to the syntax tree of idle loops. See
   `tests/playground/extras/own_code/test_terminals.py`.
 - `event_loop.py`: It replaces three methods of asyncio's loop, up to `NEWEST_PYTHON`. See `test_program_event_loop.py`.

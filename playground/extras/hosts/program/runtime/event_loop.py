@@ -13,6 +13,7 @@ from asyncio import Handle, TimerHandle
 from collections.abc import Callable
 from contextvars import Context, copy_context
 from heapq import heappop, heappush
+from math import ulp
 from selectors import EVENT_READ
 from typing import Any
 
@@ -21,7 +22,7 @@ from playground.extras.hosts.program.runtime.polling import Selector
 from playground.extras.hosts.program.runtime.scheduler import LONGEST_WAIT, SCHEDULER
 from playground.extras.hosts.program.runtime.stand_ins import replace
 
-NEWEST_PYTHON = (3, 13)
+NEWEST_PYTHON = (3, 15)
 MANY_TIMERS = 100
 """Above this number, asyncio rebuilds its heap of timers when most of them are cancelled."""
 LONGEST_SELECT = 24 * 3_600
@@ -90,7 +91,8 @@ def _run_once(loop: Any) -> None:
             loop._process_events([(key, events)])
 
     if timers:
-        end = (UPTIME + SCHEDULER.shown) / 1e6 + loop._clock_resolution
+        now = (UPTIME + SCHEDULER.shown) / 1e6
+        end = now + max(loop._clock_resolution, ulp(now))
         while timers and timers[0]._when < end:
             ready.append(heappop(timers))
             ready[-1]._scheduled = False

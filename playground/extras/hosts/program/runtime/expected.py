@@ -66,5 +66,5 @@ def _tree(file: str) -> ast.AST:
     """The file is read as by an import, which the simulated disk does not notice."""
     try:
         return ast.parse(SourceFileLoader("", file).get_data(file))
-    except (OSError, SyntaxError, ValueError):
+    except OSError, SyntaxError, ValueError:
         return ast.Module([], [])

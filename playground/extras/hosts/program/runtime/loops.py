@@ -96,7 +96,7 @@ def _replace_trio_internals(trio: Any) -> bool:
         replacements = [(trio._core._thread_cache, "set_os_thread_name", None)]
         if sys.platform == "win32":
             replacements.append((trio._core._run, "TheIOManager", import_module("trio._core._io_epoll").EpollIOManager))
-    except (AttributeError, ImportError):
+    except AttributeError, ImportError:
         return False
     for module, name, stand_in in replacements:
         if not hasattr(module, name):

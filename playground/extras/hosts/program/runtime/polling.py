@@ -6,7 +6,7 @@ import errno
 import select
 import selectors
 from collections.abc import Callable, Iterable
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 from playground.extras.hosts.program.calls import Launch
 from playground.extras.hosts.program.runtime import descriptors
@@ -24,15 +24,13 @@ from playground.extras.hosts.program.runtime.descriptors import (
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace
 
-T = TypeVar("T")
-
 INVALID = 32
 ONE_SHOT = 1 << 30
 CONSTANTS = {"IN": READABLE, "PRI": 2, "OUT": WRITABLE, "ERR": FAILED, "HUP": HUNG_UP, "RDHUP": PEER_ENDED}
 """Linux's values of `POLLIN`, `EPOLLIN` and their like. Every platform gets them."""
 
 
-def _wait(ready: Callable[[], T], timeout: float | None) -> T:
+def _wait[T](ready: Callable[[], T], timeout: float | None) -> T:
     return SCHEDULER.poll(ready) if timeout is not None and timeout <= 0 else SCHEDULER.wait(ready, timeout)
 
 
@@ -44,7 +42,7 @@ class Resolution:
     """Seconds. Runs without `real_connections` keep their exact timeouts."""
 
     @classmethod
-    def wait(cls, ready: Callable[[], T], timeout: float | None) -> T:
+    def wait[T](cls, ready: Callable[[], T], timeout: float | None) -> T:
         return _wait(ready, cls.shortest if timeout and 0 < timeout < cls.shortest else timeout)
 
 

@@ -8,22 +8,19 @@ so a program with one thread never switches.
 from __future__ import annotations
 
 import _imp
-import _thread
 import gc
-from _thread import allocate_lock, get_ident, start_new_thread
+from _thread import allocate_lock, get_ident, start_joinable_thread, start_new_thread
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from itertools import count
 from math import ceil
 from random import Random
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 from playground.extras.hosts.program.calls import EPOCH, Call, News, Question, Refuse, decode_question, encode
 from playground.extras.hosts.program.failures import ALTERNATIVE
 from playground.io.fresh.line import Line
-
-T = TypeVar("T")
 
 LONGEST_WAIT = 1e9
 """Seconds; a longer timeout is the same as none."""
@@ -43,9 +40,6 @@ LONGEST_PAUSE = 20_000
 # module had to be compiled, and finalizers would close sockets at other moments.
 YOUNG_COLLECTION = 500
 FULL_COLLECTION = 20_000
-
-_start_joinable = getattr(_thread, "start_joinable_thread", None)
-_set_sentinel: Any = getattr(_thread, "_set_sentinel", None)
 
 
 def never() -> bool:
@@ -140,7 +134,7 @@ class Scheduler:
 
     # ------------------------------------------------------------ waiting
 
-    def wait(self, is_ready: Callable[[], T], timeout: float | None = None, is_noted: bool = False) -> T:
+    def wait[T](self, is_ready: Callable[[], T], timeout: float | None = None, is_noted: bool = False) -> T:
         """Let the others run until `is_ready()` is true or `timeout` (s) has passed. Returns its last result.
 
         The timeout `is_noted` if it is what remains of one that was given to `note_timeout`.
@@ -193,7 +187,7 @@ class Scheduler:
         finally:
             self._is_busy = was_busy
 
-    def poll(self, is_ready: Callable[[], T]) -> T:
+    def poll[T](self, is_ready: Callable[[], T]) -> T:
         """Like `wait` without any time, but faster where nothing else could run."""
         if len(self.strands) > 1 or self._steps >= self._pause_at or self.interrupts:
             return self.wait(is_ready, 0)
@@ -355,30 +349,10 @@ class Scheduler:
             function.pop()()  # What it refers to is dropped in this thread too.
 
         strand.baton.acquire()
-        if _start_joinable is not None:
-            _start_joinable(work).join()
-        else:
-            _run_and_join(work)
+        start_joinable_thread(work).join()
         strand.has_ended = True
         self.strands.remove(strand)
         self._pass_on(None)
-
-
-def _run_and_join(function: Callable[[], object]) -> None:
-    """Before Python 3.13, the interpreter releases a thread's sentinel when the thread is gone."""
-    has_begun = allocate_lock()
-    sentinels = []
-
-    def work() -> None:
-        sentinels.append(_set_sentinel())
-        sentinels[0].acquire()
-        has_begun.release()
-        function()
-
-    has_begun.acquire()
-    start_new_thread(work, ())
-    has_begun.acquire()
-    sentinels[0].acquire()
 
 
 SCHEDULER = Scheduler()

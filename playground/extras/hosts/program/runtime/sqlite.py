@@ -281,6 +281,6 @@ def take_over() -> bool:
         if library.sqlite3_vfs_register(ctypes.byref(_SYSTEM), 1) != OK:
             return False
         library.sqlite3_randomness(0, None)  # It takes a new seed when it next needs one.
-    except (OSError, AttributeError):
+    except OSError, AttributeError:
         return False
     return True

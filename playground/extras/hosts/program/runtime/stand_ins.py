@@ -8,9 +8,6 @@ import sys
 from collections.abc import Callable, Sequence
 from importlib.machinery import ModuleSpec, PathFinder
 from types import BuiltinFunctionType, FunctionType, ModuleType
-from typing import Any, TypeVar
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 OURS = ("playground.", "cluster_playground", "importlib._bootstrap", "_frozen_importlib", "zipimport")
 """These modules keep the real things."""

@@ -160,12 +160,11 @@ def _start(thread: Any) -> None:
 
 
 def _run(thread: Any) -> None:
-    context = getattr(thread, "_context", None) if sys.version_info >= (3, 14) else None
     try:
-        if context is None:
+        if thread._context is None:
             thread.run()
         else:
-            context.run(thread.run)
+            thread._context.run(thread.run)
     except BaseException as error:
         thread._invoke_excepthook(thread)
         note_uncaught("thread", error)

@@ -126,7 +126,7 @@ class Lua:
             values = [self._to_lua(each) for each in (result if type(result) is tuple else (result,))]
         except SimpleError as error:
             return self._steps, False, self._runtime.table_from({b"err": error.value.encode(errors="replace")})
-        except (MemoryError, lua51.LuaMemoryError):
+        except MemoryError, lua51.LuaMemoryError:
             return self._steps, False, b"not enough memory"
         except Exception as error:
             # The text of Python's own errors differs between its versions, and a reply is part of the digest.

@@ -164,7 +164,7 @@ class ElectionSteps:
         def all_have_asked() -> bool:
             return all(map(self._trail.has_sent, standing))
 
-        self._trail.gather((note.words, type(message)), name, sentence, all_have_asked, rule=note.rule)
+        self._trail.gather((note.words, type(message).__name__), name, sentence, all_have_asked, rule=note.rule)
 
     def _tell_retreat(self, turn: Turn, note: Note, is_leader: bool) -> None:
         node = turn.node

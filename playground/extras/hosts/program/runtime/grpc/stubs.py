@@ -23,9 +23,7 @@ def refusal_for(error: BaseException, frames: list[Frame]) -> Refuse | None:
         return None
     importer = Path(own[-1])
     if isinstance(error, ImportError) and error.name:
-        # Before Python 3.12, only the message has the name that `from package import name` did not find.
-        wanted = re.match(r"cannot import name '(\w+)'", str(error))
-        *packages, name = f"{error.name}.{wanted[1]}".split(".") if wanted else error.name.split(".")
+        *packages, name = f"{error.name}.{error.name_from}".split(".") if error.name_from else error.name.split(".")
         if error.name in ("google", "google.protobuf"):
             return Refuse(f"needs protobuf{place(frames)}", "install it with: pip install protobuf")
         if (found := GENERATED.fullmatch(name)) and not importer.with_name(f"{name}.py").exists():
