@@ -210,6 +210,3 @@ def _too_few(voters: Voters, connected: Collection[str]) -> str:
 
 def _are(count: int) -> str:
     return "is" if count == 1 else "are"
-
-
-# ---------------------------------------------------------------- the machines

@@ -60,7 +60,13 @@ class GroupTriggers:
         return None
 
     def _has_recovered(self, member: str, time: range) -> bool:
-        """Return whether a stall of the member's commits ended in this time, so that it had found its coordinator."""
+        """Return whether the member has found its coordinator in this time.
+
+        It has if a stall of its commits has ended, or if it is still a member after a whole session timeout.
+        """
+        events = [event for event in self._history.member_events if event.member == member and event.at < time.stop]
+        if events and events[-1].change is Change.JOINED and len(time) > events[-1].session_timeout:
+            return True
         return any(stall.member == member and stall.until in time for stall in self._history.commit_stalls)
 
     def of_pause(self, pause: Pause, events: Sequence[MemberEvent], rebalance: range) -> Trigger | None:

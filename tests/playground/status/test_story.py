@@ -294,9 +294,9 @@ def test_the_next_step_is_the_next_command_with_its_time():
 @pytest.mark.slow
 def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     session, monitor = watched(BROKERS)
-    assert "records behind." in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
+    assert "records behind." in after(session, monitor, "load 4", 5 * SECOND)["broker"][0]
     assert monitor.status("broker").headline == "consumers lagging"
-    (told,) = after(session, monitor, "load 1", 4 * SECOND)["broker"]
+    (told,) = after(session, monitor, "load 1", 6 * SECOND)["broker"]
     assert told.startswith('The group "billing" has nearly caught up: its lag is ')
     assert [health for _, health in monitor.lane("broker")][-3:] == [Health.OK, Health.DEGRADED, Health.OK]
     assert monitor.lane("broker")[-3][0] < 600 * MS

@@ -10,6 +10,8 @@ from helpers.catching import finding
 from helpers.tiers import cases
 from msgspec.structs import replace
 
+from playground.checks.findings import Findings
+from playground.runs.playing.run import played
 from playground.runs.scenarios.scenario import load, read_scenario
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import Mutation, planted
@@ -190,7 +192,14 @@ def test_an_invariant_notices_a_bug_that_is_not_among_the_planted_ones(function:
         assert sentence in finding("lemmas", scenario, seed)
 
 
-def test_a_coordinator_that_serves_too_early_is_also_noticed_at_a_fetch() -> None:
-    """In its scenario another invariant fails first. No actions are known that reach this one under every seed."""
+@pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3]))
+def test_a_coordinator_that_serves_too_early_is_also_noticed_at_a_fetch(seed: int, monkeypatch) -> None:
+    """Another invariant fails first, and a report has only that one. So the test collects all findings."""
+    found = []
+    monkeypatch.setattr(Findings, "add", lambda _, name, sentence, *more, **options: found.append(sentence))
+    scenario = replace(scenario_for("broker.transactions.coordinator:elected:fetch"), seed=seed)
+    played(scenario)
+    assert found == []
     with changed("broker.transactions.coordinator:elected"):
-        assert "that are not committed" in finding("lemmas", load("broker-random-chaos").with_profile("swarm"), 4013)
+        played(scenario)
+    assert any("on the basis of records" in sentence for sentence in found)

@@ -46,7 +46,11 @@ LATE_TRY = "algorithms.replicated.changes:answer_if_late", "if caller.sequence >
 OLD_BEHAVIOUR = [
     (
         "cooperative-revoke-commits-unasked",
-        ("algorithms.broker.client.commits:Commits.give_up", "self._session.settings.enable_auto_commit", "True"),
+        (
+            "algorithms.broker.client.commits:Commits.before_rebalance",
+            " or not self._session.settings.enable_auto_commit",
+            "",
+        ),
         "committed-offsets",
         "although auto commit is off",
     ),

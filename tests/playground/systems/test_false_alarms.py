@@ -111,9 +111,9 @@ WITHOUT_EXEMPTION = {
         "n5 has only 0 of 1 records",
     ),
     "broker-throttled-move-outlasts-the-run": (
-        ("broker.state.settling:_throttled_time", "return max(", "return 0 and max("),
+        ("broker.state.throttles:ThrottleLifter.lift", "if image is None", "if True"),
         "liveness",
-        "1 of 3 replicas in sync",
+        "of 3 replicas in sync",
     ),
     "broker-deleted-records-come-back": (
         ("broker.checks.retained:RetainedLogs._note_start", "if replica.leading is not None", "if False"),

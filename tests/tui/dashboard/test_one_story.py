@@ -96,7 +96,7 @@ def assert_one_story(text):
         assert_same_in_what_if(run, result.overview)
     assert_same_result(conclude(run.finale.ending), result)
     saved = read(save(running.recording, recorder.origin(running, result)), "run.json")
-    assert_same_result(conclude(Ending.of_recording(*saved)), result)
+    assert_same_result(conclude(Ending.of_recording(saved.recording, saved.origin)), result)
 
 
 @pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 21)))

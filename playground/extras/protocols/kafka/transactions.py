@@ -135,7 +135,7 @@ class TxnOffsetCommit(_OfProducer):
             error = why_not_added(self.context, self.producer, knows_abortable=self.version >= 4)
             return [messages.TxnOffsetCommitResponse(*BLANK, error)]
         names = body.transactional_id, group_name(body.group_id)
-        generation = body.generation_id
+        generation = body.generation_id_or_member_epoch
         member = (body.member_id, body.group_instance_id or "")
         request = messages.TxnOffsetCommitRequest(
             *BLANK, *names, *self.producer, generation, *member, offsets_of(body), reports_missing=True

@@ -6,6 +6,7 @@ import pytest
 from helpers.tiers import cases
 
 from algorithms.raft import reconfiguration
+from algorithms.raft.messages import Configuration
 from algorithms.raft.reconfiguration import NOT_ENOUGH_STARTED, TOO_MANY_LEARNERS, UNHEALTHY
 from algorithms.units import SECOND
 from nodes.observation import Turn
@@ -233,7 +234,7 @@ def test_cassandra_does_not_refuse_a_change_that_it_has_already_proposed(steps):
 def test_the_checks_catch_a_leader_that_makes_all_steps_at_once(monkeypatch):
     def at_once(state, leading, caller, request):
         if state.configuration.voters != request.voters:
-            reconfiguration.membership.append_entry(state, leading, reconfiguration.Configuration(request.voters))
+            reconfiguration.membership.append_entry(state, leading, Configuration(request.voters))
 
     monkeypatch.setattr(reconfiguration, "reconfigure", at_once)
     assert broken_checks(scenario_of("members n1 n2 n3; wait 1s", nodes=5), 1)

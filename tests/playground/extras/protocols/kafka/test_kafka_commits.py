@@ -150,7 +150,7 @@ def test_a_transactional_commit_without_a_generation_is_checked_if_it_names_a_me
     talk.ask("AddOffsetsToTxn", **producer.who, group_id="g")
 
     def send(member: str = "", instance: str | None = None) -> str:
-        who = {"generation_id": -1, "member_id": member, "group_instance_id": instance}
+        who = {"generation_id_or_member_epoch": -1, "member_id": member, "group_instance_id": instance}
         return (
             talk.ask("TxnOffsetCommit", **producer.who, **committing(0), **who).topics[0].partitions[0].error_code.name
         )
