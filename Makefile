@@ -97,7 +97,7 @@ style: $(VENV)/.installed-test
 # Writes all that is generated from the code: the fields of new metrics, the parser's tables, and those of the reference.
 tables: $(VENV)/.installed
 	$(BIN)/python -P tests/tools/metric_fields.py
-	$(BIN)/python -c 'from playground.session.language.parser_tables import write_tables; write_tables()'
+	$(BIN)/python -c 'from playground.language.parser_tables import write_tables; write_tables()'
 	$(BIN)/playground docs --write
 
 # The site, in build/docs. Its folder `play` is the playground itself, which needs npm.

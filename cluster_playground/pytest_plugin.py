@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from contextlib import AbstractContextManager
 
     from playground import Cluster
-    from playground.extras.serving.background import Served
+    from playground.serve.background import Served
 
 USUAL_SEEDS = 20
 MARKERS = (

@@ -15,8 +15,8 @@ from mkdocs.plugins import event_priority
 from mkdocs.structure.files import File, Files
 from mkdocs.structure.pages import Page
 
-from playground.runs.scenarios.built_in import built_in
-from playground.runs.scenarios.scenario import load
+from playground.scripts.files.built_in import built_in
+from playground.scripts.files.scenario import load
 from playground.teaching.first_steps import MERGED, SECTIONS
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import ENGLISH, Cover

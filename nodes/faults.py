@@ -30,7 +30,7 @@ A check that expects progress must excuse it, as `no-stalled-reader` does.
 If a fault makes work take longer, `lifted_faults.py` must plan that work again when the fault is lifted.
 
 A lasting fault of a disk or a clock may deserve a word in the inspector (`tui/capture/tree.py`). Random faults use
-a new kind only if `playground/runs/chaos/fault_kinds.py` defines it and a profile names it.
+a new kind only if `playground/nemesis/fault_kinds.py` defines it and a profile names it.
 """
 
 from __future__ import annotations

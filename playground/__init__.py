@@ -11,7 +11,7 @@
     run_simulated(main)
 
 Each name is imported when it is first used, so that the command starts quickly. docs/reference/api.md describes them.
-The submodules are the implementation: everything that runs without the screen. Start with `session`, then read `runs`.
+The submodules are the implementation: everything that runs without the screen. Start with `cluster`, then `runner`.
 Nothing here imports Textual.
 """
 
@@ -38,20 +38,20 @@ STABLE = {
     "TopicRecord": "playground.systems.broker.typed_consumer:TopicRecord",
     "KeeperClient": "playground.systems.keeper.typed_client:KeeperClient",
     "Value": "algorithms.kv:Value",
-    "RequestError": "playground.runs.playing.service_client:RequestError",
-    "RequestFailed": "playground.runs.playing.service_client:RequestFailed",
-    "UnknownOutcome": "playground.runs.playing.service_client:UnknownOutcome",
-    "Figures": "playground.runs.playing.figures_in_seconds:Figures",
+    "RequestError": "playground.typed_clients.service_client:RequestError",
+    "RequestFailed": "playground.typed_clients.service_client:RequestFailed",
+    "UnknownOutcome": "playground.typed_clients.service_client:UnknownOutcome",
+    "Figures": "playground.typed_clients.figures_in_seconds:Figures",
     "EventStream": "playground.testing.events:EventStream",
     "ClusterEvent": "playground.testing.events:ClusterEvent",
     "Holdings": "playground.testing.balance:Holdings",
     "Move": "playground.testing.balance:Move",
     "HandOver": "playground.testing.balance:HandOver",
     "ChecksFailed": "playground.testing.reports:ChecksFailed",
-    "Spec": "playground.session.spec:Spec",
-    "service_of": "playground.session.spec:service_of",
-    "serve_cluster": "playground.extras.serving.background:serving",
-    "Served": "playground.extras.serving.background:Served",
+    "Spec": "playground.model.spec:Spec",
+    "service_of": "playground.model.spec:service_of",
+    "serve_cluster": "playground.serve.background:serving",
+    "Served": "playground.serve.background:Served",
     "check_history": "playground.checks.models:check",
     "BadInput": "playground.io.errors:BadInput",
     "Get": "algorithms.kv:Get",
@@ -75,38 +75,40 @@ STABLE = {
 """Where each exported name is defined."""
 
 PROVISIONAL = {
-    "load_scenario": "playground.runs.scenarios.what_if:load_edited",
-    "run_scenario": "playground.runs.playing.evidence:run_scenario",
-    "Scenario": "playground.runs.scenarios.scenario:Scenario",
-    "RunResult": "playground.runs.playing.result:RunResult",
-    "result_as_json": "playground.runs.reports.json_report:as_json",
-    "read_pickled_result": "playground.session.migrations:read_pickled_result",
+    "load_scenario": "playground.scripts.files.what_if:load_edited",
+    "run_scenario": "playground.runner.evidence:run_scenario",
+    "Scenario": "playground.scripts.files.scenario:Scenario",
+    "RunResult": "playground.runner.result:RunResult",
+    "result_as_json": "playground.report.json_report:as_json",
+    "embed": "playground.export.film.page:embed",
+    "embed_assets": "playground.export.film.page:embed_assets",
+    "read_pickled_result": "playground.migrations:read_pickled_result",
     "CheckResult": "playground.checks.verdict:CheckResult",
-    "Session": "playground.session.session:Session",
-    "System": "playground.session.plugin.system:System",
+    "Session": "playground.cluster.session:Session",
+    "System": "playground.system_api.system:System",
     "Findings": "playground.checks.findings:Findings",
     "World": "nodes.world:World",
 }
 """These names stay too, but they expose parts of the implementation. Only what the guides show of them is promised."""
 
 SUPPORTING = {
-    "Block": "playground.runs.playing.typed_faults:Block",
+    "Block": "playground.typed_clients.typed_faults:Block",
     "Body": "algorithms.maelstrom:Body",
-    "Done": "playground.session.plugin.running:Done",
+    "Done": "playground.system_api.running:Done",
     "EventKind": "playground.testing.events:EventKind",
     "HistoryResult": "playground.checks.history_result:HistoryResult",
     "HtmlReport": "playground.testing.reports:HtmlReport",
-    "Limits": "playground.extras.serving.ports:Limits",
+    "Limits": "playground.serve.ports:Limits",
     "Machine": "algorithms.machine:Machine",
-    "Nodes": "playground.runs.playing.typed_faults:Nodes",
+    "Nodes": "playground.typed_clients.typed_faults:Nodes",
     "Observation": "nodes.observation:Observation",
     "Observer": "nodes.observation:Observer",
     "Pace": "nodes.host.clock:Pace",
-    "PresetSpec": "playground.session.spec:PresetSpec",
+    "PresetSpec": "playground.model.spec:PresetSpec",
     "Record": "algorithms.machine:Record",
-    "ServiceSpec": "playground.session.spec:ServiceSpec",
+    "ServiceSpec": "playground.model.spec:ServiceSpec",
     "Stuck": "nodes.host.waiters:Stuck",
-    "WorkloadSpec": "playground.session.workload:WorkloadSpec",
+    "WorkloadSpec": "playground.model.workload:WorkloadSpec",
 }
 """The further types that stable signatures name or raise. They stay, and their members are provisional."""
 
@@ -172,6 +174,8 @@ __all__ = [
     "World",
     "always",
     "check_history",
+    "embed",
+    "embed_assets",
     "in_the_end",
     "load_scenario",
     "open_cluster",
@@ -201,24 +205,22 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.checks.history_result import HistoryResult
     from playground.checks.models import check as check_history
     from playground.checks.verdict import CheckResult
-    from playground.extras.serving.background import Served
-    from playground.extras.serving.background import serving as serve_cluster
-    from playground.extras.serving.ports import Limits
+    from playground.cluster.session import Session
+    from playground.export.film.page import embed, embed_assets
     from playground.io.errors import BadInput
-    from playground.runs.playing.evidence import run_scenario
-    from playground.runs.playing.figures_in_seconds import Figures
-    from playground.runs.playing.result import RunResult
-    from playground.runs.playing.service_client import RequestError, RequestFailed, UnknownOutcome
-    from playground.runs.playing.typed_faults import Block, Nodes
-    from playground.runs.reports.json_report import as_json as result_as_json
-    from playground.runs.scenarios.scenario import Scenario
-    from playground.runs.scenarios.what_if import load_edited as load_scenario
-    from playground.session.migrations import read_pickled_result
-    from playground.session.plugin.running import Done
-    from playground.session.plugin.system import System
-    from playground.session.session import Session
-    from playground.session.spec import PresetSpec, ServiceSpec, Spec, service_of
-    from playground.session.workload import WorkloadSpec
+    from playground.migrations import read_pickled_result
+    from playground.model.spec import PresetSpec, ServiceSpec, Spec, service_of
+    from playground.model.workload import WorkloadSpec
+    from playground.report.json_report import as_json as result_as_json
+    from playground.runner.evidence import run_scenario
+    from playground.runner.result import RunResult
+    from playground.scripts.files.scenario import Scenario
+    from playground.scripts.files.what_if import load_edited as load_scenario
+    from playground.serve.background import Served
+    from playground.serve.background import serving as serve_cluster
+    from playground.serve.ports import Limits
+    from playground.system_api.running import Done
+    from playground.system_api.system import System
     from playground.systems.broker.typed_client import BrokerClient
     from playground.systems.broker.typed_consumer import Consumer, TopicRecord
     from playground.systems.keeper.typed_client import KeeperClient
@@ -229,6 +231,9 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.testing.cluster import run as run_simulated
     from playground.testing.events import ClusterEvent, EventKind, EventStream
     from playground.testing.reports import ChecksFailed, HtmlReport
+    from playground.typed_clients.figures_in_seconds import Figures
+    from playground.typed_clients.service_client import RequestError, RequestFailed, UnknownOutcome
+    from playground.typed_clients.typed_faults import Block, Nodes
 
     # The cluster finds its clients through the systems' registry, because shared code imports no system. This module
     # is above them all, so it can tell type checkers what the cluster will find.

@@ -17,15 +17,14 @@ from click.testing import CliRunner
 from helpers.call_order import PAGE, calls, first_not_called, functions_named
 from helpers.contracts import CONTRACTS, is_extra
 
-from playground import runs
 from playground.cli.main import app
-from playground.session.plugin.catalogue import BUILT_IN, FOR_LESSONS, SIDE_BY_SIDE, module_of
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.cluster.session import Session
+from playground.model.catalogue import BUILT_IN, FOR_LESSONS, SIDE_BY_SIDE, module_of
+from playground.model.spec import Spec
 
 SYSTEMS = (*BUILT_IN, *FOR_LESSONS)
 PACKAGES = {module_of(system, "system").removesuffix(".system") for system in SYSTEMS}
-OF_ONE_SYSTEM = {"playground.extras.protocols.kafka", "playground.extras.protocols.zookeeper"}
+OF_ONE_SYSTEM = {"playground.protocols.kafka", "playground.protocols.zookeeper"}
 ROOT = Path(__file__).parent.parent
 A_WHILE = 3_000_000
 """Microseconds, enough for an election."""
@@ -101,7 +100,7 @@ def modules(folder: Path) -> set[str]:
 def test_the_first_table_names_every_package() -> None:
     rows = re.findall(r"^\| (?:\*\*core|further|extra).*", PAGE.partition("\n## ")[0], re.MULTILINE)
     named = {path.replace("/", ".") for row in rows for path in re.findall(r"`([\w/]+)`", row)}
-    parents = ("playground", "playground/systems", "playground/teaching", "playground/extras")
+    parents = ("playground", "playground/systems", "playground/teaching")
     packages = {path.parent for parent in ("", *parents) for path in (ROOT / parent).glob("*/__init__.py")}
     listed = packages - {ROOT / each for each in (*parents, "tests")}
     assert {".".join(path.relative_to(ROOT).parts) for path in listed} - named == set()
@@ -114,9 +113,10 @@ def test_the_contract_that_keeps_the_core_free_names_the_extras_of_the_page() ->
     assert [name for name in named if not is_extra(name)] == []
 
 
-def test_the_map_of_runs_has_its_packages_in_the_order_of_their_contract() -> None:
-    (layers,) = (each["layers"] for each in CONTRACTS if each.get("containers") == ["playground.runs"])
-    assert re.findall(r"^    (\w+)  ", runs.__doc__, re.MULTILINE) == re.findall(r"\w+", " ".join(layers))
+def test_the_map_for_contributors_has_the_packages_in_the_order_of_their_contract() -> None:
+    (layers,) = (each["layers"] for each in CONTRACTS if each.get("containers") == ["playground"])
+    listed = re.findall(r"^  (\w+)(?:/|\.py) ", (ROOT / "CONTRIBUTING.md").read_text("utf-8"), re.MULTILINE)
+    assert ["__main__", *listed] == [*layers, "scenarios"]
 
 
 @pytest.mark.parametrize("package", ["playground", "tui"])
@@ -126,10 +126,10 @@ def test_the_contracts_name_every_system_and_everything_that_must_not_know_one(p
     packages = {f"{package}.systems.{system}" for system in SYSTEMS} & modules(ROOT / package / "systems")
     if package == "playground":
         packages = PACKAGES | OF_ONE_SYSTEM
-    folders = [ROOT / package / folder for folder in ("", "systems", "extras", "extras/hosts")]
-    containers = {f"{package}.{name}" for name in ("systems", "extras", "extras.hosts", "extras.protocols")}
+    folders = [ROOT / package / folder for folder in ("", "systems", "usercode", "usercode/hosts")]
+    containers = {f"{package}.{name}" for name in ("systems", "usercode", "usercode.hosts", "protocols")}
     shared = {module for folder in folders for module in modules(folder)} - containers - packages
-    hosts, unknown_to_hosts = contract("playground.extras.own_code")
+    hosts, unknown_to_hosts = contract("playground.usercode.testing")
     assert shared - bound - hosts == set()
     assert {name.rpartition(".")[2] for name in unknown_to_hosts - OF_ONE_SYSTEM} == {*SYSTEMS} - {"maelstrom"}
     assert packages | {f"algorithms.{system}" for system in SYSTEMS} == forbidden

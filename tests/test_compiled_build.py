@@ -14,13 +14,13 @@ import pytest
 from tools.compiled import COMPILED, ROOT, Module
 
 from nodes import is_compiled
-from playground.session.planted_bugs.catalogue import planted_bugs
+from playground.system_api.planted_bugs.catalogue import planted_bugs
 
 FORKED = """
-from playground.session.digest import Digest
-from playground.runs.scenarios.scenario import load
-from playground.session.session import Session
-from playground.debug.travel.keyframes import Keyframe
+from playground.cluster.digest import Digest
+from playground.scripts.files.scenario import load
+from playground.cluster.session import Session
+from playground.debugger.time_travel.keyframes import Keyframe
 
 session = Session(load("keeper-random-chaos").spec, 1)
 session.run_until(1_000_000)

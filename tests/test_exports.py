@@ -15,8 +15,8 @@ import playground
 from cluster_playground import pytest_plugin
 from playground.cli.main import STOPPED, _main
 from playground.io.errors import BUG
-from playground.session.plugin.catalogue import BUILT_IN, GROUP
-from playground.session.plugin.registry import system_of
+from playground.model.catalogue import BUILT_IN, GROUP
+from playground.system_api.registry import system_of
 from tui.config import Config, from_environment
 from tui.systems.registry import DISPLAYS
 

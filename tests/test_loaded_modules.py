@@ -8,13 +8,22 @@ import pytest
 from helpers.contracts import is_extra
 
 ROOT = Path(__file__).parents[1]
-COMMAND_LINE = {"playground.cli", "playground.io", "playground.session"}
-RUN = COMMAND_LINE | {f"playground.{name}" for name in ("checks", "figures", "runs", "status", "systems")}
-SCREEN = RUN | {"playground.debug", "asyncio", "textual"}
+
+
+def packages(names: str) -> set[str]:
+    return {f"playground.{name}" for name in names.split()}
+
+
+COMMAND_LINE = packages("cli io model")
+CLUSTER = COMMAND_LINE | packages(
+    "checks cluster config health language metrics migrations narration nemesis scripts system_api systems text"
+)
+RUN = CLUSTER | packages("report runner")
+SCREEN = CLUSTER | packages("debugger") | {"asyncio", "textual"}
 OF_A_RUN = {"lark", "msgspec", "rich"}
 SLOW_LIBRARIES = OF_A_RUN | {"asyncio", "markdown_it", "multiprocessing", "pygments", "sqlite3", "textual", "trio"}
 OF_LATER_KEYS = {f"tui.screens.{name}" for name in ("causes", "comparison", "help", "lesson", "library", "palette")}
-BY_NEED = """cli.sweep cli.harness checks.histories.reader checks.histories.edn runs.chaos.injector
+BY_NEED = """cli.sweep cli.harness checks.histories.reader checks.histories.edn nemesis.injector
 systems.broker.checks.invariants systems.keeper.checks.checker systems.ring.checks.invariants
 systems.broker.state.lag_causes"""
 """Modules that only other commands, random faults, lagging consumers or the verdict on another system need."""
@@ -40,7 +49,7 @@ def test_an_entry_point_loads_only_its_own_packages(program: str, allowed: set[s
     loaded = modules_of(program)
     layers = {name for name in loaded if name.startswith("playground.") and name.count(".") == 1}
     assert layers | (loaded & (SLOW_LIBRARIES | OF_LATER_KEYS)) == allowed
-    assert not loaded & {f"playground.{name}" for name in BY_NEED.split()}
+    assert not loaded & packages(BY_NEED)
     assert list(filter(is_extra, loaded)) == []
 
 

@@ -130,8 +130,8 @@ COPIED_BY_USERS = (
     "docs/**/*.md",
     "examples/**/*.md",
     "examples/**/*.py",
-    "playground/extras/labs/*/*.md",
-    "playground/extras/labs/*/*.py",
+    "playground/labs/*/*.md",
+    "playground/labs/*/*.py",
 )
 
 

@@ -31,15 +31,15 @@ from nodes.network import Link
 from nodes.world import World
 from playground.cli.handlers.docs.tables import BLOCK, TABLES, regenerate_stale_pages
 from playground.cli.main import app
-from playground.runs.chaos.schedule import Chaos, kinds_for
-from playground.runs.playing.evidence import run_scenario
-from playground.runs.scenarios.scenario import Expectations, built_in, load, read_scenario
-from playground.session.language import write_duration
-from playground.session.plugin.catalogue import BUILT_IN, PROGRAM
-from playground.session.plugin.registry import system_of
-from playground.session.plugin.system import System
-from playground.session.session import Session
-from playground.session.workload import WorkloadSpec
+from playground.cluster.session import Session
+from playground.language import write_duration
+from playground.model.catalogue import BUILT_IN, PROGRAM
+from playground.model.workload import WorkloadSpec
+from playground.nemesis.schedule import Chaos, kinds_for
+from playground.runner.evidence import run_scenario
+from playground.scripts.files.scenario import Expectations, built_in, load, read_scenario
+from playground.system_api.registry import system_of
+from playground.system_api.system import System
 from playground.teaching.lessons.library import names as lessons
 from tui.input.keys import KEYS
 
@@ -367,7 +367,7 @@ def test_everything_in_the_overview_of_the_folders_exists() -> None:
         else:
             folder = first
             named.append(first)
-    assert "playground/session/" in named
+    assert "playground/cluster/" in named
     assert [path for path in named if not (ROOT / path).exists()] == []
 
 

@@ -19,8 +19,8 @@ import pytest
 from packaging.requirements import Requirement
 from tools.digests import DIGITS, TABLE
 
-from playground.extras.hosts.program.failures import TESTED_TRIO
-from playground.session.plugin.catalogue import BUILT_IN
+from playground.model.catalogue import BUILT_IN
+from playground.usercode.hosts.program.failures import TESTED_TRIO
 
 ROOT = Path(__file__).parent.parent
 PACKAGES = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
@@ -56,20 +56,20 @@ PLANTS = {
     "random numbers in an algorithm": ("algorithms.kv", "random", "Algorithms have no clock"),
     "trio in the world": ("nodes.world", "trio", "In nodes only the host knows Trio"),
     "a system in what runs all of them": (
-        "playground.runs.playing.run",
+        "playground.runner.run",
         "playground.systems.ring.language.questions",
         "In the playground only a system's own",
     ),
-    "a step that knows its report": ("playground.runs.steps.show", "playground.runs.reports.strips", "The packages of"),
+    "a step that knows its report": ("playground.scripts.steps.show", "playground.report.strips", "The packages of"),
     "a system that knows its served protocol": (
         "playground.systems.broker.safer_settings",
-        "playground.extras.protocols.kafka.adapter",
+        "playground.protocols.kafka.adapter",
         "The core is free",
     ),
-    "a dashboard that knows grading": ("tui.dashboard.tour", "playground.extras.labs.lab", "The core is free"),
+    "a dashboard that knows grading": ("tui.dashboard.tour", "playground.labs.lab", "The core is free"),
     "a comparison that knows users' code": (
         "playground.cli.handlers.compare",
-        "playground.extras.own_code.saving",
+        "playground.usercode.testing.saving",
         "The core is free",
     ),
     "a system in another one's package": (
@@ -124,8 +124,8 @@ SYSTEMS = {path.parent.name for path in (ROOT / "tui" / "systems").glob("*/__ini
 WORDS = re.compile(r"[A-Z]?[a-z]+|[A-Z]+")
 VOCABULARY = (
     "tui/drawing/glyphs.py",
-    "playground/session/migrations/",
-    "playground/search/placement/",
+    "playground/migrations/",
+    "playground/experiments/placement/",
     "playground/__init__.py",
 )
 """Files in which these words have another meaning: shapes that all systems share, and ways to place keys, one of them a
@@ -184,7 +184,7 @@ def test_only_its_own_packages_name_a_system() -> None:
     found = {path: systems_named(ast.walk(ast.parse(text))) for path, text in shared.items()}
     for path in found:
         if path.startswith(
-            ("playground/extras/own_code/", "playground/testing/")
+            ("playground/usercode/testing/", "playground/testing/")
         ):  # They lie above the host of users' nodes.
             found[path] = [place for place in found[path] if not place.endswith(": maelstrom")]
     assert {path: names for path, names in sorted(found.items()) if names and not path.startswith(VOCABULARY)} == {}
@@ -233,7 +233,7 @@ def test_a_headless_run_loads_no_screen() -> None:
 )
 def test_a_run_loads_only_the_systems_that_are_in_it(scenario: str, systems: set[str]) -> None:
     """Apart from the packages themselves, and the forms that the command language is made of."""
-    folders = r"(?:algorithms|playground\.systems|playground\.extras\.\w+)"
+    folders = r"(?:algorithms|playground\.systems|playground\.usercode\.hosts|playground\.protocols)"
     inside = re.compile(rf"{folders}\.({'|'.join(BUILT_IN)})\.(?!language$|language\.forms$)")
     assert {found[1] for name in loaded_by(scenario) if (found := inside.match(name))} == systems
 

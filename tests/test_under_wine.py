@@ -161,7 +161,7 @@ host, port = os.environ["REDIS_URL"].rpartition("/")[2].split(":")
 with socket.create_connection((host, int(port))) as server, server.makefile("rb") as replies:
     server.sendall(b"SET a 1\\r\\nGET a\\r\\n")
     assert [replies.readline() for _ in range(3)] == [b"+OK\\r\\n", b"$1\\r\\n", b"1\\r\\n"]
-from playground.extras.serving.running import call
+from playground.serve.running import call
 print(call(None, "/do", {"command": "kill n2"}))
 """
 

@@ -76,7 +76,8 @@ def variables_named_each(source):
 
 
 def test_a_variable_is_named_after_its_item_outside_the_extras(sources):
-    core = {path: source for path, source in sources.items() if not path.startswith(("playground/extras", "examples"))}
+    exempt = ("examples", *(f"playground/{package}/" for package in ("labs", "protocols", "serve", "usercode")))
+    core = {path: source for path, source in sources.items() if not path.startswith(exempt)}
     suspects = (path for path, source in core.items() if re.search(r"\beach(\.\w|[,:]| in | :?= )", source))
     assert [f"{path}:{line}" for path in suspects for line in variables_named_each(core[path])] == []
 

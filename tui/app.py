@@ -34,20 +34,20 @@ from textual.timer import Timer
 from textual.worker import WorkerFailed
 
 from playground.checks.verdict import CheckResult
-from playground.debug.travel.branches import Caption
-from playground.debug.travel.script_notes import Preface
+from playground.cluster.failure import Crash, CrashHandler, crash_handler
+from playground.cluster.origin import Origin
+from playground.cluster.recording import Recording
+from playground.config.default_cluster import showcase, unlimited_showcase
+from playground.config.own_code import hosting, is_hosted
+from playground.debugger.sharing.script_notes import Preface
+from playground.debugger.time_travel.branches import Caption
 from playground.io.browser import IN_BROWSER
 from playground.io.errors import BUG, BadInput, nearest
 from playground.io.escaping import as_argument, visible
 from playground.io.garbage import freeze_loaded_code, with_short_collections
 from playground.io.terminal import Outlet, say
-from playground.runs.scenarios.scenario import Scenario
-from playground.session.default_cluster import showcase, unlimited_showcase
-from playground.session.failure import Crash, CrashHandler, crash_handler
-from playground.session.origin import Origin
-from playground.session.own_code import hosting, is_hosted
-from playground.session.recording import Recording
-from playground.session.spec import Spec
+from playground.model.spec import Spec
+from playground.scripts.files.scenario import Scenario
 from tui.config import USUAL, Config, load, over
 from tui.drawing.stylesheet import QuickStylesheet
 from tui.drawing.theme import OWN
@@ -66,9 +66,9 @@ if TYPE_CHECKING:
     from rich.console import RenderableType
     from textual.screen import Screen
 
-    from playground.extras.serving.ports import Binding
-    from playground.extras.serving.server import Server
-    from playground.runs.playing.run import Run
+    from playground.runner.run import Run
+    from playground.serve.ports import Binding
+    from playground.serve.server import Server
     from playground.teaching.lessons.progress import LessonSession
     from tui.live.what_if import WhatIf
 
@@ -155,7 +155,7 @@ class PlaygroundApp(App[int]):
         """Open a window with the report on a saved run that has diverged. Do nothing if `lines` is empty."""
         if not lines:
             return
-        from playground.debug.stored.telling import Account
+        from playground.debugger.saved_runs.telling import Account
         from tui.screens.saved_run import SavedRun
 
         self.main.run.branches.diverges_at = lines.diverges_at if isinstance(lines, Account) else 0
@@ -644,7 +644,7 @@ def _crash_handler_with_results(spec: Spec, seed: int | str) -> Iterator[CrashHa
             yield handler
     except Crash as crash:
         if not IN_BROWSER:  # A page downloads its own copy.
-            from playground.debug.stored.saving import keep_with_record
+            from playground.debugger.saved_runs.saving import keep_with_record
 
             with suppress(BadInput):  # The crash report states that the run could not be saved.
                 keep_with_record(crash.recording)
@@ -700,7 +700,7 @@ def _recording_heading(recording: Recording | None, saved_run: Sequence[str]) ->
     """Return the warnings about a recording that stay in the header: a divergence or a planted bug. Usually empty."""
     if recording is None:
         return ""
-    from playground.debug.stored.loading import NOT_SAVED
+    from playground.debugger.saved_runs.loading import NOT_SAVED
 
     warnings = []
     if saved_run:

@@ -2,7 +2,7 @@
 
 Start with `node`, the class that a user extends; `examples` has one for each workload, and `protocol` the messages.
 `invariants` marks the user's invariants. Nothing here knows how a node is run or checked: that is in
-`playground.extras.hosts.maelstrom`.
+`playground.usercode.hosts.maelstrom`.
 """
 
 from algorithms.maelstrom.invariants import always, in_the_end, sometimes

@@ -47,7 +47,7 @@ from playground.checks.general.audits import Audits
 from playground.checks.general.disks import BelievedDisk
 from playground.checks.general.disks import Held as Held
 from playground.checks.verdict import CheckResult
-from playground.io.wording import difference
+from playground.text.values import difference
 
 INVARIANTS = "lemmas"
 GUARANTEE = "every step of every server preserves the protocol's invariants"

@@ -31,7 +31,7 @@ from playground.checks.linearizability import check_linearizable
 from playground.checks.model import value_text
 from playground.checks.search import never
 from playground.io.escaping import visible, visible_sentence
-from playground.io.wording import join_with_and
+from playground.text.values import join_with_and
 
 LINEARIZABLE = "linearizable"
 """The name of the linearizability check."""

@@ -139,7 +139,7 @@ def blame(
     from playground.cli.handlers.causes import blamed
     from playground.cli.handlers.opening import opened
     from playground.io.escaping import visible_lines
-    from playground.session.planted_bugs.catalogue import with_bug
+    from playground.system_api.planted_bugs.catalogue import with_bug
 
     with with_bug(plant):
         found = opened(run, seed, settings=settings).varied(profile_of(profile, unfair), given, settings)

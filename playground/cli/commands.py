@@ -66,7 +66,7 @@ Append profile options after a comma, as in --profile swarm,fixed=nodes."""
 
 def _plant(context: click.Context, option: click.Parameter, name: str | None) -> None:
     if name is not None and not context.resilient_parsing:
-        from playground.session.planted_bugs.catalogue import with_bug
+        from playground.system_api.planted_bugs.catalogue import with_bug
 
         context.find_root().with_resource(with_bug(name))
         context.meta["plant"] = name

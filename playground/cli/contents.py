@@ -12,7 +12,7 @@ import click
 from playground.cli.commands import Commands
 from playground.cli.sections import Rows
 from playground.io.errors import BadInput
-from playground.session.plugin.catalogue import OWN_CODE
+from playground.model.catalogue import OWN_CODE
 
 GROUPS = {
     "Watch": ("play", "list", "web"),

@@ -89,8 +89,8 @@ def explore(model: str | None, **options: Any) -> int:
     limit was reached.
     """
     from playground.cli.handlers.explore import Options, explore_class, explore_model
-    from playground.search.model_checking.catalogue import list_text
-    from playground.session.own_code import OPTIONS
+    from playground.config.own_code import OPTIONS
+    from playground.experiments.model_checking.catalogue import list_text
 
     node = OPTIONS.get().node
     if model is None and not node:

@@ -12,7 +12,7 @@ from playground.cli.habits import json_option
 from playground.cli.node_options import lockstep_option, real_time_option
 from playground.io.ranges import NODES
 from playground.io.terminal import say
-from playground.session.plugin.catalogue import OWN_CODE
+from playground.model.catalogue import OWN_CODE
 
 WORKLOADS = (
     "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "kafka", "lin-kv", "txn-list-append",

@@ -337,7 +337,7 @@ def list_scenarios(json: bool, words: tuple[str, ...] = (), shows_all: bool = Fa
     Without a filter, terminal output shows the examples and one line for each group of other scenarios. Piped output
     lists every scenario.
     """
-    from playground.runs.scenarios.listing import example_list, scenario_list
+    from playground.scripts.files.listing import example_list, scenario_list
 
     if json:
         say_json(scenario_list(as_json=True, words=words))

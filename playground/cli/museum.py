@@ -25,7 +25,7 @@ def museum(context: click.Context) -> None:
     systems, and others violate a rule from the algorithm's paper. Run without a subcommand to list the bugs.
     """
     if context.invoked_subcommand is None:
-        from playground.session.planted_bugs.catalogue import catalogue
+        from playground.system_api.planted_bugs.catalogue import catalogue
 
         say(catalogue())
 
@@ -37,7 +37,7 @@ def show(bug: str) -> None:
 
     Prints what the bug breaks, where it comes from, which checks should catch it, and the code change as a diff.
     """
-    from playground.session.planted_bugs.catalogue import description
+    from playground.system_api.planted_bugs.catalogue import description
 
     say(description(bug))
 

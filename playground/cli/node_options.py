@@ -60,8 +60,8 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
     ) -> Any:
         if node is None and not (sandbox or lockstep or real_time or varied):
             return command(*arguments, **others)
-        from playground.session.own_code import OPTIONS, NodeOptions
-        from playground.session.sandboxing import sandboxed, without_secret
+        from playground.config.own_code import OPTIONS, NodeOptions
+        from playground.config.sandboxing import sandboxed, without_secret
 
         if node == "" or ((sandbox or lockstep) and node is None):
             raise BadInput('specify your program with --node, as in --node "python3 my_node.py"')

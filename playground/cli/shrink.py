@@ -68,7 +68,7 @@ def shrink(
     from playground.cli.handlers.opening import opened
     from playground.cli.handlers.shrink import shrink_class, shrink_run
     from playground.io.output_file import Output
-    from playground.session.planted_bugs.catalogue import with_bug
+    from playground.system_api.planted_bugs.catalogue import with_bug
 
     if ".py::" in run:
         if check or plant or to or profile or unfair or given or settings:
@@ -114,7 +114,7 @@ def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: float, jobs: int, fi
     """
     from playground.cli.handlers.shrink import museum_lines, shrunk
     from playground.io.processes import spread
-    from playground.session.planted_bugs.catalogue import chosen
+    from playground.system_api.planted_bugs.catalogue import chosen
 
     names = chosen(bugs)
     for line in museum_lines(names, spread(partial(shrunk, seeds=seeds, seconds=limit, first=first), names, jobs)):

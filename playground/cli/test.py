@@ -289,7 +289,7 @@ def test(**options: Any) -> int:
     to reach a verdict, 130 if interrupted.
     """
     from playground.cli.handlers.test import test_code
-    from playground.extras.own_code.options import Options
+    from playground.usercode.testing.options import Options
 
     context = click.get_current_context()
     typed = {

@@ -2,7 +2,7 @@
 
 - `Output` writes a file that the user named. Without --force, it replaces only the same command's unedited output.
 - `create` saves a file that the user did not name. Only its owner can read it, and it never replaces another file.
-  `playground.session.saved_files.keep_new` finds a free name for it.
+  `playground.cluster.saved_files.keep_new` finds a free name for it.
 - `replace` updates a file that only the playground edits, such as a cache.
 """
 

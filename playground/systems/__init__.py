@@ -1,9 +1,9 @@
-"""The built-in systems, each in a package of its own; `playground.session.plugin.registry` finds them by name.
+"""The built-in systems, each in a package of its own; `playground.system_api.registry` finds them by name.
 
 A package has what scripts and reports need of an algorithm: its settings, requests, questions, checks, faults and
 wording. Start with `system.py` of `primary_backup`, the smallest. Systems do not import each other. What several need
 is in `replicated` (logs), `store` (keys and values) and `servers` (shutting down). The hosts of users' code and the
-wire protocols are in `playground.extras`. Nothing here knows the screen.
+wire protocols are in `playground.usercode` and `playground.protocols`. Nothing here knows the screen.
 
 A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-in.md`). To add one:
 
@@ -16,8 +16,8 @@ A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-i
    a `Messaging.log` with a chapter of the system's name. Its checks export `GUARANTEES`. Give a setting with an unusual
    range to `Machines.ranges` or `Machines.client_ranges`; a test tries both ends.
 3. Write a short scenario, `NAME-random-chaos` and a lesson. Add the short one to `QUICK` in
-   `tests/playground/runs/playing/test_built_in_scenarios.py`.
-4. In `playground/session/plugin/catalogue.py`, add the name to `BUILT_IN`, and that scenario and lesson to
+   `tests/playground/runner/test_built_in_scenarios.py`.
+4. In `playground/model/catalogue.py`, add the name to `BUILT_IN`, and that scenario and lesson to
    `INTRODUCTIONS`. A system with `language/forms.py` also joins `LANGUAGE_PACKAGES`.
 5. Add a row to `HEADINGS` in `tui/systems/registry.py`. For a picture of its own, create `tui/systems/NAME`, whose
    `display.py` exports `DISPLAY`.

@@ -2,5 +2,5 @@
 
 Start with `lessons`: texts with questions that a cluster answers. `walkthroughs` turns a chaos script into a lesson.
 `practice` asks about fresh cases, and `first_steps` says what a newcomer is offered first. Nothing here knows the
-screen. The labs are in `playground.extras.labs`.
+screen. The labs are in `playground.labs`.
 """

@@ -9,13 +9,13 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.figures.balance import BalanceMeter
-from playground.figures.measure.moves import added_up, by_holding, net_hand_overs
+from playground.health import holdings
+from playground.health.holdings import Held, Holding
 from playground.io.errors import BadInput
-from playground.io.wording import join_with_and
-from playground.runs.checking.checked_session import CheckedSession
-from playground.status import holdings
-from playground.status.holdings import Held, Holding
+from playground.metrics.balance import BalanceMeter
+from playground.metrics.measure.moves import added_up, by_holding, net_hand_overs
+from playground.metrics.observed.checked_session import CheckedSession
+from playground.text.values import join_with_and
 
 
 @dataclass(frozen=True)

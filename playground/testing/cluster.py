@@ -28,36 +28,36 @@ from algorithms.units import SECOND
 from nodes.host import Host, Pace, SteppingClock, open_host
 from nodes.host.batches import seeded_batches
 from nodes.world import World
+from playground.cluster.commands.add_and_remove_nodes import carry_out, is_shutting_down, removed_nodes
+from playground.cluster.commands.one_move_at_a_time import until_accepted
+from playground.cluster.session import Session
+from playground.config.timings import time_to_settle
 from playground.io.errors import BadInput
-from playground.runs.checking.checked_session import CheckedSession
-from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down, removed_nodes
-from playground.runs.commands.one_move_at_a_time import until_accepted
-from playground.runs.conditions.asked_by_tests import TextQuestion, names_now
-from playground.runs.conditions.inquiry import Inquiry
-from playground.runs.playing.blocks import block, block_use_in
-from playground.runs.playing.fault_blocks import FaultBlocks
-from playground.runs.playing.figures_in_seconds import Figures, in_seconds
-from playground.runs.playing.run import LOOK, Run
-from playground.runs.playing.service_client import Caller, outcome_of
-from playground.runs.playing.typed_faults import TypedFaults
-from playground.runs.scenarios.chaos_script import read_steps, without_comments
-from playground.runs.scenarios.scenario import SETTLE
-from playground.runs.steps.actions import until_elected
-from playground.runs.steps.claims import failed_steps
-from playground.runs.steps.script import Script
-from playground.runs.steps.state import LONGEST_WAIT
-from playground.session.language import STEPS, Command, bind, parse, parse_step
-from playground.session.language.names import IT, no_such
-from playground.session.language.steps import is_one_command
-from playground.session.language.values import Group
-from playground.session.plugin import catalogue
-from playground.session.plugin.registry import load_system
-from playground.session.session import Session
-from playground.session.timings import time_to_settle
+from playground.language import STEPS, Command, bind, parse, parse_step
+from playground.language.names import IT, no_such
+from playground.metrics.observed.checked_session import CheckedSession
+from playground.model import catalogue
+from playground.model.steps import is_one_command
+from playground.model.values import Group
+from playground.runner.run import LOOK, Run
+from playground.scripts.conditions.asked_by_tests import TextQuestion, names_now
+from playground.scripts.conditions.inquiry import Inquiry
+from playground.scripts.files.chaos_script import read_steps, without_comments
+from playground.scripts.files.scenario import SETTLE
+from playground.scripts.steps.actions import until_elected
+from playground.scripts.steps.claims import failed_steps
+from playground.scripts.steps.script import Script
+from playground.scripts.steps.state import LONGEST_WAIT
+from playground.system_api.registry import load_system
 from playground.testing.balance import Holdings, Move, holdings_of, moves_of
 from playground.testing.events import EventKind, EventSource, EventStream
 from playground.testing.on_demand import OnDemandRun
 from playground.testing.reports import HtmlReport, report_data, report_markdown, report_page, report_text
+from playground.typed_clients.blocks import block, block_use_in
+from playground.typed_clients.fault_blocks import FaultBlocks
+from playground.typed_clients.figures_in_seconds import Figures, in_seconds
+from playground.typed_clients.service_client import Caller, outcome_of
+from playground.typed_clients.typed_faults import TypedFaults
 
 _NODE: ContextVar[str] = ContextVar("node")
 """The node on which the calling task was spawned."""

@@ -14,13 +14,13 @@ from trio.lowlevel import ParkingLot
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.checks.harm import Harm
+from playground.cluster.session import Session
+from playground.health.values import Health, Line, LineKind
 from playground.io.errors import BadInput
-from playground.runs.conditions.inquiry import Inquiry
-from playground.runs.narration.story.monitor import Monitor
-from playground.runs.narration.story.watchers import watching
-from playground.runs.playing.service_client import microseconds
-from playground.session.session import Session
-from playground.status.values import Health, Line, LineKind
+from playground.narration.live.monitor import Monitor
+from playground.narration.live.watchers import watching
+from playground.scripts.conditions.inquiry import Inquiry
+from playground.typed_clients.service_client import microseconds
 
 EventKind = Literal[
     "fault",

@@ -11,18 +11,18 @@ from typing import Any
 import tomli_w
 from msgspec.structs import replace
 
-from playground.extras.hosts.maelstrom import hosting
+from playground.config.default_cluster import CLUSTERS, FOR_SCRIPTS
+from playground.config.real_tables import translate_products
+from playground.config.table_conversion import cluster_table, workload_table
 from playground.io import consent
 from playground.io.errors import BadInput, mistakes_in
 from playground.io.input_file import read_text
 from playground.io.tables import merged, read_toml
-from playground.runs.scenarios.built_in import is_built_in, source_of
-from playground.runs.scenarios.chaos_script import is_script
-from playground.runs.scenarios.scenario import Scenario, load, read_scenario
-from playground.session.default_cluster import CLUSTERS, FOR_SCRIPTS
-from playground.session.language import read_duration
-from playground.session.real_tables import translate_products
-from playground.session.table_conversion import cluster_table, workload_table
+from playground.language import read_duration
+from playground.scripts.files.built_in import is_built_in, source_of
+from playground.scripts.files.chaos_script import is_script
+from playground.scripts.files.scenario import Scenario, load, read_scenario
+from playground.usercode.hosts.maelstrom import hosting
 
 CHAOS_SETTINGS = {"profile": "swarm", "start": "0s", "duration": "10s", "longest": "2s"}
 """A test begins at once, and is short."""

@@ -19,16 +19,16 @@ from nodes.agenda import Item, Wake
 from nodes.faults import StopService
 from nodes.observation import NO_SERVICE, Injected, Observation, Observer, Watch
 from nodes.world import World
+from playground.cluster.digest import Digest
+from playground.cluster.session import Session, play_again
 from playground.io.errors import BadInput
-from playground.runs.checking.checked_session import LOOK, CheckedSession
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import Scenario
-from playground.session.digest import Digest
-from playground.session.language import parse, write
-from playground.session.planted_bugs.mutation import planted_now
-from playground.session.plugin.catalogue import SIDE_BY_SIDE
-from playground.session.session import Session, play_again
-from playground.session.spec import Spec
+from playground.language import parse, write
+from playground.metrics.observed.checked_session import LOOK, CheckedSession
+from playground.model.catalogue import SIDE_BY_SIDE
+from playground.model.spec import Spec
+from playground.runner.run import Run
+from playground.scripts.files.scenario import Scenario
+from playground.system_api.planted_bugs.mutation import planted_now
 from playground.testing.same_state import are_equal, differing_node
 
 

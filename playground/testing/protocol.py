@@ -18,14 +18,14 @@ import pytest
 from _pytest.runner import runtestprotocol  # Not public, but what every plugin that repeats a test relies on.
 
 from algorithms.machine import counted
+from playground.cluster.saved_files import keep_new
+from playground.experiments.shrinking.halving import stretches
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
 from playground.io.input_file import read_text
-from playground.search.shrinking.halving import stretches
-from playground.session.language import parse_step
-from playground.session.language.steps import At
-from playground.session.saved_files import keep_new
+from playground.language import parse_step
+from playground.model.steps import At
 from playground.testing import other_plugins, properties
 from playground.testing.markers import read_markers
 from playground.testing.trial import CheckedCluster, Schedule, Trial

@@ -9,8 +9,8 @@ from typing import Any
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.runs.playing.result import STEPS, RunResult
-from playground.runs.playing.run import Run
+from playground.runner.result import STEPS, RunResult
+from playground.runner.run import Run
 
 
 class ChecksFailed(AssertionError):
@@ -43,7 +43,7 @@ def report_text(running: Run, verbose: bool) -> str:
     """What `playground run` would write into a file."""
     from rich.console import Console  # Most tests ask for no report, and these imports take time.
 
-    from playground.runs.reports.terminal import PLAIN, print_report
+    from playground.report.terminal import PLAIN, print_report
 
     text = StringIO()
     console = Console(file=text, width=PLAIN, force_terminal=False, force_jupyter=False, color_system=None)
@@ -53,16 +53,16 @@ def report_text(running: Run, verbose: bool) -> str:
 
 def report_markdown(running: Run) -> str:
     """Return what `playground run --markdown` would write."""
-    from playground.runs.reports.markdown import as_markdown
-    from playground.runs.reports.report import report_of
+    from playground.report.markdown import as_markdown
+    from playground.report.report import report_of
 
     return as_markdown([report_of(running.with_overview(_result(running)))], _how_to_repeat(running))
 
 
 def report_data(running: Run) -> dict[str, Any]:
     """Return what `playground run --json` would write into its field `report`."""
-    from playground.runs.reports.json_report import report_facts
-    from playground.runs.reports.report import report_of
+    from playground.report.json_report import report_facts
+    from playground.report.report import report_of
 
     result = running.with_overview(_result(running))
     return report_facts(report_of(replace(result, background=())))
@@ -70,7 +70,7 @@ def report_data(running: Run) -> dict[str, Any]:
 
 def report_page(running: Run) -> HtmlReport:
     """What `playground run --html` would write. Raises BadInput if the run cannot be played again."""
-    from playground.debug.reports.page import chapter, page
+    from playground.export.page import chapter, page
 
     if has_sockets(running):
         raise BadInput("a page is drawn from a replay, which would lack what your sockets have sent; use `report`")

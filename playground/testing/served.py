@@ -11,13 +11,13 @@ from typing import Any
 import pytest
 
 from playground.checks.evidence import Evidence
-from playground.debug.stored.saving import how_to_replay
-from playground.extras.serving.background import Served, serving
-from playground.extras.serving.remedies import ways_out
+from playground.debugger.saved_runs.saving import how_to_replay
 from playground.io.errors import BadInput, mistakes_in
-from playground.runs.playing.evidence import evidence_of, with_evidence_verdict
-from playground.runs.playing.result import RunResult
-from playground.runs.reports.sentences import summary_lines
+from playground.report.sentences import summary_lines
+from playground.runner.evidence import evidence_of, with_evidence_verdict
+from playground.runner.result import RunResult
+from playground.serve.background import Served, serving
+from playground.serve.remedies import ways_out
 from playground.testing.markers import beside
 
 OPTIONS = ("nodes", "settings", "chaos", "seed", "real_timings", "may_fail", "allow")

@@ -10,7 +10,7 @@ import trio
 
 from nodes.host import Stuck
 from playground.io.errors import BadInput
-from playground.runs.playing.service_client import RequestError
+from playground.typed_clients.service_client import RequestError
 
 OURS = ("playground", "nodes", "algorithms", "trio", "pytest_trio", "outcome", "contextlib")
 """The packages that run a test, or that it calls."""

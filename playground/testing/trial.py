@@ -15,16 +15,16 @@ from nodes.host import SteppingClock
 from nodes.host.batches import seeded_batches
 from nodes.observation import Observer, Watch
 from playground.checks.verdict import CheckResult, Finding
-from playground.debug.causes.graph import Graph
-from playground.runs.chaos.profiles import profile_of
-from playground.runs.playing.result import LIVENESS, STEPS, RunResult
-from playground.runs.playing.run import LOOK, Run
-from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.line import Line
-from playground.runs.steps.script import Script
-from playground.session.language import parse_step, write_duration
-from playground.session.recording import Recording
-from playground.session.session import Session
+from playground.cluster.recording import Recording
+from playground.cluster.session import Session
+from playground.debugger.why.graph import Graph
+from playground.language import parse_step, write_duration
+from playground.model.line import Line
+from playground.nemesis.profiles import profile_of
+from playground.runner.result import LIVENESS, STEPS, RunResult
+from playground.runner.run import LOOK, Run
+from playground.scripts.files.scenario import Scenario
+from playground.scripts.steps.script import Script
 from playground.testing.cluster import Cluster
 from playground.testing.reports import ChecksFailed, has_sockets, require_checks
 from playground.testing.standalone import warn_of_unseeded_tasks
@@ -70,7 +70,7 @@ class Trial:
         # A graph cannot watch a head start, which is played before it has the session. Such a cluster runs no tasks
         # with sockets, so its page is made from a replay.
         if observed and not scenario.spec.head_start:
-            from playground.debug.reports.trace import RunTrace
+            from playground.export.trace import RunTrace
 
             self.observed = RunTrace(Recording(self.scenario.spec, scenario.seed, (), 0), self._begin)
         else:
@@ -152,7 +152,7 @@ class Trial:
 
     def page(self, repeat: str) -> bytes:
         """The page of a trial that was observed. `repeat` is the command that repeats it."""
-        from playground.debug.reports.page import chapter, page
+        from playground.export.page import chapter, page
 
         recording = self.running.recording
         if self.observed is not None:

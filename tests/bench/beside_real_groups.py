@@ -28,12 +28,12 @@ from real_systems.figures import Figures
 from real_systems.kafka import Kafka
 
 from algorithms.units import SECOND
-from playground.runs.incidents.group_record import unread_times
-from playground.runs.playing.result import RunResult
-from playground.runs.playing.run import played
-from playground.runs.scenarios.scenario import load
-from playground.runs.scenarios.what_if import edited
-from playground.status.group_history import Change, LaneState
+from playground.health.group_history import Change, LaneState
+from playground.metrics.incidents.group_record import unread_times
+from playground.runner.result import RunResult
+from playground.runner.run import played
+from playground.scripts.files.scenario import load
+from playground.scripts.files.what_if import edited
 
 FOLDER = Path(__file__).resolve().parent / "real_systems" / "groups"
 MEASURED = FOLDER / "measured.json"

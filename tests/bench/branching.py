@@ -26,11 +26,11 @@ from hunting import OF_CLIENTS, bugs_of
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.random_streams import RandomStream
-from playground.runs.chaos.shapes import Shape, shape_of
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import Scenario, load
-from playground.session.failure import Crash
-from playground.session.planted_bugs.mutation import planted
+from playground.cluster.failure import Crash
+from playground.nemesis.shapes import Shape, shape_of
+from playground.runner.run import Run
+from playground.scripts.files.scenario import Scenario, load
+from playground.system_api.planted_bugs.mutation import planted
 
 HARD = (
     "vote-not-saved", "last-term-not-compared", "equal-entries-not-skipped", "unverified-entries-committed",

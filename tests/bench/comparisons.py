@@ -24,7 +24,7 @@ sys.path.append(str(Path(__file__).parents[1] / "helpers"))
 from drawn_comparisons import drawn_comparison
 from figures import Figure
 
-from playground.debug.reports.comparison_table import DURING_FAULTS
+from playground.experiments.compare.comparison_table import DURING_FAULTS
 
 TREE = Path(__file__).resolve().parents[2]
 SCRIPT = "t.chaos"

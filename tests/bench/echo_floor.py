@@ -18,7 +18,7 @@ from typing import Any
 
 from algorithms.machine import Event, Received, Record, Send
 from nodes.world import World
-from playground.session.digest import Digest
+from playground.cluster.digest import Digest
 
 ECHO = runpy.run_path(str(Path(__file__).parent / "scripts" / "echo.py"))
 SERVERS, CLIENTS = ("n1", "n2", "n3"), ("c1", "c2", "c3")

@@ -22,8 +22,8 @@ sys.path.append(str(Path(__file__).parents[1]))
 from helpers.small_clusters import side_by_side, working
 
 from nodes.world import World
-from playground.session.assembly import build_world
-from playground.session.spec import Spec
+from playground.cluster.assembly import build_world
+from playground.model.spec import Spec
 
 SECOND = 1_000_000
 SETTLED = 3

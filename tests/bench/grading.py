@@ -8,9 +8,9 @@ from pathlib import Path
 
 from figures import Figure
 
-from playground.extras.labs.grading import grade
-from playground.extras.labs.lab import find
-from playground.extras.labs.reports import summary
+from playground.labs.grading import grade
+from playground.labs.lab import find
+from playground.labs.reports import summary
 
 SOLUTIONS = Path(__file__).parents[1] / "helpers" / "solutions"
 WANTED = 60

@@ -26,10 +26,10 @@ from typing import Any
 
 from figures import Figure
 
-from playground.runs.scenarios.what_if import load_edited
-from playground.search.sweeps import batch
-from playground.session.planted_bugs.catalogue import planted_bugs
-from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.experiments.sweeps import batch
+from playground.scripts.files.what_if import load_edited
+from playground.system_api.planted_bugs.catalogue import planted_bugs
+from playground.system_api.planted_bugs.mutation import Mutation, planted
 
 TREE = Path(__file__).resolve().parents[2]
 
@@ -55,7 +55,7 @@ def swept(scenario: Any, first: int, profile: str) -> Iterator[tuple[Any, Any]]:
     if profile or not hasattr(batch, "run_profile"):
         scenario = scenario.with_profile(profile or None)
         yield from ((scenario, batch.run_seed(scenario, seed)) for seed in count(first))
-    from playground.search.sweeps.mix import Mix, profiles_to_mix
+    from playground.experiments.sweeps.mix import Mix, profiles_to_mix
 
     mix = Mix(scenario, profiles_to_mix(scenario), first)
     for seed in count(first):

@@ -14,10 +14,10 @@ from time import process_time
 from figures import Figure
 from memory import resident
 
-from playground.debug.reports.page import chapter, page
+from playground.export.page import chapter, page
 from playground.io.garbage import with_lazy_collector
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import script_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import script_scenario
 
 MOST_MEMORY = 286
 """MiB, which is 300 MB."""

@@ -22,9 +22,9 @@ from msgspec.structs import astuple, replace
 from algorithms.machine import Record
 from nodes.observation import Watch
 from nodes.world import World
-from playground.session.plugin.registry import system_of
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
+from playground.cluster.session import Session
+from playground.model.spec import Spec, service_of
+from playground.system_api.registry import system_of
 from playground.systems.broker.lookup import brokers
 
 MEASURED = (*SYSTEMS, "primary_backup", "balancer")

@@ -22,7 +22,7 @@ from programs import processor_time
 import playground.cli.handlers.test  # noqa: F401
 from playground.cli.main import _main
 
-RAFT = Path(__file__).parents[1] / "playground" / "extras" / "own_code" / "terminals" / "raft.py"
+RAFT = Path(__file__).parents[1] / "playground" / "usercode" / "testing" / "terminals" / "raft.py"
 
 
 def main() -> int:

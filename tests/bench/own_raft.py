@@ -17,8 +17,8 @@ from time import process_time
 
 from figures import Figure
 
-from playground.extras.own_code.preparation import prepare_scenario
-from playground.search.own_nodes import Searched, search_node
+from playground.experiments.own_nodes import Searched, search_node
+from playground.usercode.testing.preparation import prepare_scenario
 
 sys.path.append(str(Path(__file__).parents[1]))  # Not earlier, or tests/playground could hide the package.
 from helpers import own_bugs

@@ -30,8 +30,8 @@ from figures import Figure
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn, Watch
 from playground import serve_cluster
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
 
 SCRIPTS = Path(__file__).parent / "scripts"
 TOPIC = "topic create orders --partitions 3 --replicas 3 --min-isr 2"

@@ -25,9 +25,9 @@ from figures import Figure
 
 import tui.screens.answers  # noqa: F401  The first question would pay for the import.
 from algorithms.units import SECOND
+from playground.config.default_cluster import showcase
 from playground.io.garbage import freeze_loaded_code, with_short_collections
-from playground.session.default_cluster import showcase
-from playground.session.events.log_line import LogLine, Sort
+from playground.model.log_line import LogLine, Sort
 from tui.dashboard.board import Board
 from tui.dashboard.picture import Viewpoint
 from tui.live.live import LiveRun

@@ -37,7 +37,7 @@ from textual import events
 from textual._compositor import CompositorUpdate
 from textual.screen import Screen
 
-from playground.session.default_cluster import showcase
+from playground.config.default_cluster import showcase
 from tui.app import STEADY, PlaygroundApp, pace
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import new_cluster_run

@@ -17,8 +17,8 @@ from pathlib import Path
 from figures import Figure
 from turns import SECOND, SYSTEMS, TREE, Side, Slice, keep_to_one_core, slices
 
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import load
+from playground.runner.run import Run
+from playground.scripts.files.scenario import load
 
 WANTED = 0.6
 """The most that a seed may cost, as a share of its time in the other tree."""

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from playground.cli.handlers.shrink import FEW, LAST, LATE, shrinker_of
 from playground.io.errors import BadInput
-from playground.runs.scenarios.scenario import Scenario
+from playground.scripts.files.scenario import Scenario
 
 
 def first_failure(name: str, first: int, seconds: float) -> Scenario | None:

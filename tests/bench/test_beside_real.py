@@ -24,7 +24,7 @@ from real_systems.zookeeper import ZooKeeper, sessions_expired
 from algorithms.broker.commands import Polled
 from algorithms.machine import Answer
 from algorithms.units import SECOND
-from playground.runs.playing.run import Run
+from playground.runner.run import Run
 from playground.systems.broker.lookup import leading_replica, newest_image
 
 EXPERIMENTS = {experiment.name: experiment for experiment in experiments_in()}

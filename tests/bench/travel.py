@@ -17,7 +17,7 @@ from time import process_time
 from figures import Figure
 from five_systems import cluster
 
-from playground.session.default_cluster import showcase
+from playground.config.default_cluster import showcase
 from tui.live.live import LiveRun
 from tui.live.pace import CALM, Pace
 from tui.live.runs import new_cluster_run, run_at_moment

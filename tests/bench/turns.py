@@ -70,7 +70,7 @@ def systems(names: str, rate: str, nodes: str = str(NODES)) -> World:
     """These systems side by side, built by the benchmark of the tree that this process runs."""
     from five_systems import cluster
 
-    from playground.session.assembly import build_world
+    from playground.cluster.assembly import build_world
 
     return build_world(cluster(tuple(names.split("+")), int(nodes), int(rate)), SEED)
 

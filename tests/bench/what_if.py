@@ -21,8 +21,8 @@ import msgspec
 from figures import Figure
 
 from algorithms.units import SECOND
-from playground.session.default_cluster import named_cluster
-from playground.session.variation import varied
+from playground.config.default_cluster import named_cluster
+from playground.config.variation import varied
 from tui.live.answering import answer_to
 from tui.live.last_fault import last_fault
 from tui.live.pace import AUTOMATIC

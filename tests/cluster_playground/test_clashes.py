@@ -11,8 +11,8 @@ import pytest
 from helpers.own_nodes import failures
 
 import nodes
-from playground.runs.playing.run import played
-from playground.runs.scenarios.scenario import load
+from playground.runner.run import played
+from playground.scripts.files.scenario import load
 
 ROOT = Path(__file__).parents[2]
 PYTEST = ("-m", "pytest", "-q", "-p", "cluster_playground.pytest_plugin", "-p", "no:cacheprovider")

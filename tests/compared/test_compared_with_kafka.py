@@ -13,8 +13,8 @@ from helpers.broker.kafka_talk import NOON
 from helpers.dialing import Dial, settled, warmed_up
 from helpers.tiers import cases
 
-from playground.extras.serving.cluster import served_scenario
-from playground.session.language.sockets import SocketClock
+from playground.model.sockets import SocketClock
+from playground.serve.cluster import served_scenario
 
 PROBES = Path(__file__).with_name("probes")
 PAGE = Path(__file__).parents[2] / "docs" / "reference" / "compared.md"

@@ -14,7 +14,7 @@ from kazoo.exceptions import KazooException
 from kazoo.protocol.states import ZnodeStat
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl, make_digest_acl
 
-from playground.extras.serving.background import serving
+from playground.serve.background import serving
 
 pytestmark = [pytest.mark.long, pytest.mark.outside]
 

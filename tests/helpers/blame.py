@@ -6,10 +6,10 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.figures.words.sentences import of_lag, of_misread
-from playground.runs.playing.run import Run
-from playground.session.language import faults_of, parse
-from playground.status.backlog import NEVER_READ, READ_TWICE
+from playground.health.backlog import NEVER_READ, READ_TWICE
+from playground.language import faults_of, parse
+from playground.metrics.words.sentences import of_lag, of_misread
+from playground.runner.run import Run
 
 MUCH_SMALLER = 0.25
 SERVERS = ("n1", "n2", "n3", "n4", "n5")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.runs.playing.run import Run
+from playground.runner.run import Run
 
 BETWEEN_QUESTIONS = 500_000
 """Microseconds of virtual time."""

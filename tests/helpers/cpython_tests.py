@@ -9,8 +9,8 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
-from playground.extras.hosts.program import calls
-from playground.extras.hosts.program.process import Process, Refused
+from playground.usercode.hosts.program import calls
+from playground.usercode.hosts.program.process import Process, Refused
 
 ASYNCIO = ("locks", "queues", "server", "sock_lowlevel", "streams", "taskgroups", "threads", "timeouts", "waitfor")
 MODULES = (

@@ -6,15 +6,15 @@ from msgspec.structs import replace
 
 from algorithms.machine import Answer
 from nodes.observation import Observation, Turn, Watch
-from playground.extras.serving.gateway import HungUp, Written
-from playground.extras.serving.ports import CHUNK, LOOPBACK
-from playground.extras.serving.server import WARM_UP
-from playground.runs.playing.run import Run, RunResult
-from playground.session.digest import Digest
-from playground.session.language.sockets import SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
-from playground.session.recording import load, save
-from playground.session.session import Session, replay
-from playground.session.spec import Spec, service_of, with_gateways
+from playground.cluster.digest import Digest
+from playground.cluster.recording import load, save
+from playground.cluster.session import Session, replay
+from playground.model.sockets import SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
+from playground.model.spec import Spec, service_of, with_gateways
+from playground.runner.run import Run, RunResult
+from playground.serve.gateway import HungUp, Written
+from playground.serve.ports import CHUNK, LOOPBACK
+from playground.serve.server import WARM_UP
 
 STEP = 2_000
 

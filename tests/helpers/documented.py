@@ -13,6 +13,7 @@ import playground
 from cluster_playground import promises
 from helpers.public_names import names_by_module
 from helpers.signatures import OURS
+from playground import plugin
 
 API_REFERENCE = "docs/reference/api.md"
 GUIDES = "docs/guide/*.md"
@@ -27,7 +28,6 @@ PASSED_TO_USERS = (
     "tui.frame.scene:Scene",
 )
 """The guides use instances of these classes without importing or naming the classes."""
-PLUG_IN_INTERFACE = "playground.session.plugin."
 IMPORT = re.compile(rf"^ *from ((?:{'|'.join(OURS)})[\w.]*) import (\([^)]*\)|.*)", re.MULTILINE)
 
 
@@ -87,7 +87,7 @@ class Manual:
         exported = {*re.findall(r"^### (\w+)$", self._reference.text, re.MULTILINE), *self._reference.mentions()}
         found = {f"playground:{name}" for name in playground.__all__ if name in exported}
         found.update(PASSED_TO_USERS)
-        found.update(f"{promises.__name__}:{name}" for name in promises.__all__)
+        found.update(f"{module.__name__}:{name}" for module in (plugin, promises) for name in module.__all__)
         found.update(*map(imported_by, self._plug_ins))
         for guide in self._guides:
             found.update(imported_by(guide.text), self._named_in(guide))
@@ -109,4 +109,4 @@ class Manual:
     def _needs_no_module(self, guide: Page, module: str, name: str) -> bool:
         if guide.name not in PYTHON_GUIDES or not re.fullmatch(r"[A-Z][a-z]\w+", name):
             return False
-        return self._definitions[name] == 1 or module.startswith(PLUG_IN_INTERFACE)
+        return self._definitions[name] == 1 and name not in (*plugin.__all__, *playground.__all__)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from random import Random
 
-from playground.runs.scenarios.scenario import Scenario, script_scenario
-from playground.runs.scenarios.single_fault import NO_FAULT, SingleFault, single_faults
+from playground.scripts.files.scenario import Scenario, script_scenario
+from playground.scripts.files.single_fault import NO_FAULT, SingleFault, single_faults
 
 SERVICES = ("broker", "raft", "ring")
 

@@ -6,12 +6,12 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from playground.runs.chaos.schedule import Chaos, kinds_for, uniform_faults
-from playground.runs.steps.line import Line
-from playground.session.language import parse_step, write, write_step
-from playground.session.language.steps import At
-from playground.session.language.values import Ask, Command, Named, OnNodes
-from playground.session.spec import Spec, service_of
+from playground.language import parse_step, write, write_step
+from playground.model.line import Line
+from playground.model.spec import Spec, service_of
+from playground.model.steps import At
+from playground.model.values import Ask, Command, Named, OnNodes
+from playground.nemesis.schedule import Chaos, kinds_for, uniform_faults
 
 SERVERS = ("n1", "n2", "n3", "n4", "n5")
 CLIENTS = ("c1", "c2")

@@ -1,6 +1,6 @@
 """The solutions of the labs as a folder for `playground grade LAB FOLDER --check`.
 
-A new lab is a folder in `playground/extras/labs`, as `docs/teaching.md` describes, with a solution in
+A new lab is a folder in `playground/labs`, as `docs/teaching.md` describes, with a solution in
 `tests/helpers/solutions`. Give each mistake that a handout or hint names a wrong solution in two styles, as a few
 replaced words in a table like `tests/helpers/wrong_paxos.py`.
 
@@ -16,7 +16,7 @@ from textwrap import dedent, indent
 from helpers import wrong_paxos, wrong_rafts, wrong_rings
 from helpers.wrong_rafts import SOLUTIONS, changed
 from helpers.wrong_small_labs import BREAKS
-from playground.extras.labs.lab import find
+from playground.labs.lab import find
 
 MISTAKES = {"raft-lab": wrong_rafts.MISTAKES, "ring-lab": wrong_rings.MISTAKES, "paxos-lab": wrong_paxos.MISTAKES}
 

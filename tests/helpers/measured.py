@@ -11,16 +11,16 @@ from algorithms.kv import Get
 from algorithms.machine import Answer, Invoke, Ok, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
-from playground.figures.measure.diagnosis import diagnose
-from playground.figures.meter import ServiceMeter
-from playground.runs.playing.run import Run
-from playground.runs.reports.terminal import print_report
-from playground.runs.scenarios.scenario import load, read_scenario
-from playground.runs.scenarios.what_if import edited
-from playground.session.spec import service_of
-from playground.status.servers import Servers
-from playground.status.state import ServiceState
-from playground.status.timeline import Timeline
+from playground.health.servers import Servers
+from playground.health.state import ServiceState
+from playground.health.timeline import Timeline
+from playground.metrics.measure.diagnosis import diagnose
+from playground.metrics.meter import ServiceMeter
+from playground.model.spec import service_of
+from playground.report.terminal import print_report
+from playground.runner.run import Run
+from playground.scripts.files.scenario import load, read_scenario
+from playground.scripts.files.what_if import edited
 
 MS, SECOND = 1_000, 1_000_000
 

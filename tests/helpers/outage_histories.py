@@ -5,13 +5,13 @@ from typing import NamedTuple
 
 from algorithms.kv import Get
 from helpers.measured import MS, SHARDS, diagnosis
-from playground.figures.measure.diagnosis import Diagnoses, Diagnosis
-from playground.figures.measure.intervals import Interval
-from playground.figures.measure.outages import Outages
-from playground.figures.measure.requests import End, OpenRequest
-from playground.figures.measure.service_context import ServiceContext
-from playground.figures.measure.summary import OutageLog, longest_of
-from playground.status.causes import Cause, Missing, Reason
+from playground.health.causes import Cause, Missing, Reason
+from playground.metrics.measure.diagnosis import Diagnoses, Diagnosis
+from playground.metrics.measure.intervals import Interval
+from playground.metrics.measure.outages import Outages
+from playground.metrics.measure.requests import End, OpenRequest
+from playground.metrics.measure.service_context import ServiceContext
+from playground.metrics.measure.summary import OutageLog, longest_of
 
 SERVERS = ("n1", "n2", "n3")
 N1_DOWN = (Missing("n1", "down"),)

@@ -6,12 +6,12 @@ from textwrap import dedent, indent
 
 from msgspec.structs import replace
 
-from playground.runs.playing.evidence import evidence_of, with_evidence_verdict
-from playground.runs.playing.run import Run, RunResult
-from playground.runs.scenarios.scenario import Expectations, Scenario, load
-from playground.runs.steps.line import Line
-from playground.session.language import parse_step
-from playground.session.own_code import hosting
+from playground.config.own_code import hosting
+from playground.language import parse_step
+from playground.model.line import Line
+from playground.runner.evidence import evidence_of, with_evidence_verdict
+from playground.runner.run import Run, RunResult
+from playground.scripts.files.scenario import Expectations, Scenario, load
 
 IMPORTS = "from algorithms.maelstrom.examples import *\n"
 

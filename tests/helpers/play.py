@@ -7,8 +7,8 @@ import random
 from contextlib import suppress
 
 from helpers.screen import broker_claims, ring_claims
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.session.session import Session
 from tui.input.actions import add_machine, takes_consumers
 from tui.input.key_commands import CannotNow
 

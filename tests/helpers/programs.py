@@ -10,8 +10,8 @@ from textwrap import dedent
 
 from algorithms.machine import Note
 from nodes.observation import Turn
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
 
 
 def scenario(server="", client="", steps="wait 10s", settings="", services='"program"', nodes=1):
@@ -51,10 +51,10 @@ def failures(story, seed=1):
 @cache
 def compile_grpc():
     """A program writes no bytecode, and nothing else imports these packages. So each life would compile them anew."""
-    for package in ("google.protobuf", "playground.extras.hosts.program.runtime.grpc"):
+    for package in ("google.protobuf", "playground.usercode.hosts.program.runtime.grpc"):
         compileall.compile_dir(Path(find_spec(package).origin).parent, quiet=2)
 
 
 def skip_shrinking(monkeypatch):
     """`playground test` reports a failing seed as it was played. Shrinking would take most of a test's time."""
-    monkeypatch.setattr("playground.extras.own_code.sweep.SeedSweep._smallest", lambda self, failure, seconds: failure)
+    monkeypatch.setattr("playground.usercode.testing.sweep.SeedSweep._smallest", lambda self, failure, seconds: failure)

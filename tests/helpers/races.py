@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from nodes.disk import Disk
-from playground.runs.chaos.picker import Picker
-from playground.runs.chaos.rounds import Rounds
-from playground.runs.chaos.stage import Stage
+from playground.nemesis.picker import Picker
+from playground.nemesis.rounds import Rounds
+from playground.nemesis.stage import Stage
 
 FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
 """For `[chaos] fixed`: the seed draws none of these."""

@@ -189,7 +189,7 @@ WITNESSES = {
 
 def copy_the_rafts(folder):
     """They become `raft.py`, `threads.py` and `grpc_raft.py`."""
-    shutil.copytree(TESTS / "playground/extras/own_code/terminals", folder, dirs_exist_ok=True)
+    shutil.copytree(TESTS / "playground/usercode/testing/terminals", folder, dirs_exist_ok=True)
     (folder / "raft.py").rename(folder / "threads.py")
     shutil.copytree(TESTS.parent / "examples/cluster", folder, dirs_exist_ok=True)
 

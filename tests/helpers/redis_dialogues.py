@@ -5,7 +5,7 @@ from __future__ import annotations
 import hiredis
 
 from helpers.dialing import Dial
-from playground.runs.playing.run import Run
+from playground.runner.run import Run
 
 
 def sent(run: Run, lines: str, server: str = "n1") -> Dial:

@@ -15,14 +15,14 @@ from algorithms.ring import swim
 from helpers.drawn_scripts import INSTANT, LASTING
 from nodes import random_streams
 from playground.cli.handlers.causes import FORMATS, SEQUENCE_FORMATS, as_json, traced
-from playground.debug.causes.graph import Graph
-from playground.debug.causes.why import of_line, why
-from playground.debug.sequence.arranging import arranged
-from playground.debug.sequence.formats import as_text
-from playground.debug.sequence.reasons import of_answer
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.events.log import EventLog
+from playground.cluster.event_log.log import EventLog
+from playground.debugger.sequence.arranging import arranged
+from playground.debugger.sequence.formats import as_text
+from playground.debugger.sequence.reasons import of_answer
+from playground.debugger.why.graph import Graph
+from playground.debugger.why.why import of_line, why
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
 
 SERVERS = {"Q": "a", "leadeq1": "leader1", "n7": "no", "t7e": "the", "t8": "to"}
 CLIENTS = {"iq": "in", "iz": "is"}

@@ -1,7 +1,7 @@
 """Runs a chaos script that a test writes on one line."""
 
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_file
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_file
 
 
 def script_run(steps, seed=1):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from playground.search.failure_description import FailureDescription
+from playground.experiments.failure_description import FailureDescription
 
 ENTRY = re.compile(r"^(?=[ \d-]{6}  \S|\d+-\d+  ) *(\d+)(?:-(\d+))?  (.*(?:\n {12}.*)*)", re.MULTILINE)
 MENTION = re.compile(r"\b[Ss]teps? (\d+)(?: to (\d+))?")

@@ -2,9 +2,9 @@
 
 from msgspec.structs import replace
 
-from playground.session.default_cluster import demo_systems
-from playground.session.plugin.registry import system_of
-from playground.session.spec import Spec, service_of
+from playground.config.default_cluster import demo_systems
+from playground.model.spec import Spec, service_of
+from playground.system_api.registry import system_of
 
 
 def side_by_side():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from playground.runs.narration.following.base import following_of
+from playground.narration.follow.base import following_of
 from playground.teaching.lessons import Stage
 from playground.teaching.lessons.attempt import state_digest
 from playground.teaching.lessons.scene import scene_at

@@ -5,13 +5,13 @@ Each function yields what it finds untrue, except for `agreement_with_reruns`.
 
 from collections import Counter
 
-from playground.figures.measure.intervals import covered
-from playground.figures.measure.requests import Kind
-from playground.runs.playing.leaving_out import Variant
-from playground.runs.reports.cost_cells import Present, Weight, cell_of
-from playground.runs.reports.json_report import report_facts
-from playground.runs.reports.report import report_of
-from playground.status.state import WHOLE
+from playground.health.state import WHOLE
+from playground.metrics.measure.intervals import covered
+from playground.metrics.measure.requests import Kind
+from playground.report.cost_cells import Present, Weight, cell_of
+from playground.report.json_report import report_facts
+from playground.report.report import report_of
+from playground.runner.leaving_out import Variant
 
 NEEDED_FOR = 0.1
 """A fault counts as needed if an outage loses at least this fraction of its downtime without it."""

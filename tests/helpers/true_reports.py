@@ -4,16 +4,16 @@ import re
 
 from algorithms.units import MS, SECOND
 from nodes.observation import Turn, Watch
-from playground.figures.measure.diagnosis import DiagnosisCache, diagnose
-from playground.figures.measure.intervals import covered
-from playground.figures.measure.requests import Kind
-from playground.figures.words.outages import NOTICEABLE, main_phases
-from playground.runs.commands.fault_spans import span_of
-from playground.runs.playing.leaving_out import Variant
-from playground.runs.reports.results import results_of
-from playground.runs.reports.strips import Strips, names_of_strips
-from playground.session.language import faults_of, parse
-from playground.status.state import WHOLE
+from playground.health.state import WHOLE
+from playground.language import faults_of, parse
+from playground.metrics.fault_spans import span_of
+from playground.metrics.measure.diagnosis import DiagnosisCache, diagnose
+from playground.metrics.measure.intervals import covered
+from playground.metrics.measure.requests import Kind
+from playground.metrics.words.outages import NOTICEABLE, main_phases
+from playground.report.results import results_of
+from playground.report.strips import Strips, names_of_strips
+from playground.runner.leaving_out import Variant
 
 OUTAGE, PARTLY_DOWN = "_░"
 WIDTH = 78

@@ -8,14 +8,14 @@ from msgspec.structs import replace
 
 from algorithms.machine import Note
 from nodes.observation import Turn
+from playground.cluster.session import Session
+from playground.config.default_cluster import showcase
 from playground.io.errors import BadInput
-from playground.runs.narration.following.action import ActionFollower
-from playground.runs.narration.story.monitor import Monitor
-from playground.runs.narration.story.watchers import watching
-from playground.session.default_cluster import showcase
-from playground.session.plugin.registry import system_of
-from playground.session.session import Session
-from playground.session.spec import service_of
+from playground.model.spec import service_of
+from playground.narration.follow.action import ActionFollower
+from playground.narration.live.monitor import Monitor
+from playground.narration.live.watchers import watching
+from playground.system_api.registry import system_of
 
 FAULTS = (
     "kill leader", "kill any 1 of all", "kill any 2 of all", "restart all", "restart any 1 of all", "isolate leader",

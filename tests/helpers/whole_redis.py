@@ -9,12 +9,12 @@ import hiredis
 
 from algorithms.machine import Answer
 from nodes.observation import Turn
-from playground.extras.protocols.redis_server.checks import LostWrites
-from playground.extras.protocols.redis_server.gateway import primary_of
-from playground.extras.serving.cluster import served_scenario
-from playground.extras.serving.gateway import HungUp, Written
-from playground.session.language.sockets import SocketClock, SocketData, SocketEnded, SocketOpened
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.model.sockets import SocketClock, SocketData, SocketEnded, SocketOpened
+from playground.protocols.redis_server.checks import LostWrites
+from playground.protocols.redis_server.gateway import primary_of
+from playground.serve.cluster import served_scenario
+from playground.serve.gateway import HungUp, Written
 
 SERVICE = "redis_server"
 NOTHING = object()

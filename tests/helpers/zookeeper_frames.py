@@ -8,8 +8,8 @@ from kazoo.protocol import serialization as kazoo
 from kazoo.security import OPEN_ACL_UNSAFE
 
 from helpers.dialing import Dial
-from playground.extras.serving.gateway import framed
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.serve.gateway import framed
 
 
 def hello(session_id: int = 0, password: bytes = bytes(16), zxid: int = 0, timeout_ms: int = 4_000) -> bytes:

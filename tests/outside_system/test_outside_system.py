@@ -15,14 +15,14 @@ from pathlib import Path
 import pytest
 from helpers.screen.boards import Watched
 
-from playground.runs.conditions.evaluation import evaluate
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.playing.run import RunResult
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.language import complete, names_of, parse_condition
-from playground.session.plugin import catalogue as systems
-from playground.session.plugin.registry import system_of
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.language import complete, names_of, parse_condition
+from playground.model import catalogue as systems
+from playground.runner.evidence import run_scenario as run
+from playground.runner.run import RunResult
+from playground.scripts.conditions.evaluation import evaluate
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.registry import system_of
 from tui.live.pace import Pace
 from tui.live.runs import new_cluster_run
 from tui.systems import registry as panes

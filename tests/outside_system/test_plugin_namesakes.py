@@ -11,15 +11,15 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
+from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import explain, look_up
-from playground.runs.playing.evidence import run_scenario
-from playground.runs.scenarios.scenario import read_scenario, script_scenario
-from playground.session.language import Form, Question, names_of, parse, parse_condition, write
-from playground.session.language.requests import Request
-from playground.session.language.table import BUILT_IN
-from playground.session.plugin import catalogue
-from playground.session.session import Session, replay
+from playground.language import Form, Question, names_of, parse, parse_condition, write
+from playground.language.table import BUILT_IN
+from playground.model import catalogue
+from playground.model.requests import Request
+from playground.runner.evidence import run_scenario
+from playground.scripts.conditions.evaluation import explain, look_up
+from playground.scripts.files.scenario import read_scenario, script_scenario
 
 QUESTIONS = sorted(BUILT_IN.questions_by_name)
 

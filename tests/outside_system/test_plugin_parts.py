@@ -14,18 +14,18 @@ from helpers.small_clusters import side_by_side
 from helpers.tiers import cases
 from msgspec.structs import replace
 
+from playground.cluster import recording
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import evaluate
-from playground.runs.narration.story.monitor import Monitor
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session import recording
-from playground.session.language import Form, complete, names_of, parse, parse_condition, write
-from playground.session.language.table import language
-from playground.session.planted_bugs.catalogue import planted_bug
-from playground.session.planted_bugs.mutation import planted
-from playground.session.plugin import catalogue
-from playground.session.session import Session
+from playground.language import Form, complete, names_of, parse, parse_condition, write
+from playground.language.table import language
+from playground.model import catalogue
+from playground.narration.live.monitor import Monitor
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.conditions.evaluation import evaluate
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.catalogue import planted_bug
+from playground.system_api.planted_bugs.mutation import planted
 from tui.input.completion import console_forms
 from tui.live.pace import Pace
 from tui.live.runs import new_cluster_run

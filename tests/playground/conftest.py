@@ -27,13 +27,13 @@ from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
 from nodes.world import World
 from playground.checks.histories.history import Operation
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.playing.run import RunResult
-from playground.runs.scenarios.scenario import load
-from playground.session.plugin.system import Ledger
-from playground.session.requests import Answers
-from playground.session.session import Session
-from playground.session.spec import ServiceSpec, Spec, service_of
+from playground.cluster.requests import Answers
+from playground.cluster.session import Session
+from playground.model.spec import ServiceSpec, Spec, service_of
+from playground.runner.evidence import run_scenario as run
+from playground.runner.run import RunResult
+from playground.scripts.files.scenario import load
+from playground.system_api.system import Ledger
 
 USUAL = RaftView(
     name="",

@@ -33,7 +33,7 @@ COMPILED = (
     "nodes/observation.py",
     "nodes/traffic.py",
     "nodes/world.py",
-    "playground/session/digest.py",
+    "playground/cluster/digest.py",
 )
 VALUES = ("Record", "NamedTuple", "Exception")
 """Classes with these bases stay Python. mypyc would lose a record's `frozen` and the types of its fields."""

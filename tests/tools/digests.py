@@ -14,8 +14,8 @@ import sys
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import built_in, load
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import built_in, load
 
 TABLE = Path(__file__).parents[1] / "digests.json"
 OTHER_SEEDS = (2001, 2002)

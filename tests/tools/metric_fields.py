@@ -7,11 +7,11 @@ have been released.
 import ast
 from pathlib import Path
 
-from playground.session.language.figures import DECLARED, Unit
+from playground.model.metrics import DECLARED, Unit
 
 PLAYGROUND = Path(__file__).parents[2] / "playground"
-RECORD = PLAYGROUND / "figures" / "record.py"
-PYTHON_API = PLAYGROUND / "runs" / "playing" / "figures_in_seconds.py"
+RECORD = PLAYGROUND / "metrics" / "record.py"
+PYTHON_API = PLAYGROUND / "typed_clients" / "figures_in_seconds.py"
 CLASSES = {RECORD: "ServiceFigures", PYTHON_API: "Figures"}
 
 

@@ -2,7 +2,7 @@
 
     python -P tests/tools/mutants.py [--count 300] [--draw 0] [--methods tests,chaos,search] [--only TEXT] [PACKAGE...]
 
-A package is a folder of `algorithms`, or `figures` for `playground/figures`, which only its tests can judge. Whoever
+A package is a folder of `algorithms`, or `figures` for `playground/metrics`, which only its tests can judge. Whoever
 has written tests for the survivors of one draw needs another `--draw` to learn how good the tests are.
 
 Each verdict is appended to the file of results at once, and a later run continues there, unless the package or what
@@ -41,11 +41,11 @@ from msgspec.structs import replace
 
 from algorithms.machine import Rule
 from nodes.random_streams import RandomStream
-from playground.search.hunt import Method, clean, hunt
-from playground.search.model_checking.catalogue import models_of
-from playground.search.model_checking.search import Search
-from playground.session.planted_bugs.catalogue import PlantedBug, planted_bugs
-from playground.session.planted_bugs.mutation import Mutation, Probe, diff, edited, planted
+from playground.experiments.hunt import Method, clean, hunt
+from playground.experiments.model_checking.catalogue import models_of
+from playground.experiments.model_checking.search import Search
+from playground.system_api.planted_bugs.catalogue import PlantedBug, planted_bugs
+from playground.system_api.planted_bugs.mutation import Mutation, Probe, diff, edited, planted
 
 ROOT = Path(__file__).parents[2]
 SHARED = {"replicated": "raft", "channels": "keeper"}

@@ -16,7 +16,7 @@ import msgspec
 
 from playground.cli.main import _main
 from playground.io.release import VERSION
-from playground.session.language import write_step
+from playground.language import write_step
 from playground.teaching.lessons import library
 from playground.teaching.lessons.lesson import Goal
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step

@@ -9,10 +9,10 @@ import argparse
 import sys
 import time
 
+from playground.experiments.sweeps.batch import SeedResult
+from playground.experiments.sweeps.sweep import Sweep
 from playground.io.processes import processes
-from playground.runs.scenarios.scenario import built_in, load
-from playground.search.sweeps.batch import SeedResult
-from playground.search.sweeps.sweep import Sweep
+from playground.scripts.files.scenario import built_in, load
 
 FIRST = 2_000
 """The first seed, which no scenario was written for."""

@@ -19,11 +19,11 @@ from itertools import cycle
 from random import Random
 from time import process_time
 
+from playground.experiments.model_checking.catalogue import models_of
+from playground.experiments.model_checking.space import Move, Space
 from playground.io.errors import BadInput
-from playground.search.model_checking.catalogue import models_of
-from playground.search.model_checking.space import Move, Space
-from playground.session.planted_bugs.catalogue import PlantedBug, chosen, planted_bug
-from playground.session.planted_bugs.mutation import planted
+from playground.system_api.planted_bugs.catalogue import PlantedBug, chosen, planted_bug
+from playground.system_api.planted_bugs.mutation import planted
 
 MOST_EVENTS = 200
 

@@ -4,7 +4,7 @@ import pytest
 
 from algorithms.machine import Failed
 from algorithms.units import MS
-from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
+from playground.config.default_cluster import FOR_SCRIPTS, named_cluster
 from tui.filming.replay import Replay
 from tui.live.answer_line import answer_line
 

@@ -11,19 +11,19 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.debug.causes.graph import Graph
-from playground.debug.causes.stretch import explained, graph_of
-from playground.debug.causes.why import of_line, of_violation, why
-from playground.debug.travel import keyframes
-from playground.debug.travel.comparison import divergence
-from playground.debug.travel.differences import CHECK
-from playground.debug.travel.journal import past_of
-from playground.debug.travel.keyframes import Keyframe, Keyframes
-from playground.debug.violations import checked, violation
-from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import showcase
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.cluster.session import Session
+from playground.config.default_cluster import showcase
+from playground.debugger.time_travel import keyframes
+from playground.debugger.time_travel.comparison import divergence
+from playground.debugger.time_travel.journal import past_of
+from playground.debugger.time_travel.keyframes import Keyframe, Keyframes
+from playground.debugger.violations import checked, violation
+from playground.debugger.why.graph import Graph
+from playground.debugger.why.stretch import explained, graph_of
+from playground.debugger.why.why import of_line, of_violation, why
+from playground.experiments.compare.differences import CHECK
+from playground.model.spec import Spec
+from playground.scripts.files.scenario import load
 from tui.live.keyframe_saver import LANDING, LONG_JUMP
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import new_cluster_run, run_at_moment

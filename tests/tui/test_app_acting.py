@@ -11,10 +11,10 @@ from textual.events import Click, Key
 from textual.pilot import Pilot
 from textual.widgets import OptionList
 
-from playground.session.default_cluster import showcase
-from playground.session.recording import load
-from playground.session.spec import Spec
-from playground.session.variation import varied
+from playground.cluster.recording import load
+from playground.config.default_cluster import showcase
+from playground.config.variation import varied
+from playground.model.spec import Spec
 from playground.systems.replicated.lookup import in_role
 from playground.systems.ring.lookup import table
 from tui.app import PlaygroundApp

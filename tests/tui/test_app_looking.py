@@ -13,7 +13,7 @@ from textual.events import Key
 
 from nodes.world import MachineFailed
 from playground.io.errors import BUG, BadInput
-from playground.session.spec import Spec
+from playground.model.spec import Spec
 from tui.app import PlaygroundApp, pace, play
 from tui.config import Config
 

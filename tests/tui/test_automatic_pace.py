@@ -15,14 +15,14 @@ from helpers.screen.hunting import spec_of
 from helpers.screen.started import at_work, only_forwards
 from helpers.tiers import cases
 
-from playground.runs.narration.story.monitor import Monitor
-from playground.runs.narration.story.watchers import watching
-from playground.runs.scenarios.scenario import load, read_scenario
-from playground.session.default_cluster import showcase
-from playground.session.digest import Digest
-from playground.session.session import Session, play_again
-from playground.session.spec import Spec
-from playground.status.values import Health, Line
+from playground.cluster.digest import Digest
+from playground.cluster.session import Session, play_again
+from playground.config.default_cluster import showcase
+from playground.health.values import Health, Line
+from playground.model.spec import Spec
+from playground.narration.live.monitor import Monitor
+from playground.narration.live.watchers import watching
+from playground.scripts.files.scenario import load, read_scenario
 from tui import app
 from tui.live.pace import AUTOMATIC, CALM, Pace
 from tui.live.runs import new_cluster_run, run_at_moment, run_until_ready, scenario_run

@@ -7,10 +7,10 @@ from contextlib import closing
 
 import pytest
 
+from playground.cluster.session import replay
 from playground.io.errors import BadInput
-from playground.runs.scenarios.scenario import load
-from playground.session.session import replay
-from playground.session.spec import Spec
+from playground.model.spec import Spec
+from playground.scripts.files.scenario import load
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.runs import new_cluster_run, scenario_run

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.session.spec import Spec
+from playground.model.spec import Spec
 from tui.input.completion import completions, hint, last_word
 
 

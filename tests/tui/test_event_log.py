@@ -9,8 +9,8 @@ from algorithms.raft.messages import AppendEntries, RequestVote
 from algorithms.replicated.messages import ClientResponse
 from nodes.faults import Cut, Kill, Restart, Slow
 from nodes.observation import Booted, Crashed, Injected, Lost, Turn
-from playground.session.events.log_line import Sort
-from playground.session.spec import Spec, service_of
+from playground.model.log_line import Sort
+from playground.model.spec import Spec, service_of
 from tui.capture.log import MAX_LINES, SHOWN, ScreenLog
 from tui.dashboard.events import rows_of
 

@@ -12,19 +12,19 @@ from nodes import faults
 from nodes.losses import LOSING
 from nodes.network import Link
 from nodes.touches import Harm, Target
-from playground.debug.export.page import embed
-from playground.runs.advice.situation import Situation
-from playground.runs.commands.standing_faults import ENDED_BY
-from playground.runs.narration.captions.commands import caption
-from playground.runs.narration.console import carry_out
-from playground.runs.narration.story.actions import action_lines
-from playground.search.shrinking import edits
-from playground.session.events.catalogue import FAULTS
-from playground.session.events.faults import fault_line
-from playground.session.events.sentences import fault_sentence
-from playground.session.language import parse, write
-from playground.session.language.faults import DESCRIPTIONS
-from playground.session.spec import LoadSpec, Spec
+from playground.cluster.commands.standing_faults import ENDED_BY
+from playground.cluster.event_log.catalogue import FAULTS
+from playground.cluster.event_log.faults import fault_line
+from playground.cluster.event_log.sentences import fault_sentence
+from playground.experiments.shrinking import edits
+from playground.export.film.page import embed
+from playground.language import parse, write
+from playground.language.faults import DESCRIPTIONS
+from playground.model.spec import LoadSpec, Spec
+from playground.narration.captions.commands import caption
+from playground.narration.console import carry_out
+from playground.narration.live.actions import action_lines
+from playground.scripts.hints.situation import Situation
 from tui.frame.link_words import disorder
 
 SENTENCE = re.compile(r"([A-Z]|[nc]\d)[^][{}@]*\.")

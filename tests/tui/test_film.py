@@ -11,14 +11,14 @@ from helpers.own_nodes import scenario
 from msgspec.structs import replace
 
 from playground.cli.main import _main
+from playground.cluster.recording import read, save
+from playground.config.own_code import hosting
+from playground.experiments.failure_description import Fact, ToldStep
+from playground.experiments.own_nodes import search_node
+from playground.experiments.stored_story import save_with_story, story_of
 from playground.io.errors import BadInput
-from playground.runs.reports.on_screen.conclusion import conclude
-from playground.runs.reports.on_screen.ending import Ending
-from playground.search.failure_description import Fact, ToldStep
-from playground.search.own_nodes import search_node
-from playground.search.stored_story import save_with_story, story_of
-from playground.session.own_code import hosting
-from playground.session.recording import read, save
+from playground.report.on_screen.conclusion import conclude
+from playground.report.on_screen.ending import Ending
 from tui.config import Config
 from tui.drawing.canvas import Canvas
 from tui.drawing.style import Look

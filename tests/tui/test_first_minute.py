@@ -5,8 +5,8 @@ from contextlib import closing
 import pytest
 from helpers.small_clusters import working
 
-from playground.session.spec import Spec
-from playground.status.values import Health
+from playground.health.values import Health
+from playground.model.spec import Spec
 from tui.live.pace import Pace
 from tui.live.runs import LONGEST_START, new_cluster_run, run_until_ready
 

@@ -11,12 +11,12 @@ from helpers.screen.piloting import main_screen, newcomer, without_frames
 from helpers.small_clusters import side_by_side
 from helpers.tiers import cases
 
-from playground.debug.sequence.rows import Mark, Marks, Messages
-from playground.debug.sequence.wording import words_of
-from playground.debug.violations import fatal_moment
+from playground.debugger.sequence.rows import Mark, Marks, Messages
+from playground.debugger.sequence.wording import words_of
+from playground.debugger.violations import fatal_moment
 from playground.io.job import Cancelled
-from playground.runs.scenarios.scenario import load
-from playground.session.spec import Spec
+from playground.model.spec import Spec
+from playground.scripts.files.scenario import load
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.control.background import Background
@@ -267,7 +267,7 @@ async def test_harm_that_no_check_forbids_is_not_denied() -> None:
 
 
 async def test_keys_trace_further_back_and_run_all_checks(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("playground.debug.travel.keyframes.FEW_TURNS", 0)
+    monkeypatch.setattr("playground.debugger.time_travel.keyframes.FEW_TURNS", 0)
     main = screen()
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
         typed(main, "go 500ms")

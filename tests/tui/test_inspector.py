@@ -9,8 +9,8 @@ from helpers.screen.piloting import opened, press, shown, texts
 from helpers.small_clusters import working
 
 from algorithms.machine import Record
-from playground.session.session import replay
-from playground.session.spec import Spec
+from playground.cluster.session import replay
+from playground.model.spec import Spec
 from tui.capture.tree import Entry, machine_tree, rows_of
 from tui.live.last_turn import LastTurn, view_before
 from tui.live.pace import Pace

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from helpers.screen.piloting import answer, let_pass, opened, shown, texts, zoomed_in
 
-from playground.session.recording import save
-from playground.session.spec import Spec
+from playground.cluster.recording import save
+from playground.model.spec import Spec
 from tui.config import Config
 from tui.input.completion import instrument_completions
 from tui.input.keys import KEYS

@@ -12,7 +12,7 @@ from textual.message import Message
 from textual.selection import Selection
 from textual.widgets import Static
 
-from playground.session.spec import Spec
+from playground.model.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.live.pace import Pace

@@ -15,7 +15,7 @@ from helpers.screen.piloting import answer, click_on
 from helpers.screen.readers import SIZES, reading, written
 from helpers.tiers import cases
 
-from playground.session.language import parse_condition
+from playground.language import parse_condition
 from playground.teaching.lessons import Stage, names
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.library import Course

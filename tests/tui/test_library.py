@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from helpers.screen.piloting import opened, press, shown, texts
 
-from playground.runs.scenarios.built_in import EXAMPLES, all_names
+from playground.scripts.files.built_in import EXAMPLES, all_names
 from playground.teaching.first_steps import SHORT_PATH, UNLISTED
 from playground.teaching.lessons import names
 from playground.teaching.lessons.library import Course

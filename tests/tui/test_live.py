@@ -13,9 +13,9 @@ from helpers.small_clusters import side_by_side
 from algorithms.machine import Ok, Save, TimerFired
 from algorithms.ring.machine import RingMachine
 from nodes.observation import Turn
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.model.spec import Spec
 from playground.systems.replicated.lookup import in_role
 from tui.live import live
 from tui.live.live import LiveRun

@@ -11,16 +11,16 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.ring.ownership import Ownership
-from playground.debug.stored.loading import playable
-from playground.debug.stored.saving import origin_of
-from playground.debug.travel.keyframes import Keyframe
-from playground.runs.narration.following.action import ActionFollower
-from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import PRODUCTION, named_cluster, showcase
-from playground.session.digest import Digest
-from playground.session.plugin.catalogue import BUILT_IN
-from playground.session.saved_files import keep_recording
-from playground.session.session import Session, play_again, replay
+from playground.cluster.digest import Digest
+from playground.cluster.saved_files import keep_recording
+from playground.cluster.session import Session, play_again, replay
+from playground.config.default_cluster import PRODUCTION, named_cluster, showcase
+from playground.debugger.saved_runs.loading import playable
+from playground.debugger.saved_runs.saving import origin_of
+from playground.debugger.time_travel.keyframes import Keyframe
+from playground.model.catalogue import BUILT_IN
+from playground.narration.follow.action import ActionFollower
+from playground.scripts.files.scenario import load
 from tui.capture.log import ScreenLog
 from tui.dashboard import layout
 from tui.live.pace import AUTOMATIC

@@ -14,18 +14,18 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.cli.handlers.screen import open_recording, show_cluster
-from playground.debug.stored.saving import origin_of
-from playground.debug.travel.script_links import pack
+from playground.cluster.failure import Crash
+from playground.cluster.recording import read
+from playground.cluster.saved_files import keep_recording
+from playground.cluster.session import Session
+from playground.config.default_cluster import named_cluster
+from playground.config.variation import varied
+from playground.debugger.saved_runs.saving import origin_of
+from playground.debugger.sharing.script_links import pack
 from playground.io.folders import state_folder
-from playground.runs.playing.run import played
-from playground.runs.scenarios.scenario import load, read_file
-from playground.runs.scenarios.script_comments import commentary_of, tiles_in
-from playground.session.default_cluster import named_cluster
-from playground.session.failure import Crash
-from playground.session.recording import read
-from playground.session.saved_files import keep_recording
-from playground.session.session import Session
-from playground.session.variation import varied
+from playground.runner.run import played
+from playground.scripts.files.scenario import load, read_file
+from playground.scripts.files.script_comments import commentary_of, tiles_in
 from playground.teaching.walkthroughs.stops import stops_at
 from tui.app import PlaygroundApp, play
 from tui.dialogs.waiting import Waiting

@@ -7,16 +7,16 @@ import pytest
 from helpers.screen.piloting import answer, opened, press
 from helpers.tiers import cases
 
-from playground.debug.travel.as_script import as_script
-from playground.debug.travel.branches import Caption
-from playground.debug.travel.links import script_in
-from playground.runs.playing.run import Run, played
-from playground.runs.scenarios.scenario import read_file
-from playground.runs.scenarios.script_comments import commentary_of
-from playground.session.default_cluster import named_cluster, showcase
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
-from playground.session.variation import varied
+from playground.cluster.session import Session
+from playground.config.default_cluster import named_cluster, showcase
+from playground.config.variation import varied
+from playground.debugger.sharing.as_script import as_script
+from playground.debugger.sharing.links import script_in
+from playground.debugger.time_travel.branches import Caption
+from playground.model.spec import Spec, service_of
+from playground.runner.run import Run, played
+from playground.scripts.files.scenario import read_file
+from playground.scripts.files.script_comments import commentary_of
 from playground.teaching.walkthroughs import walkthrough_of
 from playground.teaching.walkthroughs.linked import linked_walkthrough
 from playground.teaching.walkthroughs.stops import stops_at

@@ -9,7 +9,7 @@ from helpers.tiers import cases
 from textual import events
 from textual.actions import parse
 
-from playground.session.events.sentences import sentence
+from playground.cluster.event_log.sentences import sentence
 from tui.config import Config
 from tui.dashboard import layout
 from tui.dashboard.picture import Viewpoint

@@ -12,7 +12,7 @@ from helpers.lesson_texts import lesson
 from helpers.tiers import cases
 
 from playground.io.errors import BadInput
-from playground.session.plugin.replicas import Request
+from playground.system_api.replicas import Request
 from playground.teaching.lessons.scene import scene_at
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.picture import Viewpoint

@@ -5,8 +5,8 @@ from helpers.screen.boards import alone
 from helpers.screen.hunting import MS
 from helpers.screen.piloting import answer, let_pass, opened
 
-from playground.session.default_cluster import showcase
-from playground.session.subscriptions import received_by
+from playground.cluster.subscriptions import received_by
+from playground.config.default_cluster import showcase
 from tui.live.received_lines import WORKLOAD_INTERVAL, ReceivedLines
 
 

@@ -11,10 +11,10 @@ from helpers.screen.piloting import answer, opened, press, shown
 
 import tui.app
 from nodes import is_compiled
-from playground.debug.travel.sharing import read_line
-from playground.session.default_cluster import named_cluster
-from playground.session.recording import read
-from playground.session.variation import varied
+from playground.cluster.recording import read
+from playground.config.default_cluster import named_cluster
+from playground.config.variation import varied
+from playground.debugger.sharing.sharing import read_line
 from tui.screens.saved_run import SavedRun
 
 pytestmark = pytest.mark.slow

@@ -7,13 +7,13 @@ import pytest
 from helpers.play import FIRST_MOVE, MS, random_move
 from helpers.tiers import cases
 
-from playground.debug.travel.as_script import as_file
+from playground.cluster.session import Session
+from playground.config.default_cluster import named_cluster, showcase
+from playground.config.variation import varied
+from playground.debugger.sharing.as_script import as_file
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run, played
-from playground.runs.scenarios.scenario import read_file
-from playground.session.default_cluster import named_cluster, showcase
-from playground.session.session import Session
-from playground.session.variation import varied
+from playground.runner.run import Run, played
+from playground.scripts.files.scenario import read_file
 from tui.input.key_commands import CannotNow
 
 pytestmark = pytest.mark.slow

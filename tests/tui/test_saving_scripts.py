@@ -12,22 +12,22 @@ from helpers.tiers import cases
 from rich.console import Console
 
 from playground.checks.verdict import CheckResult
-from playground.debug.stored.saving import origin_of
-from playground.debug.travel.as_script import MARKER, as_file, as_script, header_of
-from playground.debug.travel.sharing import as_scenario
+from playground.cluster.commands.add_and_remove_nodes import behind_the_wall
+from playground.cluster.recording import Recording
+from playground.cluster.recording import load as load_recording
+from playground.cluster.session import Session
+from playground.config.default_cluster import CLUSTERS, named_cluster, showcase
+from playground.config.variation import varied
+from playground.debugger.saved_runs.saving import origin_of
+from playground.debugger.sharing.as_script import MARKER, as_file, as_script, header_of
+from playground.debugger.sharing.sharing import as_scenario
 from playground.io.release import VERSION, writer_of
-from playground.runs.commands.add_and_remove_nodes import behind_the_wall
-from playground.runs.playing.background import in_background
-from playground.runs.playing.run import Run, played
-from playground.runs.reports.terminal import print_report
-from playground.runs.scenarios.built_in import question_of
-from playground.runs.scenarios.scenario import load
-from playground.runs.scenarios.script_comments import commentary_of
-from playground.session.default_cluster import CLUSTERS, named_cluster, showcase
-from playground.session.recording import Recording
-from playground.session.recording import load as load_recording
-from playground.session.session import Session
-from playground.session.variation import varied
+from playground.report.terminal import print_report
+from playground.runner.background import in_background
+from playground.runner.run import Run, played
+from playground.scripts.files.built_in import question_of
+from playground.scripts.files.scenario import load
+from playground.scripts.files.script_comments import commentary_of
 from tui.dashboard.sides import partition_command
 from tui.dialogs.waiting import Waiting
 
@@ -163,7 +163,9 @@ def test_a_service_without_a_tile_is_reported_if_the_script_names_it_or_a_check_
 async def test_no_key_is_lost_while_a_run_is_being_saved(monkeypatch):
     typed = threading.Event()
     monkeypatch.setattr(Waiting, "after", 0.0)
-    monkeypatch.setattr("playground.debug.stored.saving.origin_of", lambda *run: typed.wait(60) and origin_of(*run))
+    monkeypatch.setattr(
+        "playground.debugger.saved_runs.saving.origin_of", lambda *run: typed.wait(60) and origin_of(*run)
+    )
     async with opened() as (app, pilot):
         await press(pilot, "S", "colon", *"heal", "enter")
         typed.set()

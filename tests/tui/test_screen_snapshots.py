@@ -16,11 +16,11 @@ from helpers.screen.own_raft import own_raft
 from helpers.screen.piloting import main_screen, newcomer, press
 from pytest_textual_snapshot import SVGImageExtension
 
-from playground.extras.serving.cluster import served_scenario
-from playground.extras.serving.ports import Binding
-from playground.runs.scenarios.scenario import load
-from playground.session.spec import Spec
-from playground.session.workload import KvWorkload
+from playground.model.spec import Spec
+from playground.model.workload import KvWorkload
+from playground.scripts.files.scenario import load
+from playground.serve.cluster import served_scenario
+from playground.serve.ports import Binding
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.progress import LessonSession
 from tui.app import PlaygroundApp, lesson_screen

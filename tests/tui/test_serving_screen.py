@@ -13,9 +13,9 @@ from helpers.screen.boards import LOOK, Watched
 from helpers.zookeeper_frames import hello
 from textual.geometry import Size
 
-from playground.extras.serving.chaos import chaos_for
-from playground.extras.serving.cluster import served_scenario
-from playground.extras.serving.ports import Binding
+from playground.serve.chaos import chaos_for
+from playground.serve.cluster import served_scenario
+from playground.serve.ports import Binding
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.dashboard.board import Board

@@ -10,7 +10,7 @@ from helpers.screen.boards import alone
 from helpers.screen.piloting import opened, press
 from helpers.tiers import cases
 
-from playground.session.spec import Spec
+from playground.model.spec import Spec
 from tui.control import travel
 from tui.live import driver, runs
 from tui.live.health_cache import TICK

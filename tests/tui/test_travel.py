@@ -14,11 +14,11 @@ import pytest
 from helpers.screen.piloting import main_screen
 from helpers.tiers import cases
 
-from playground.debug.travel.landmarks import landmark
-from playground.debug.travel.sharing import played
-from playground.runs.scenarios.scenario import load
-from playground.session.digest import Digest
-from playground.session.spec import Spec
+from playground.cluster.digest import Digest
+from playground.debugger.sharing.sharing import played
+from playground.debugger.time_travel.landmarks import landmark
+from playground.model.spec import Spec
+from playground.scripts.files.scenario import load
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.live import keyframe_saver, live, stride, world_runner

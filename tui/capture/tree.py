@@ -17,11 +17,11 @@ from nodes.agenda import Arrival
 from nodes.node import Fence, Node
 from nodes.observation import Turn
 from nodes.world import World
+from playground.cluster.event_log.faults import latency_words, signed
+from playground.health.details import Detail
 from playground.io.amounts import duration
 from playground.io.escaping import visible
-from playground.session.events.faults import latency_words, signed
-from playground.session.language.quoting import write_key
-from playground.status.details import Detail
+from playground.language.quoting import write_key
 from tui.capture.log import ScreenLog
 from tui.drawing.paper import clip
 from tui.frame.link_words import trouble

@@ -7,10 +7,10 @@ from functools import partial
 
 from textual.actions import SkipAction
 
+from playground.cluster.commands.add_and_remove_nodes import changes_nodes
+from playground.cluster.commands.implied_targets import in_view, read, service_named
 from playground.io.errors import BadInput
-from playground.runs.commands.add_and_remove_nodes import changes_nodes
-from playground.runs.commands.implied_targets import in_view, read, service_named
-from playground.session.language import Ask, parse
+from playground.language import Ask, parse
 from tui.control.console import ConsoleControl
 from tui.control.jobs import Jobs
 from tui.control.playback import Playback
@@ -61,7 +61,7 @@ class FollowControl:
         self._voice.attempt(lambda: self._follow_sample(is_write=False))
 
     def _follow_sample(self, is_write: bool) -> None:
-        from playground.runs.narration.following.follower import sample
+        from playground.narration.follow.follower import sample
 
         self.follow(sample(self._playback.run.session, self._selection.service, is_write, self._value))
 

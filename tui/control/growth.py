@@ -6,12 +6,12 @@ from collections.abc import Callable
 
 from textual.actions import SkipAction
 
-from playground.runs.commands.add_and_remove_nodes import behind_the_wall
-from playground.runs.commands.implied_targets import in_view
-from playground.runs.commands.one_move_at_a_time import run_until_accepted
-from playground.session.language import parse
-from playground.session.language.validity import ADD_NODE
-from playground.session.session import Session
+from playground.cluster.commands.add_and_remove_nodes import behind_the_wall
+from playground.cluster.commands.implied_targets import in_view
+from playground.cluster.commands.one_move_at_a_time import run_until_accepted
+from playground.cluster.session import Session
+from playground.language import parse
+from playground.language.validity import ADD_NODE
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice

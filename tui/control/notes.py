@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from playground.debug.travel.branches import Caption
+from playground.cluster.commands.implied_targets import read
+from playground.debugger.time_travel.branches import Caption
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
-from playground.runs.commands.implied_targets import read
 from tui.control.playback import Playback
 
 _QUOTED = re.compile(r'"([^"]*)"')
@@ -38,8 +38,8 @@ class NoteControl:
         return self._add(text) if text else self._list()
 
     def _add(self, text: str) -> str:
-        from playground.debug.travel.as_script import header_of
-        from playground.runs.scenarios.script_comments import MOST_CAPTIONS
+        from playground.debugger.sharing.as_script import header_of
+        from playground.scripts.files.script_comments import MOST_CAPTIONS
 
         run = self._playback.run
         branch = run.branches.current

@@ -24,17 +24,17 @@ from functools import partial
 
 from textual.message_pump import MessagePump
 
-from playground.debug.travel.branches import Branch
-from playground.debug.travel.chronicle import Chronicle
-from playground.debug.travel.journal import past_of
-from playground.debug.travel.landmarks import UNITS, landmark
+from playground.config.spec_tables import LONGEST_NAME
+from playground.debugger.time_travel.branches import Branch
+from playground.debugger.time_travel.chronicle import Chronicle
+from playground.debugger.time_travel.journal import past_of
+from playground.debugger.time_travel.landmarks import UNITS, landmark
+from playground.health.values import Line
 from playground.io.errors import BadInput
-from playground.session.language import read_duration
-from playground.session.language.keywords import NAME
-from playground.session.language.names import no_such
-from playground.session.language.sockets import is_socket_line
-from playground.session.spec_tables import LONGEST_NAME
-from playground.status.values import Line
+from playground.language import read_duration
+from playground.language.keywords import NAME
+from playground.language.names import no_such
+from playground.model.sockets import is_socket_line
 from tui.control.jobs import Jobs
 from tui.control.menus import Menus
 from tui.control.playback import Playback

@@ -9,7 +9,7 @@ from typing import Protocol
 
 from textual.widget import Widget
 
-from playground.session.events.log_line import LogLine
+from playground.model.log_line import LogLine
 from tui.dashboard.picture import Picture, Viewpoint
 
 

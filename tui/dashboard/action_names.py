@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from nodes.faults import Cut, Duplicate, Fault, LinkFault, Partition, kinds_that
 from nodes.touches import Harm, Target
-from playground.runs.narration.story.actions import action_line, action_lines
-from playground.session.events.faults import link_words
-from playground.status.values import Line
-from playground.status.words import listed
+from playground.cluster.event_log.faults import link_words
+from playground.health.values import Line
+from playground.narration.live.actions import action_line, action_lines
+from playground.text.phrases import listed
 
 SHORT_LINK_FAULTS: dict[type, str] = {
     **dict.fromkeys(kinds_that(Target.LINKS, Harm.SLOWS), "slowed {}"),

@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-from playground.runs.commands.standing_faults import StandingFaults
-from playground.runs.reports.cost_cells import TOO_EARLY, Fact, Weight
-from playground.status.response import Stage
-from playground.status.state import ServiceState
-from playground.status.words import listed, they
+from playground.cluster.commands.standing_faults import StandingFaults
+from playground.health.response import Stage
+from playground.health.state import ServiceState
+from playground.report.cost_cells import TOO_EARLY, Fact, Weight
+from playground.text.phrases import listed, they
 from tui.dashboard.cost_rows import CostRow
 from tui.live.live import LiveRun
 

@@ -14,8 +14,8 @@ from rich.text import Text
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
-from playground.session.plugin.client_panel import PanelColumn, Replica
-from playground.status.words import in_tenths
+from playground.system_api.client_panel import PanelColumn, Replica
+from playground.text.phrases import in_tenths
 from tui.capture.sent_requests import reach_of
 from tui.dashboard.cell_report import BORDER_COLUMNS
 from tui.dashboard.client_rows import (

@@ -13,21 +13,21 @@ from weakref import WeakKeyDictionary
 
 from algorithms.machine import Failed
 from algorithms.units import SECOND
-from playground.debug.travel.keyframes import progress_of
-from playground.runs.narration.story.episode import MOST_ACTIONS
-from playground.session.language import Ask, parse
-from playground.session.language.requests import verb_of
-from playground.session.language.sockets import is_socket_line
-from playground.session.language.validity import ADD_NODE, REMOVE_NODE
-from playground.session.timings import time_to_settle
-from playground.status.response import Stage
-from playground.status.words import they
+from playground.config.timings import time_to_settle
+from playground.debugger.time_travel.keyframes import progress_of
+from playground.health.response import Stage
+from playground.language import Ask, parse
+from playground.language.validity import ADD_NODE, REMOVE_NODE
+from playground.model.requests import verb_of
+from playground.model.sockets import is_socket_line
+from playground.narration.live.episode import MOST_ACTIONS
+from playground.text.phrases import they
 from tui.frame.screen_time import ScreenTime
 from tui.live.live import LiveRun
 
 if TYPE_CHECKING:
-    from playground.runs.reports.cost_cells import Fact
-    from playground.runs.reports.incident import Step
+    from playground.report.cost_cells import Fact
+    from playground.report.incident import Step
 
 MOST_ROWS = MOST_ACTIONS
 """The most rows on the screen. Every update recomputes so many of the latest rows."""
@@ -108,7 +108,7 @@ def count_rows(run: LiveRun) -> int:
     count = known._replace(commands=len(commands))
     new_commands = commands[known.commands :]
     if known.valid_until is not None or not all(is_socket_line(command.text) for command in new_commands):
-        from playground.runs.reports.so_far import count_actions  # The first screen needs nothing of the reports.
+        from playground.report.so_far import count_actions  # The first screen needs nothing of the reports.
 
         valid_until = run.now if commands[-1].at == run.now else None
         count = _Count(len(commands), count_actions(run.session, run.monitor), valid_until)
@@ -192,7 +192,7 @@ def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
 def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) -> list[CostRow]:
     """Make the latest rows for this instant, oldest first."""
     # The first screen needs nothing of the reports.
-    from playground.runs.reports.so_far import recent_steps
+    from playground.report.so_far import recent_steps
     from tui.dashboard.step_names import names_of_step
 
     settled_before = run.now - time_to_settle(run.session.spec, LATE_EFFECTS)
@@ -224,7 +224,7 @@ def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) ->
 
 
 def _returned_nodes(step: Step) -> tuple[str, ...]:
-    from playground.runs.commands.fault_parts import stopped_nodes
+    from playground.metrics.fault_parts import stopped_nodes
 
     if not step.is_repair:
         return ()
@@ -248,8 +248,8 @@ def _unchanged_vote(run: LiveRun, step: Step, service: str) -> str:
 
 
 def _cells(run: LiveRun, step: Step, *, has_effect: bool) -> dict[str, list[Fact]]:
-    from playground.runs.commands.fault_parts import stopped_nodes
-    from playground.runs.reports.cost_cells import Fact, Present, Weight, cell_of
+    from playground.metrics.fault_parts import stopped_nodes
+    from playground.report.cost_cells import Fact, Present, Weight, cell_of
 
     has_faults = any(span.since < run.now <= span.until for span in (*step.faults, *step.earlier))
     # A kill ends a pause of its node, but repairs nothing.

@@ -8,12 +8,12 @@ from typing import NamedTuple
 
 from algorithms import kv
 from playground.io.escaping import visible
-from playground.session.language import Ask
-from playground.session.language.requests import nodes_of, verb_of
-from playground.session.language.validity import ADD_NODE, REMOVE_NODE
-from playground.session.language.values import names_in
-from playground.session.plugin.client_panel import column_of
-from playground.status.words import listed
+from playground.language import Ask
+from playground.language.validity import ADD_NODE, REMOVE_NODE
+from playground.model.requests import nodes_of, verb_of
+from playground.model.values import names_in
+from playground.system_api.client_panel import column_of
+from playground.text.phrases import listed
 from tui.live.live import LiveRun
 
 MEMBERSHIP_CHANGES = {ADD_NODE: "add {nodes} to {services}", REMOVE_NODE: "remove {nodes} from {services}"}

@@ -13,15 +13,15 @@ from operator import attrgetter
 from msgspec.structs import replace
 
 from nodes.faults import Fault
+from playground.cluster.recording import Intervention
+from playground.health.values import Line, LineKind
 from playground.io.errors import BadInput
-from playground.runs.narration.story.actions import action_lines
-from playground.session.language import Ask, Command, parse
-from playground.session.language.faults import faults_of
-from playground.session.language.requests import nodes_of, verb_of
-from playground.session.language.sockets import is_socket_line
-from playground.session.language.values import SetLoad, names_in
-from playground.session.recording import Intervention
-from playground.status.values import Line, LineKind
+from playground.language import Ask, Command, parse
+from playground.language.faults import faults_of
+from playground.model.requests import nodes_of, verb_of
+from playground.model.sockets import is_socket_line
+from playground.model.values import SetLoad, names_in
+from playground.narration.live.actions import action_lines
 from tui.dashboard.joint_requests import joint_request
 from tui.live.live import LiveRun
 
@@ -118,8 +118,8 @@ def _tells_of(line: Line, given: Intervention) -> bool:
 
 def _line(run: LiveRun, given: Intervention) -> Line:
     """The line for a request, or for another command that has changed nothing."""
-    from playground.runs.narration.captions.commands import caption, command_clause
-    from playground.runs.narration.captions.naming import Naming
+    from playground.narration.captions.commands import caption, command_clause
+    from playground.narration.captions.naming import Naming
 
     command = _parsed(given.text)
     naming = Naming(tuple(run.monitor.services))

@@ -25,15 +25,15 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
-from playground.debug.travel.keyframes import progress_of
-from playground.runs.commands.topology import Topology, topology_of
-from playground.runs.narration.story.outcome import Outcome, Sign, Totals
-from playground.session.plugin.adapter import WithClients
-from playground.session.plugin.followed import Followed, Tone
-from playground.session.session import Session
-from playground.session.zones import nodes_in, zone_names
-from playground.status.details import Detail
-from playground.status.values import Health, Line, Offer, Status
+from playground.cluster.commands.topology import Topology, topology_of
+from playground.cluster.session import Session
+from playground.config.zones import nodes_in, zone_names
+from playground.debugger.time_travel.keyframes import progress_of
+from playground.health.details import Detail
+from playground.health.values import Health, Line, Offer, Status
+from playground.narration.live.outcome import Outcome, Sign, Totals
+from playground.system_api.adapter import WithClients
+from playground.system_api.followed import Followed, Tone
 from tui.capture.log_excerpt import LogExcerpt
 from tui.capture.tree import Path, Row
 from tui.dashboard.client_state import ClientPanel
@@ -47,10 +47,10 @@ from tui.input.actions import idle_clients
 if TYPE_CHECKING:
     from rich.text import Text
 
-    from playground.debug.causes.diagram import Diagram
-    from playground.debug.replicas import Replicas
-    from playground.debug.sequence.conversation import Conversation
-    from playground.runs.reports.on_screen.conclusion import Conclusion
+    from playground.debugger.replicas import Replicas
+    from playground.debugger.sequence.conversation import Conversation
+    from playground.debugger.why.diagram import Diagram
+    from playground.report.on_screen.conclusion import Conclusion
     from tui.dashboard.cost_rows import CostRow
     from tui.live.live import LiveRun
 

@@ -10,9 +10,9 @@ from collections.abc import Iterable
 from itertools import groupby
 
 from algorithms.units import SECOND
-from playground.figures.measure.history import Quality, RequestHistory
-from playground.figures.words.labels import SIGNS, legend_of, legend_width
-from playground.status.words import lasting
+from playground.metrics.measure.history import Quality, RequestHistory
+from playground.metrics.words.labels import SIGNS, legend_of, legend_width
+from playground.text.phrases import lasting
 from tui.dashboard.picture import Picture
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.debug.sequence.layout import Ink, Layout, Line, Span, joined
-from playground.debug.sequence.spread import SpreadLayout
+from playground.debugger.sequence.layout import Ink, Layout, Line, Span, joined
+from playground.debugger.sequence.spread import SpreadLayout
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
 

@@ -7,11 +7,11 @@ from dataclasses import dataclass, field
 from itertools import accumulate, combinations, product
 
 from algorithms.zoning import zone_in
-from playground.runs.commands.topology import Side, Topology, voting
-from playground.session.session import Session
-from playground.session.zones import zoning_with_clients
-from playground.status.state import ServiceState
-from playground.status.words import listed
+from playground.cluster.commands.topology import Side, Topology, voting
+from playground.cluster.session import Session
+from playground.config.zones import zoning_with_clients
+from playground.health.state import ServiceState
+from playground.text.phrases import listed
 from tui.dashboard.picture import draw_box
 from tui.drawing.canvas import Canvas
 from tui.input.key_commands import DIGITS, ONE_LINK, Choice, isolate_zone, partition_choices

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from playground.figures.measure.load import FULL, PresentLoad
-from playground.status.state import ServiceState
-from playground.status.values import Health
-from playground.status.words import listed, they
+from playground.health.state import ServiceState
+from playground.health.values import Health
+from playground.metrics.measure.load import FULL, PresentLoad
+from playground.text.phrases import listed, they
 from tui.live.responses import Responses
 
 NOTICED = 400_000

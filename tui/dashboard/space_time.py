@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping
 
 from rich.style import Style
 
-from playground.debug.causes.diagram import Diagram
-from playground.debug.causes.graph import Flight, Point
-from playground.debug.causes.roles import DOWN, PAUSED
+from playground.debugger.why.diagram import Diagram
+from playground.debugger.why.graph import Flight, Point
+from playground.debugger.why.roles import DOWN, PAUSED
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import UNICODE

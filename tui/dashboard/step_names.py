@@ -8,22 +8,22 @@ from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from nodes.faults import Restart
-from playground.runs.commands.fault_spans import FaultSpan
-from playground.runs.commands.standing_faults import is_repair
-from playground.runs.narration.story.actions import action_lines
-from playground.session.language import Ask, faults_of, parse
-from playground.session.language.requests import nodes_of, verb_of
-from playground.session.language.validity import ADD_NODE, REMOVE_NODE
-from playground.session.language.values import Calm, SetLoad, names_in
-from playground.session.session import Session
-from playground.session.zones import nodes_in, zone_names
-from playground.status.values import Line
-from playground.status.words import listed
+from playground.cluster.commands.standing_faults import is_repair
+from playground.cluster.session import Session
+from playground.config.zones import nodes_in, zone_names
+from playground.health.values import Line
+from playground.language import Ask, faults_of, parse
+from playground.language.validity import ADD_NODE, REMOVE_NODE
+from playground.metrics.fault_spans import FaultSpan
+from playground.model.requests import nodes_of, verb_of
+from playground.model.values import Calm, SetLoad, names_in
+from playground.narration.live.actions import action_lines
+from playground.text.phrases import listed
 from tui.dashboard.action_names import names_of_actions
 from tui.input.actions import idle_clients
 
 if TYPE_CHECKING:
-    from playground.runs.reports.incident import Step
+    from playground.report.incident import Step
 
 REQUESTS = {
     ADD_NODE: ("Added node {}.", "added {}"),

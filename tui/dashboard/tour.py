@@ -17,10 +17,10 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import NamedTuple
 
-from playground.figures.measure.load import PresentLoad
-from playground.runs.commands.topology import topology_of
-from playground.session.load import load_of
-from playground.session.plugin.client_panel import Acks
+from playground.cluster.commands.topology import topology_of
+from playground.metrics.measure.load import PresentLoad
+from playground.model.load import load_of
+from playground.system_api.client_panel import Acks
 from tui.capture.sent_requests import reach_of
 from tui.dashboard import client_sights, sights
 from tui.dashboard.client_requests import application_clients

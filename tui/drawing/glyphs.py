@@ -21,7 +21,7 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
-from playground.session.events.log_line import Sort
+from playground.model.log_line import Sort
 
 
 class Role(Enum):

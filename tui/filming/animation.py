@@ -13,9 +13,9 @@ from pathlib import Path
 from rich.color import Color
 from textual.geometry import Size
 
-from playground.io.svg import Svg, element, picture
-from playground.runs.narration.following.follower import sample
-from playground.session.default_cluster import showcase
+from playground.config.default_cluster import showcase
+from playground.narration.follow.follower import sample
+from playground.text.svg import Svg, element, picture
 from tui.dashboard.board import Board
 from tui.dashboard.client_requests import readers, send, write_commands
 from tui.dashboard.layout import TILE

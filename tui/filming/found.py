@@ -7,12 +7,12 @@ from importlib import import_module
 from typing import NamedTuple, Protocol
 
 from algorithms.machine import counted
+from playground.cluster.recording import Recording
+from playground.experiments.failure_description import FailureDescription
 from playground.io.escaping import visible
-from playground.io.pages import render, source
-from playground.io.svg import Svg, element, picture
-from playground.search.failure_description import FailureDescription
-from playground.session.plugin.catalogue import OWN_CODE
-from playground.session.recording import Recording
+from playground.model.catalogue import OWN_CODE
+from playground.text.pages import render, source
+from playground.text.svg import Svg, element, picture
 from tui.dashboard.picture import draw_box
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.style import Look
@@ -149,9 +149,9 @@ def film_page(film: Film, title: str | None) -> str:
     size = ON_A_PAGE[0] * WIDTH, ON_A_PAGE[1] * HEIGHT
     svg = picture("The servers after the current step", size, element("style", STYLE), drawn, *uses)
     return render(
-        "debug/export/found.html",
+        "export/film/found.html",
         title=title or film.title,
-        scripts=[source("debug/export/found.js")],
+        scripts=[source("export/film/found.js")],
         film=film,
         pictures=pictures,
         svg=svg,

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from nodes.observation import Observer, Watch
-from playground.debug.travel.keyframes import Keyframe
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.cluster.session import Session
+from playground.debugger.time_travel.keyframes import Keyframe
+from playground.model.spec import Spec
 from tui.capture.log import ScreenLog
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC

@@ -12,11 +12,11 @@ from typing import Any
 from rich.style import Style
 
 from nodes.observation import Observer, Watch
-from playground.debug.replicas import Replicas
-from playground.runs.playing.result import RunResult
-from playground.runs.reports.on_screen.conclusion import Conclusion
-from playground.session.recording import Recording
-from playground.status.details import Detail
+from playground.cluster.recording import Recording
+from playground.debugger.replicas import Replicas
+from playground.health.details import Detail
+from playground.report.on_screen.conclusion import Conclusion
+from playground.runner.result import RunResult
 from tui.dashboard import layout
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.narrative import lines_of

@@ -8,10 +8,10 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from nodes.network import Link, Network
-from playground.runs.commands.topology import Topology
-from playground.session.events.faults import latency_words
-from playground.session.language.faults.network import NETWORK
-from playground.status.words import MOST_NAMES, listed
+from playground.cluster.commands.topology import Topology
+from playground.cluster.event_log.faults import latency_words
+from playground.language.faults.network import NETWORK
+from playground.text.phrases import MOST_NAMES, listed
 
 
 def badge_of(there: Link, back: Link) -> str:

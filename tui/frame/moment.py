@@ -9,9 +9,9 @@ from msgspec import Struct, field
 from algorithms.machine import Record
 from nodes.node import Node
 from nodes.world import World
-from playground.session.events.service_log import ServiceNotes
-from playground.session.spec import ServiceSpec, Spec
-from playground.status.details import Detail
+from playground.health.details import Detail
+from playground.model.spec import ServiceSpec, Spec
+from playground.system_api.service_log import ServiceNotes
 
 
 class Bar(Struct, frozen=True):

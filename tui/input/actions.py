@@ -11,15 +11,15 @@ from contextlib import suppress
 from msgspec import Struct
 
 from nodes.random_streams import RandomStream
+from playground.cluster.commands.add_and_remove_nodes import free_name, welcomes
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.commands.add_and_remove_nodes import free_name, welcomes
-from playground.session.language import parse, resolve, write
-from playground.session.language.requests import verb_of
-from playground.session.language.values import Ask, SetLoad
-from playground.session.load import busy_clients, load_of
-from playground.session.plugin.inspection import Consumer
-from playground.session.plugin.registry import system_of
-from playground.session.session import Session
+from playground.language import parse, resolve, write
+from playground.model.load import busy_clients, load_of
+from playground.model.requests import verb_of
+from playground.model.values import Ask, SetLoad
+from playground.system_api.inspection import Consumer
+from playground.system_api.registry import system_of
 from tui.input.key_commands import CannotNow
 
 LOADS = (0.3, 1.0, 3.0, 6.0)

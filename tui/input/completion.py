@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from nodes.world import World
-from playground.debug.travel.branches import Branches
-from playground.debug.travel.landmarks import UNITS
-from playground.runs.scenarios.built_in import all_names
-from playground.session.language import COMMANDS, Form, complete
-from playground.session.language.table import language
-from playground.session.plugin.registry import system_of
-from playground.session.spec import Spec
+from playground.debugger.time_travel.branches import Branches
+from playground.debugger.time_travel.landmarks import UNITS
+from playground.language import COMMANDS, Form, complete
+from playground.language.table import language
+from playground.model.spec import Spec
+from playground.scripts.files.built_in import all_names
+from playground.system_api.registry import system_of
 
 Offer = Callable[[str], list[str]]
 """Maps the typed text to whole lines that it can become."""
@@ -121,7 +121,7 @@ def last_word(text: str) -> str:
 
 def hint(text: str) -> Form | None:
     """The form of the command being typed, if its verb is known."""
-    from playground.runs.advice.typed_settings import SET_FORM  # The first screen has no console.
+    from playground.scripts.hints.typed_settings import SET_FORM  # The first screen has no console.
 
     words = text.replace(":", ": ").split()
     if words[:1] == [SET_FORM.verb] and not "".join(words[1:]).startswith("/"):  # A path is a znode's.

@@ -14,15 +14,15 @@ from itertools import pairwise
 from msgspec import Struct
 
 from algorithms.units import SECOND
-from playground.debug.travel.branches import Branch, Branches, Repetition
-from playground.figures.record import Outage
+from playground.cluster.session import Session
+from playground.config.timings import time_to_settle
+from playground.debugger.time_travel.branches import Branch, Branches, Repetition
+from playground.health.backlog import Unread
+from playground.health.group_history import Pause
 from playground.io.job import measure_progress
-from playground.runs.incidents.ranking import Weight
-from playground.session.session import Session
-from playground.session.spec import Spec
-from playground.session.timings import time_to_settle
-from playground.status.backlog import Unread
-from playground.status.group_history import Pause
+from playground.metrics.incidents.ranking import Weight
+from playground.metrics.record import Outage
+from playground.model.spec import Spec
 from tui.live.contrast import LEAST_UNREAD, Difference, Topic, differences, longest_unread, sentence
 from tui.live.effects import Effect, PostFaultRun
 from tui.live.last_fault import last_fault

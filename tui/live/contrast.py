@@ -12,17 +12,17 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS
-from playground.debug.reports.comparison_rows import LARGE
-from playground.figures.measure.summary import named
-from playground.figures.record import LoadWindow, Outage
-from playground.figures.words.cost import outage_time
-from playground.figures.words.labels import measure_of
-from playground.figures.words.outages import what_is_down
-from playground.runs.incidents.group_record import unread_times
-from playground.runs.incidents.ranking import Weight
-from playground.status.backlog import Unread
-from playground.status.group_history import LaneState
-from playground.status.words import at_least, lasting
+from playground.experiments.compare.comparison_rows import LARGE
+from playground.health.backlog import Unread
+from playground.health.group_history import LaneState
+from playground.metrics.incidents.group_record import unread_times
+from playground.metrics.incidents.ranking import Weight
+from playground.metrics.measure.summary import named
+from playground.metrics.record import LoadWindow, Outage
+from playground.metrics.words.cost import outage_time
+from playground.metrics.words.labels import measure_of
+from playground.metrics.words.outages import what_is_down
+from playground.text.phrases import at_least, lasting
 from tui.live.effects import Effect
 from tui.systems.what_if import FULLEST, MOVED_COPIES, SERVED_REQUESTS, STOPPED, STOPPED_PARTITIONS, Count
 
@@ -339,7 +339,7 @@ def _down(effect: Effect) -> str:
 
 def _downtime(effect: Effect) -> str:
     """Format for how long it was down, as the impact table does."""
-    from playground.runs.reports.cost_cells import downtime_text  # The first screen needs nothing of the reports.
+    from playground.report.cost_cells import downtime_text  # The first screen needs nothing of the reports.
 
     return downtime_text([outage.period for outage in effect.outages])
 

@@ -8,15 +8,15 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.debug.travel.branches import Branch, Caption
-from playground.debug.travel.script_notes import Preface, UpcomingCaption
+from playground.cluster.recording import Intervention, Recording
+from playground.cluster.session import Session
+from playground.config.own_code import is_hosted, programs_of
+from playground.debugger.sharing.script_notes import Preface, UpcomingCaption
+from playground.debugger.time_travel.branches import Branch, Caption
 from playground.io.errors import BadInput
-from playground.runs.scenarios.chaos_script import is_script
-from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.script import Script
-from playground.session.own_code import is_hosted, programs_of
-from playground.session.recording import Intervention, Recording
-from playground.session.session import Session
+from playground.scripts.files.chaos_script import is_script
+from playground.scripts.files.scenario import Scenario
+from playground.scripts.steps.script import Script
 from tui.live.live import LiveRun
 
 
@@ -83,7 +83,7 @@ class Draft(NamedTuple):
 
     def text(self, path: str = "") -> str | None:
         """Format the file at `path`. Without a path, format a script, or return None if none describes the cluster."""
-        from playground.debug.travel.as_script import as_file, as_script
+        from playground.debugger.sharing.as_script import as_file, as_script
 
         if path:
             text: str | None = as_file(self.recording, path, self.tiles, self.captions)

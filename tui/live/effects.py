@@ -13,27 +13,27 @@ from msgspec.structs import replace
 
 from nodes.observation import Observation, Watch
 from playground.checks.harm import Harm
-from playground.debug.travel.branches import Branch
-from playground.figures.balance import BalanceMeter
-from playground.figures.experience import Measurement
-from playground.figures.group_meter import GroupMeter
-from playground.figures.measure.history import RequestHistory
-from playground.figures.measure.latencies import Latencies
-from playground.figures.meter import ServiceMeter
-from playground.figures.record import LoadWindow, Outage, ServiceFigures
-from playground.figures.recovery import RecoveryWork
-from playground.runs.commands.add_and_remove_nodes import removed_nodes
-from playground.runs.commands.fault_spans import fault_spans
-from playground.runs.incidents.group_record import GroupRecord, has_open_pause, unread_times
-from playground.runs.incidents.ranking import Impact, total_impact
-from playground.runs.incidents.record import Incident
-from playground.runs.narration.story.outcome import Account
-from playground.session.failure import crash_handler
-from playground.session.plugin.system import Watcher
-from playground.session.session import Session, play_again
-from playground.status.backlog import Unread
-from playground.status.group_history import Pause
-from playground.status.holdings import MemberChange, Move
+from playground.cluster.commands.add_and_remove_nodes import removed_nodes
+from playground.cluster.failure import crash_handler
+from playground.cluster.session import Session, play_again
+from playground.debugger.time_travel.branches import Branch
+from playground.health.backlog import Unread
+from playground.health.group_history import Pause
+from playground.health.holdings import MemberChange, Move
+from playground.metrics.balance import BalanceMeter
+from playground.metrics.experience import Measurement
+from playground.metrics.fault_spans import fault_spans
+from playground.metrics.group_meter import GroupMeter
+from playground.metrics.incidents.group_record import GroupRecord, has_open_pause, unread_times
+from playground.metrics.incidents.ranking import Impact, total_impact
+from playground.metrics.incidents.record import Incident
+from playground.metrics.measure.history import RequestHistory
+from playground.metrics.measure.latencies import Latencies
+from playground.metrics.meter import ServiceMeter
+from playground.metrics.record import LoadWindow, Outage, ServiceFigures
+from playground.metrics.recovery import RecoveryWork
+from playground.narration.live.outcome import Account
+from playground.system_api.system import Watcher
 from tui.systems.what_if import FULLEST, MOVED, STOPPED
 
 LOOK = 100_000
@@ -197,13 +197,13 @@ class EffectMeter:
         return Effect(cost.since, history, figures, unread, load, all_moves, incidents, self._groups(cost.since))
 
     def _groups(self, since: int) -> list[GroupRecord]:
-        from playground.runs.reports.groups_so_far import groups_so_far, record_since  # As in `_incidents`.
+        from playground.report.groups_so_far import groups_so_far, record_since  # As in `_incidents`.
 
         records = groups_so_far(self._session, self._service, self._measurement, since)
         return [record_since(record, since) for record in records]
 
     def _incidents(self, time: range) -> list[Incident]:
-        from playground.runs.reports.so_far import recent_incidents  # The first screen needs nothing of the reports.
+        from playground.report.so_far import recent_incidents  # The first screen needs nothing of the reports.
 
         spec = self._session.spec
         faults = fault_spans(self._session.interventions, time.stop, (*spec.nodes, *spec.clients))

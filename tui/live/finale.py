@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct, field
 
-from playground.debug.travel.branches import Branch, Branches
-from playground.runs.narration.opening import Opening
-from playground.runs.narration.story.monitor import Monitor
+from playground.debugger.time_travel.branches import Branch, Branches
+from playground.narration.live.monitor import Monitor
+from playground.narration.opening import Opening
 
 if TYPE_CHECKING:
-    from playground.runs.reports.on_screen.conclusion import Conclusion
-    from playground.runs.reports.on_screen.ending import Ending
+    from playground.report.on_screen.conclusion import Conclusion
+    from playground.report.on_screen.ending import Ending
 
 
 class Finale(Struct):
@@ -35,7 +35,7 @@ class Finale(Struct):
         scenario = branches.scenario
         if self.branch is not None or script is None or scenario is None or script.next_at() is not None or not now:
             return False
-        from playground.runs.reports.on_screen.ending import Ending  # The checkers are slow to import.
+        from playground.report.on_screen.ending import Ending  # The checkers are slow to import.
 
         ending = Ending.of(scenario, script)
         if branches.current.typed or branches.current.parent is not None:

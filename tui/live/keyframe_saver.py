@@ -10,12 +10,12 @@ from math import inf
 from pickle import PicklingError
 from time import perf_counter
 
-from playground.debug.travel.branches import Branches
-from playground.debug.travel.keyframes import Contents, Draft, Keyframe, parts_of, progress_of
-from playground.runs.narration.story.monitor import Monitor
-from playground.session.events.log_line import LogLine
-from playground.session.plugin.system import Watcher
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.debugger.time_travel.branches import Branches
+from playground.debugger.time_travel.keyframes import Contents, Draft, Keyframe, parts_of, progress_of
+from playground.model.log_line import LogLine
+from playground.narration.live.monitor import Monitor
+from playground.system_api.system import Watcher
 from tui.capture.log import ScreenLog
 from tui.systems.display import Display
 

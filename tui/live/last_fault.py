@@ -6,15 +6,15 @@ from collections.abc import Sequence
 
 from nodes import faults
 from nodes.touches import Harm, Target
-from playground.runs.commands.add_and_remove_nodes import adds_node
-from playground.runs.commands.standing_faults import Part, ended_parts, lasting_parts
-from playground.session.language import Ask, faults_of, parse
-from playground.session.language.requests import nodes_of, request_of
-from playground.session.language.sockets import is_socket_line
-from playground.session.language.values import SetLoad, names_in
-from playground.session.recording import Intervention
-from playground.session.spec import Spec
-from playground.status.words import listed
+from playground.cluster.commands.add_and_remove_nodes import adds_node
+from playground.cluster.commands.standing_faults import Part, ended_parts, lasting_parts
+from playground.cluster.recording import Intervention
+from playground.language import Ask, faults_of, parse
+from playground.model.requests import nodes_of, request_of
+from playground.model.sockets import is_socket_line
+from playground.model.spec import Spec
+from playground.model.values import SetLoad, names_in
+from playground.text.phrases import listed
 from tui.systems.what_if import FaultKind, LastFault
 
 STOPS = {faults.Kill: "killed", faults.PowerLoss: "powered off", faults.ShutDown: "shut down", faults.Pause: "paused"}

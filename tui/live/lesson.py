@@ -21,13 +21,13 @@ from copy import copy
 from dataclasses import dataclass, replace
 from functools import partial
 
-from playground.runs.narration.following.walk import replay
-from playground.runs.narration.story.monitor import Monitor
-from playground.runs.narration.story.watchers import watching
-from playground.session.language import Command, write
-from playground.session.plugin.running import Done
-from playground.session.session import Session, play_again
-from playground.session.spec import Spec
+from playground.cluster.session import Session, play_again
+from playground.language import Command, write
+from playground.model.spec import Spec
+from playground.narration.follow.walk import replay
+from playground.narration.live.monitor import Monitor
+from playground.narration.live.watchers import watching
+from playground.system_api.running import Done
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.experiment import Experiment

@@ -30,16 +30,16 @@ from time import perf_counter
 from typing import TYPE_CHECKING
 
 from nodes.observation import Lost, Observation, Turn
-from playground.debug.travel.branches import Branches
-from playground.debug.travel.chronicle import Chronicle
-from playground.debug.travel.journal import NO_PAST, Journal, past_of
-from playground.runs.narration.story.monitor import Monitor
-from playground.runs.narration.story.steps import NextStep
-from playground.runs.narration.story.watchers import watching
-from playground.session.language import Command, write
-from playground.session.plugin.running import Done
-from playground.session.plugin.system import Watcher
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.debugger.time_travel.branches import Branches
+from playground.debugger.time_travel.chronicle import Chronicle
+from playground.debugger.time_travel.journal import NO_PAST, Journal, past_of
+from playground.language import Command, write
+from playground.narration.live.monitor import Monitor
+from playground.narration.live.steps import NextStep
+from playground.narration.live.watchers import watching
+from playground.system_api.running import Done
+from playground.system_api.system import Watcher
 from tui.capture.log import ScreenLog
 from tui.live.breakpoints import Breakpoints
 from tui.live.finale import Finale

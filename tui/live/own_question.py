@@ -6,16 +6,16 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.debug.travel.same_faults import acks_set_by, new_acks
+from playground.config.settings_in_force import active_settings
+from playground.config.timings import time_to_settle
+from playground.config.variation import USE, as_options, format_for_title, key_of
+from playground.debugger.time_travel.same_faults import acks_set_by, new_acks
 from playground.io.errors import BadInput
-from playground.io.wording import join_with_and
-from playground.runs.scenarios.script_header import MAY_FAIL, SETTLE
-from playground.session.language import parse
-from playground.session.language.sockets import is_socket_line
-from playground.session.settings_in_force import active_settings
-from playground.session.spec import Spec
-from playground.session.timings import time_to_settle
-from playground.session.variation import USE, as_options, format_for_title, key_of
+from playground.language import parse
+from playground.model.sockets import is_socket_line
+from playground.model.spec import Spec
+from playground.scripts.files.script_header import MAY_FAIL, SETTLE
+from playground.text.values import join_with_and
 from tui.live.answering import LONGEST
 from tui.live.last_fault import first_fault, last_fault
 from tui.live.live import LiveRun

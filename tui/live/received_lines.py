@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.session.language import Ask, parse
-from playground.session.language.requests import Received, request_of
-from playground.session.subscriptions import received_by
+from playground.cluster.subscriptions import received_by
+from playground.language import Ask, parse
+from playground.model.requests import Received, request_of
 from tui.live.live import LiveRun
 
 WORKLOAD_INTERVAL = 2_000_000

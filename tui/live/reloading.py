@@ -5,12 +5,12 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
-from playground.debug.travel.chronicle import Chronicle
+from playground.cluster.session import Session
+from playground.config.own_code import hosting, is_hosted
+from playground.debugger.time_travel.chronicle import Chronicle
 from playground.io.errors import BadInput
 from playground.io.input_file import read_text
-from playground.session.own_code import hosting, is_hosted
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.model.spec import Spec
 from tui.live.live import LiveRun
 
 INTERVAL = 0.5

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.session.language import Ask, parse
-from playground.session.language.sockets import is_socket_line
-from playground.session.recording import Intervention
+from playground.cluster.recording import Intervention
+from playground.language import Ask, parse
+from playground.model.sockets import is_socket_line
 from tui.live.live import LiveRun
 
 

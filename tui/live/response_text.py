@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from playground.cluster.commands.topology import voting
+from playground.health.cause_words import in_words
+from playground.health.causes import Reason
 from playground.io.escaping import visible
-from playground.runs.commands.topology import voting
-from playground.session.plugin.followed import Tone
-from playground.status.cause_words import in_words
-from playground.status.causes import Reason
-from playground.status.words import in_tenths, lasting, listed
+from playground.system_api.followed import Tone
+from playground.text.phrases import in_tenths, lasting, listed
 from tui.capture.sent_requests import Reach
 from tui.live.responses import SLOW, Response, Responses, Verdict
 

@@ -10,11 +10,11 @@ from math import inf
 from time import perf_counter
 
 from nodes.host import SteppingClock
-from playground.extras.serving.ports import Binding, Limits, Ports
-from playground.extras.serving.server import Server, warm_up
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import Scenario
-from playground.session.events.log_line import Sort
+from playground.model.log_line import Sort
+from playground.runner.run import Run
+from playground.scripts.files.scenario import Scenario
+from playground.serve.ports import Binding, Limits, Ports
+from playground.serve.server import Server, warm_up
 from tui.capture.log import ScreenLog
 from tui.live.live import LiveRun
 from tui.live.pace import Pace

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from contextlib import closing
 
+from playground.cluster.session import Session, play_again
 from playground.io.job import Job
-from playground.runs.narration.following.walk import Walk, replay
-from playground.runs.narration.story.monitor import Monitor
-from playground.runs.narration.story.watchers import watching
-from playground.session.session import Session, play_again
+from playground.narration.follow.walk import Walk, replay
+from playground.narration.live.monitor import Monitor
+from playground.narration.live.watchers import watching
 from tui.live.live import LiveRun
 
 FARTHEST = 200_000_000

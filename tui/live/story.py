@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections import deque
 from typing import Protocol
 
-from playground.debug.travel.branches import Branch
-from playground.runs.narration.story.steps import NextStep, coming_step, command_words
-from playground.runs.steps.script import Script
-from playground.session.language import parse
-from playground.session.language.sockets import is_socket_line
-from playground.session.recording import Intervention
-from playground.session.session import Session
+from playground.cluster.recording import Intervention
+from playground.cluster.session import Session
+from playground.debugger.time_travel.branches import Branch
+from playground.language import parse
+from playground.model.sockets import is_socket_line
+from playground.narration.live.steps import NextStep, coming_step, command_words
+from playground.scripts.steps.script import Script
 
 
 class Story(Protocol):

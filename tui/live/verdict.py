@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from msgspec import Struct
 
-from playground.session.plugin.system import Watcher
+from playground.system_api.system import Watcher
 
 
 class Verdict(Struct, frozen=True):

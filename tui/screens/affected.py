@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from playground.session.events.log_line import LogLine, Sort
-from playground.session.events.mentions import mentioned_nodes
+from playground.cluster.event_log.mentions import mentioned_nodes
+from playground.model.log_line import LogLine, Sort
 from tui.dashboard.cost_rows import CostRow
 
 

@@ -9,21 +9,21 @@ from textual.screen import Screen
 
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult
-from playground.debug.causes.graph import Graph
-from playground.debug.causes.replicas import LATER
-from playground.debug.causes.stretch import Question
-from playground.debug.causes.why import ROLE, Explanation, of_event, of_line, of_role, of_violation, why
-from playground.debug.sequence.reaction import latest_reaction
-from playground.debug.stored.loading import NOT_SAVED, playable
-from playground.debug.travel.branches import Branches
-from playground.debug.travel.journal import NO_PAST, Past
-from playground.debug.travel.keyframes import Keyframes
-from playground.debug.travel.sharing import recorded
-from playground.debug.violations import VIOLATION, checked, violation
+from playground.cluster.recording import Recording
+from playground.debugger.saved_runs.loading import NOT_SAVED, playable
+from playground.debugger.sequence.reaction import latest_reaction
+from playground.debugger.sharing.sharing import recorded
+from playground.debugger.time_travel.branches import Branches
+from playground.debugger.time_travel.journal import NO_PAST, Past
+from playground.debugger.time_travel.keyframes import Keyframes
+from playground.debugger.violations import VIOLATION, checked, violation
+from playground.debugger.why.graph import Graph
+from playground.debugger.why.replicas import LATER
+from playground.debugger.why.stretch import Question
+from playground.debugger.why.why import ROLE, Explanation, of_event, of_line, of_role, of_violation, why
 from playground.io.escaping import brief
-from playground.runs.playing.run import check_names
-from playground.session.events.log_line import LogLine, Sort
-from playground.session.recording import Recording
+from playground.model.log_line import LogLine, Sort
+from playground.runner.run import check_names
 from tui.control.controls import Controls
 from tui.screens.causes import Causes
 from tui.screens.comparison import Comparison, Pair, Side

@@ -9,17 +9,17 @@ from functools import partial
 from textual import events
 
 from algorithms.machine import counted
-from playground.debug.causes.graph import Graph, Point, clocks
-from playground.debug.causes.stretch import explained
-from playground.debug.causes.why import Explanation
-from playground.debug.sequence.arranging import arranged, everything
-from playground.debug.sequence.reaction import RECENT, last_action, latest_reaction, reaction_in
-from playground.debug.sequence.reasons import of_answer
-from playground.debug.sequence.rows import Choice, Excerpt, Fold, Messages, Row, Stretch, services_in
-from playground.debug.sequence.wording import details_of, seconds, words_of
+from playground.cluster.event_log.sentences import reason_for_all_attempts
+from playground.cluster.timelines import title_of
+from playground.debugger.sequence.arranging import arranged, everything
+from playground.debugger.sequence.reaction import RECENT, last_action, latest_reaction, reaction_in
+from playground.debugger.sequence.reasons import of_answer
+from playground.debugger.sequence.rows import Choice, Excerpt, Fold, Messages, Row, Stretch, services_in
+from playground.debugger.sequence.wording import details_of, seconds, words_of
+from playground.debugger.why.graph import Graph, Point, clocks
+from playground.debugger.why.stretch import explained
+from playground.debugger.why.why import Explanation
 from playground.io.escaping import visible
-from playground.session.events.sentences import reason_for_all_attempts
-from playground.session.timelines import title_of
 from tui.control.controls import Controls
 from tui.dashboard.short_names import ShortNames
 from tui.drawing.canvas import Canvas

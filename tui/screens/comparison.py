@@ -15,20 +15,20 @@ from collections.abc import Sequence
 from functools import partial
 from typing import NamedTuple
 
-from playground.debug.reports.comparison_rows import MAIN
-from playground.debug.reports.comparison_table import ComparisonTable
-from playground.debug.travel.branches import Branch
-from playground.debug.travel.comparison import Divergence, divergence
-from playground.debug.travel.differences import OBJECTIVES, Column, RunFigures, measured
-from playground.debug.travel.keyframes import Keyframe, Keyframes
+from playground.cluster.event_log.sentences import sentence
+from playground.cluster.recording import Recording
+from playground.cluster.session import play_again
+from playground.config.variation import format_for_title
+from playground.debugger.time_travel.branches import Branch
+from playground.debugger.time_travel.comparison import Divergence, divergence
+from playground.debugger.time_travel.keyframes import Keyframe, Keyframes
+from playground.experiments.compare.comparison_rows import MAIN
+from playground.experiments.compare.comparison_table import ComparisonTable
+from playground.experiments.compare.differences import OBJECTIVES, Column, RunFigures, measured
 from playground.io.amounts import duration
 from playground.io.job import measure_progress
-from playground.runs.reports.so_far import overview_so_far
-from playground.session.events.sentences import sentence
-from playground.session.recording import Recording
-from playground.session.session import play_again
-from playground.session.variation import format_for_title
-from playground.status.words import lasting
+from playground.report.so_far import overview_so_far
+from playground.text.phrases import lasting
 from tui.control.controls import Controls
 from tui.dashboard.board import Board
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint

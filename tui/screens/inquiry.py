@@ -18,13 +18,13 @@ from typing import TYPE_CHECKING
 from textual.screen import Screen
 
 from playground.checks.verdict import CheckResult
-from playground.debug.causes.latest_change import latest_change
-from playground.debug.travel.journal import past_of
+from playground.cluster.event_log.sentences import reason_for_all_attempts
+from playground.cluster.timelines import title_of
+from playground.debugger.time_travel.journal import past_of
+from playground.debugger.why.latest_change import latest_change
+from playground.health.slow_threshold import SLOW_THRESHOLD
 from playground.io.errors import BadInput, NothingFails
-from playground.session.events.log_line import LogLine
-from playground.session.events.sentences import reason_for_all_attempts
-from playground.session.timelines import title_of
-from playground.status.slow_threshold import SLOW_THRESHOLD
+from playground.model.log_line import LogLine
 from tui.control.background import Background
 from tui.control.controls import Controls
 from tui.dashboard.picture import Cell

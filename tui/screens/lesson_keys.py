@@ -32,7 +32,7 @@ from textual.message import Message
 
 from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
-from playground.session.language.table import STEPS
+from playground.language.table import STEPS
 from playground.teaching.lessons import Stage
 from playground.teaching.lessons.lesson import Cover
 from playground.teaching.lessons.player import is_step

@@ -195,9 +195,9 @@ class MainScreen(SteadyScreen[None]):
 
     def warm_up(self) -> None:
         """Load the modules that the first action needs, while the user is still looking at the first frame."""
-        from playground.session.language import parse
+        from playground.language import parse
 
-        import_module("playground.runs.narration.console")
+        import_module("playground.narration.console")
         parse("heal")
 
     def on_resize(self, event: events.Resize) -> None:

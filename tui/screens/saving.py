@@ -18,7 +18,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.debug.travel.branches import Branch, Caption
+from playground.cluster.origin import Origin, SavedNote
+from playground.cluster.recording import Recording
+from playground.cluster.saved_files import keep_new, keep_recording
+from playground.debugger.time_travel.branches import Branch, Caption
 from playground.io.browser import IN_BROWSER, download, hint
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
@@ -26,11 +29,8 @@ from playground.io.folders import state_folder
 from playground.io.job import Cancelled, Job
 from playground.io.output_file import Output
 from playground.io.release import this_release
-from playground.runs.scenarios.chaos_script import SCRIPT_SUFFIX, is_script
-from playground.session.language.steps import Expect, ExpectFor, Show, Sometimes
-from playground.session.origin import Origin, SavedNote
-from playground.session.recording import Recording
-from playground.session.saved_files import keep_new, keep_recording
+from playground.model.steps import Expect, ExpectFor, Show, Sometimes
+from playground.scripts.files.chaos_script import SCRIPT_SUFFIX, is_script
 from tui.control.controls import Controls
 from tui.control.notes import format_note
 from tui.live.drafts import Draft, recording_of, runs_user_code
@@ -343,7 +343,7 @@ def _next_steps(path: str, is_walkthrough: bool) -> Iterator[str]:
 
 
 def _add_results(recording: Recording, notes: tuple[SavedNote, ...]) -> _Saved:
-    from playground.debug.stored.saving import keep_with_record
+    from playground.debugger.saved_runs.saving import keep_with_record
 
     path = keep_with_record(recording, notes=notes)
     return _Saved(saved(path, f"saved: {path}"))

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from textwrap import wrap
 
-from playground.debug.sequence.layout import Layout
-from playground.debug.sequence.rows import Row, SequenceDiagram
+from playground.debugger.sequence.layout import Layout
+from playground.debugger.sequence.rows import Row, SequenceDiagram
 from tui.dashboard.sequence import draw_line
 from tui.drawing.canvas import Canvas
 

@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from playground.io.browser import IN_BROWSER
-from playground.runs.scenarios.built_in import EXAMPLES, SUFFIX, all_names
-from playground.runs.scenarios.listing import entry_of
-from playground.runs.scenarios.scenario import load
-from playground.session.plugin.catalogue import BUILT_IN, PRACTICE
+from playground.model.catalogue import BUILT_IN, PRACTICE
+from playground.scripts.files.built_in import EXAMPLES, SUFFIX, all_names
+from playground.scripts.files.listing import entry_of
+from playground.scripts.files.scenario import load
 from playground.teaching.first_steps import FIRST_STEPS, SECOND_HOUR
 from playground.teaching.lessons.blocks import Block, blocks, front_matter
 from playground.teaching.lessons.catalogue import Phrases

@@ -15,14 +15,14 @@ from textual.app import App
 from textual.message import Message
 from textual.screen import Screen
 
+from playground.cluster.origin import Origin
+from playground.cluster.recording import Recording
+from playground.cluster.saved_files import keep_picture
 from playground.io.browser import IN_BROWSER, hint, tell_page
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.output_file import Output
-from playground.runs.scenarios.scenario import Scenario, load
-from playground.session.origin import Origin
-from playground.session.recording import Recording
-from playground.session.saved_files import keep_picture
+from playground.scripts.files.scenario import Scenario, load
 from tui.control.console import verbs
 from tui.control.controls import Controls
 from tui.control.refusals import refuse_programs
@@ -129,7 +129,7 @@ class Tools:
 
     def _load(self, argument: str) -> str | None:
         """Whatever can fail does so here, while the present run is still there."""
-        from playground.debug.stored.loading import playable
+        from playground.debugger.saved_runs.loading import playable
 
         if re.fullmatch(r"[\d.]+x?", argument) and not os.path.exists(argument):
             return None  # This is the cluster's command, which sets the rate of its clients.
@@ -209,7 +209,7 @@ class Tools:
         return self.saving.save_as(_new_file("save", path)) if path else self.saving.save()
 
     def _export(self, path: str) -> str:
-        from playground.debug.export.page import page
+        from playground.export.film.page import page
 
         output = _new_file("export", path)
         run = self._controls.run
@@ -232,8 +232,8 @@ class Tools:
         self._voice.say(copied(self._screen.app, self._controls.view.text()))
 
     def _share(self, _: str) -> str:
-        from playground.debug.stored.saving import origin_of
-        from playground.debug.travel.sharing import as_line
+        from playground.debugger.saved_runs.saving import origin_of
+        from playground.debugger.sharing.sharing import as_line
 
         run = self._recording
         draft = self.saving.draft()
@@ -261,7 +261,7 @@ def copied(app: App[Any], text: str) -> str:
 
 def _packed_walkthrough(draft: Draft) -> str:
     """Return the run with its notes as the value of `#script=`. Raises BadInput if its recipient would reject it."""
-    from playground.debug.travel.script_links import pack
+    from playground.debugger.sharing.script_links import pack
     from playground.teaching.walkthroughs.linked import linked_walkthrough
 
     script = draft.completed().text()
@@ -274,7 +274,7 @@ def _packed_walkthrough(draft: Draft) -> str:
 
 def _shared_script(app: App[Any], packed: str) -> str:
     """Copy the link, or the command with it, that opens a walkthrough."""
-    from playground.debug.travel.script_links import LOCAL_SITE, link_to, site_address
+    from playground.debugger.sharing.script_links import LOCAL_SITE, link_to, site_address
 
     if IN_BROWSER:
         tell_page("share", fragment=f"script={packed}")

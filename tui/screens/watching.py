@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from playground.debug.travel.branches import Branch
+from playground.cluster.session import play_again
+from playground.debugger.time_travel.branches import Branch
 from playground.io.job import measure_progress
-from playground.session.session import play_again
-from playground.status.words import lasting
+from playground.text.phrases import lasting
 from tui.control.controls import Controls
 from tui.dashboard.what_if import draw_sentence, run_names
 from tui.drawing.canvas import Canvas

@@ -15,12 +15,12 @@ from msgspec import Struct
 
 from algorithms.machine import Record
 from nodes.world import World
+from playground.cluster.session import Session
+from playground.health.details import Detail
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
-from playground.session.plugin.registry import load_system
-from playground.session.plugin.speech import Speech, holds, is_named_response
-from playground.session.session import Session
-from playground.status.details import Detail
+from playground.system_api.registry import load_system
+from playground.system_api.speech import Speech, holds, is_named_response
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.frame.moment import View

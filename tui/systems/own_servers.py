@@ -7,9 +7,9 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from playground.extras.hosts.maelstrom.portrait import LogTail, Portrait
-from playground.extras.hosts.maelstrom.state import election_timer
 from playground.io.escaping import visible
+from playground.usercode.hosts.maelstrom.portrait import LogTail, Portrait
+from playground.usercode.hosts.maelstrom.state import election_timer
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Kind, Role

@@ -11,8 +11,8 @@ from algorithms.replicated.messages import (
     TransferLeadership,
 )
 from nodes.world import World
-from playground.session.session import Session
-from playground.status.timeline import Timeline
+from playground.cluster.session import Session
+from playground.health.timeline import Timeline
 from playground.systems.replicated.lookup import in_role
 from tui.drawing.glyphs import Kind
 from tui.input.key_commands import CannotNow

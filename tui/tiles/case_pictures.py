@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.status.details import Detail
+from playground.health.details import Detail
 from playground.teaching.practice.case import LogPicture, LogRow, Table
 from tui.drawing.canvas import Canvas
 from tui.tiles.case_table import GAP, draw_columns

@@ -1,10 +1,10 @@
-"""Draws the lanes of consumer groups, as `playground.runs.reports.lanes` has painted them, in the screen's colours."""
+"""Draws the lanes of consumer groups, as `playground.report.lanes` has painted them, in the screen's colours."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.runs.reports.lanes import MEANINGS, Ink, Row, Sign, Span
+from playground.report.lanes import MEANINGS, Ink, Row, Sign, Span
 from tui.drawing.canvas import Canvas
 
 

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from playground.session.events.log_line import LogLine
-from playground.status.details import Detail
+from playground.health.details import Detail
+from playground.model.log_line import LogLine
 from tui.capture.log_excerpt import LogExcerpt
 from tui.control.controls import Controls
 from tui.dashboard.events import rows_of, visible, whole

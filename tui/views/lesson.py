@@ -18,7 +18,7 @@ from textual.actions import SkipAction
 from textual.geometry import Region, Size
 from textual.widget import Widget
 
-from playground.session.language import Ask, parse
+from playground.language import Ask, parse
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.lesson import LowerPane
 from playground.teaching.lessons.sheet import Passage, free_play, moment_of

@@ -10,11 +10,11 @@ from collections.abc import Iterator
 from contextlib import closing
 from typing import NamedTuple
 
-from playground.session.failure import CrashHandler
-from playground.session.language import Ask, parse
-from playground.session.plugin.followed import Step
-from playground.session.session import Session, play_again
-from playground.session.spec import Spec
+from playground.cluster.failure import CrashHandler
+from playground.cluster.session import Session, play_again
+from playground.language import Ask, parse
+from playground.model.spec import Spec
+from playground.system_api.followed import Step
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.lesson import Focus
 from playground.teaching.lessons.sheet import moment_of

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from playground.session.plugin.client_panel import KEY
+from playground.system_api.client_panel import KEY
 from playground.teaching.lessons import LessonPlayer
 from playground.teaching.lessons.lesson import LowerPane
 from playground.teaching.lessons.slides import Slide

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from playground.status.details import SPOILERS
+from playground.health.details import SPOILERS
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.catalogue import translated_labels
 from playground.teaching.lessons.lesson import Focus

@@ -6,15 +6,15 @@ import os
 from importlib.util import find_spec
 
 from playground.cli.handlers.opening import opened
-from playground.debug.export.page import page
-from playground.debug.travel.links import address_in
-from playground.debug.travel.sharing import LINE
+from playground.debugger.sharing.links import address_in
+from playground.debugger.sharing.sharing import LINE
+from playground.experiments.stored_story import story_of
+from playground.export.film.page import page
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.output_file import Output
 from playground.io.terminal import say
-from playground.runs.scenarios.scenario import load
-from playground.search.stored_story import story_of
+from playground.scripts.files.scenario import load
 
 
 def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> int:
@@ -52,7 +52,7 @@ def serve_screen(scenario: str | None, seed: int | None, port: int) -> None:
         load(scenario)  # A mistake should show here, and not in the browser.
     if find_spec("textual_serve") is None:
         raise BadInput('"playground web" requires the [web] extra: pip install textual-serve')
-    from playground.debug.export.server import ScreenServer
+    from playground.export.film.server import ScreenServer
 
     arguments = ["play", *([] if seed is None else [f"--seed={seed}"]), *(["--", scenario] if scenario else [])]
     ScreenServer(

@@ -9,31 +9,31 @@ from functools import partial
 import msgspec
 
 from algorithms.machine import counted
-from playground.debug.causes.blame import Case, FailureRate, fails, jump, odds, still_fails, without_each_command
-from playground.debug.causes.diagram import Diagram, as_perfetto, as_shiviz, as_svg
-from playground.debug.causes.graph import Graph, Point
-from playground.debug.causes.harm import Group, Trial, ended, groups_of, tried
-from playground.debug.causes.harm_table import HarmTable, fault_lines
-from playground.debug.causes.summary import Reason
-from playground.debug.causes.why import Explanation, of_violation, why
-from playground.debug.sequence.arranging import arranged, everything
-from playground.debug.sequence.formats import as_mermaid, as_text
-from playground.debug.sequence.reaction import before_settling, first_fault, reaction_in
-from playground.debug.sequence.rows import SequenceDiagram, Stretch, services_in
-from playground.debug.travel.keyframes import Keyframes
-from playground.debug.travel.sharing import moment_of
-from playground.debug.violations import VIOLATION, checked, expectations_of, violation
+from playground.cluster.recording import Recording
+from playground.config.production import product_names
+from playground.debugger.sequence.arranging import arranged, everything
+from playground.debugger.sequence.formats import as_mermaid, as_text
+from playground.debugger.sequence.reaction import before_settling, first_fault, reaction_in
+from playground.debugger.sequence.rows import SequenceDiagram, Stretch, services_in
+from playground.debugger.sharing.sharing import moment_of
+from playground.debugger.time_travel.keyframes import Keyframes
+from playground.debugger.violations import VIOLATION, checked, expectations_of, violation
+from playground.debugger.why.diagram import Diagram, as_perfetto, as_shiviz, as_svg
+from playground.debugger.why.graph import Graph, Point
+from playground.debugger.why.summary import Reason
+from playground.debugger.why.why import Explanation, of_violation, why
+from playground.experiments.blame.blame import Case, FailureRate, fails, jump, odds, still_fails, without_each_command
+from playground.experiments.blame.harm import Group, Trial, ended, groups_of, tried
+from playground.experiments.blame.harm_table import HarmTable, fault_lines
+from playground.experiments.sweeps.progress import SweepProgress
 from playground.io.errors import BadInput, NothingFails
 from playground.io.processes import spread
-from playground.runs.playing.leaving_out import Variant
-from playground.runs.playing.run import Run, check_names, is_simulated
-from playground.runs.reports.terminal import width_of_tables
-from playground.runs.scenarios.scenario import Expectations, Scenario
-from playground.search.sweeps.progress import SweepProgress
-from playground.session.language import read_duration, write_duration
-from playground.session.planted_bugs.catalogue import with_bug
-from playground.session.production import product_names
-from playground.session.recording import Recording
+from playground.language import read_duration, write_duration
+from playground.report.terminal import width_of_tables
+from playground.runner.leaving_out import Variant
+from playground.runner.run import Run, check_names, is_simulated
+from playground.scripts.files.scenario import Expectations, Scenario
+from playground.system_api.planted_bugs.catalogue import with_bug
 
 FORMATS = {"svg": as_svg, "shiviz": as_shiviz, "perfetto": as_perfetto}
 SEQUENCE_FORMATS = {"text": as_text, "mermaid": as_mermaid}

@@ -18,33 +18,33 @@ from playground.checks.decision import EXIT_CODES, Outcome, decide
 from playground.checks.invariants import INVARIANTS
 from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, local_jobs, read_seeds
 from playground.cli.handlers.sweep_files import as_case
-from playground.debug.reports.cases import Suite, annotate, junit
-from playground.debug.reports.comparison_files import as_json, as_page
-from playground.debug.reports.comparison_markdown import Findings, Subject, as_markdown, findings_of
-from playground.debug.reports.comparison_table import ComparisonTable
-from playground.debug.travel.differences import Column
+from playground.config.sandboxing import without_secret
+from playground.config.timings import cluster_line, short_timeouts
+from playground.config.variation import as_options, format_for_title
+from playground.experiments.compare.comparison_table import ComparisonTable
+from playground.experiments.compare.differences import Column
+from playground.experiments.sweeps.batch import SeedResult, run_seed
+from playground.experiments.sweeps.progress import SweepProgress, can_preview
+from playground.experiments.sweeps.sweep import Sweep
+from playground.experiments.sweeps.untouched import untouched_services, without_services
+from playground.export.comparison_files import as_json, as_page
+from playground.export.comparison_markdown import Findings, Subject, as_markdown, findings_of
 from playground.io.errors import BUG, BadInput
 from playground.io.escaping import as_argument
 from playground.io.output_file import Output
 from playground.io.ranges import COMPARED_SEEDS
 from playground.io.terminal import say, say_json, tell
-from playground.io.wording import join_with_and
-from playground.runs.playing.run import refuse_unknown_checks
-from playground.runs.playing.shortcuts import needs_invariants
-from playground.runs.reports.headline import lasting_harm_in
-from playground.runs.reports.terminal import MARKS, width_of_tables
-from playground.runs.scenarios.compared_designs import Design, heading_of
-from playground.runs.scenarios.estimate import announce_cost
-from playground.runs.scenarios.scenario import Scenario
-from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
-from playground.search.sweeps.batch import SeedResult, run_seed
-from playground.search.sweeps.progress import SweepProgress, can_preview
-from playground.search.sweeps.sweep import Sweep
-from playground.search.sweeps.untouched import untouched_services, without_services
-from playground.session.language.steps import Expect, ExpectFor, WaitUntil
-from playground.session.sandboxing import without_secret
-from playground.session.timings import cluster_line, short_timeouts
-from playground.session.variation import as_options, format_for_title
+from playground.model.steps import Expect, ExpectFor, WaitUntil
+from playground.report.headline import lasting_harm_in
+from playground.report.junit import Suite, annotate, junit
+from playground.report.terminal import MARKS, width_of_tables
+from playground.runner.run import refuse_unknown_checks
+from playground.runner.shortcuts import needs_invariants
+from playground.scripts.files.compared_designs import Design, heading_of
+from playground.scripts.files.estimate import announce_cost
+from playground.scripts.files.scenario import Scenario
+from playground.scripts.files.what_if import edited, refuse_too_few_nodes
+from playground.text.values import join_with_and
 
 USUAL_SEEDS = 5
 PREVIEW_GROWTH = 1.1

@@ -8,28 +8,28 @@ from functools import partial
 from msgspec.structs import replace
 
 from playground.cli.handlers.compare import Comparison, Presentation, Request
-from playground.debug.reports.comparison_files import grid_as_page
-from playground.debug.reports.comparison_markdown import Findings
-from playground.debug.reports.comparison_table import ComparisonTable
+from playground.config.production import parts_of
+from playground.experiments.compare.comparison_table import ComparisonTable
+from playground.experiments.each_fault.answer import Survey
+from playground.experiments.each_fault.cures import CureSearch, cured_lines
+from playground.experiments.each_fault.effects import with_harm_checked
+from playground.experiments.each_fault.report import FaultReport, TriedCure
+from playground.experiments.each_fault.table import Detail
+from playground.experiments.sweeps.batch import SeedResult
+from playground.export.comparison_files import grid_as_page
+from playground.export.comparison_markdown import Findings
 from playground.io.errors import BadInput
 from playground.io.terminal import tell
-from playground.runs.playing.run import is_simulated
-from playground.runs.playing.shortcuts import may_end_early
-from playground.runs.reports.layout import wrapped
-from playground.runs.reports.terminal import width_of_tables
-from playground.runs.scenarios.compared_designs import Design
-from playground.runs.scenarios.scenario import Scenario
-from playground.runs.scenarios.single_fault import NO_FAULT, fault_duration, single_faults
-from playground.runs.scenarios.what_if import edited
-from playground.search.each_fault.answer import Survey
-from playground.search.each_fault.cures import CureSearch, cured_lines
-from playground.search.each_fault.effects import with_harm_checked
-from playground.search.each_fault.report import FaultReport, TriedCure
-from playground.search.each_fault.table import Detail
-from playground.search.sweeps.batch import SeedResult
-from playground.session.plugin.cures import Cure
-from playground.session.production import parts_of
-from playground.status.words import lasting
+from playground.report.layout import wrapped
+from playground.report.terminal import width_of_tables
+from playground.runner.run import is_simulated
+from playground.runner.shortcuts import may_end_early
+from playground.scripts.files.compared_designs import Design
+from playground.scripts.files.scenario import Scenario
+from playground.scripts.files.single_fault import NO_FAULT, fault_duration, single_faults
+from playground.scripts.files.what_if import edited
+from playground.system_api.cures import Cure
+from playground.text.phrases import lasting
 
 SCREEN = 22
 """The lines that a terminal of 24 has between the command and the next prompt."""

@@ -9,18 +9,18 @@ from algorithms.machine import counted
 from nodes.observation import Observer
 from playground.checks.verdict import CheckResult
 from playground.cli.event_options import EventOptions
-from playground.debug.event_report import first_violation
+from playground.cluster.event_log.catalogue import INTRODUCTION, common_lines, system_lines
+from playground.cluster.event_log.lines import json_lines, text_lines
+from playground.cluster.event_log.run_log import RunLog, together, violations
+from playground.cluster.event_log.selection import Selection, around
+from playground.cluster.session import Session
+from playground.debugger.event_report import first_violation
 from playground.io.output_file import Output
 from playground.io.terminal import say, tell
-from playground.runs.checking.traffic import Traffic
-from playground.session.events.catalogue import INTRODUCTION, common_lines, system_lines
-from playground.session.events.lines import json_lines, text_lines
-from playground.session.events.log_line import LogLine
-from playground.session.events.run_log import RunLog, together, violations
-from playground.session.events.selection import Selection, around
-from playground.session.plugin.catalogue import BUILT_IN
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.metrics.observed.traffic import Traffic
+from playground.model.catalogue import BUILT_IN
+from playground.model.log_line import LogLine
+from playground.model.spec import Spec
 
 
 class Recorder:

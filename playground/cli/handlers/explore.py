@@ -11,13 +11,13 @@ from typing import Any
 
 import msgspec
 
-from playground.debug.stored.saving import origin_of
-from playground.debug.travel.sharing import as_scenario
-from playground.extras.own_code.options import Limits
-from playground.extras.own_code.preparation import prepare_scenario
-from playground.extras.own_code.report import search_text
-from playground.extras.own_code.saving import how_to_look, saved
-from playground.extras.own_code.search import Examination
+from playground.cluster.recording import save
+from playground.debugger.saved_runs.saving import origin_of
+from playground.debugger.sharing.sharing import as_scenario
+from playground.experiments.model_checking.catalogue import SearchReport, model_named, progress_text
+from playground.experiments.model_checking.model import Model
+from playground.experiments.model_checking.search import Search
+from playground.experiments.own_nodes import USUAL_STEPS, can_search
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.memory import peak_memory
@@ -26,13 +26,13 @@ from playground.io.processes import cores
 from playground.io.ranges import WHOLE
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
-from playground.search.model_checking.catalogue import SearchReport, model_named, progress_text
-from playground.search.model_checking.model import Model
-from playground.search.model_checking.search import Search
-from playground.search.own_nodes import USUAL_STEPS, can_search
-from playground.session.language import read_duration
-from playground.session.planted_bugs.catalogue import with_bug
-from playground.session.recording import save
+from playground.language import read_duration
+from playground.system_api.planted_bugs.catalogue import with_bug
+from playground.usercode.testing.options import Limits
+from playground.usercode.testing.preparation import prepare_scenario
+from playground.usercode.testing.report import search_text
+from playground.usercode.testing.saving import how_to_look, saved
+from playground.usercode.testing.search import Examination
 
 
 class Options(msgspec.Struct, frozen=True):

@@ -10,21 +10,21 @@ import msgspec
 
 from algorithms.machine import counted
 from playground.checks.decision import decide
-from playground.extras.labs import reports, solutions
-from playground.extras.labs.archives import ARCHIVE
-from playground.extras.labs.exported_gradebook import Export, read_export
-from playground.extras.labs.gradebook import Gradebook, Row, as_csv
-from playground.extras.labs.grading import Mark, grade
-from playground.extras.labs.lab import find, is_lab
-from playground.extras.labs.layouts import LAYOUTS
-from playground.extras.labs.lesson_gradebook import LessonGradebook
+from playground.cluster.saved_files import keep_new
+from playground.config.own_code import OPTIONS
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_lines
 from playground.io.output_file import Output, outputs
 from playground.io.processes import cores
 from playground.io.terminal import say, say_file, say_json, tell
-from playground.session.own_code import OPTIONS
-from playground.session.saved_files import keep_new
+from playground.labs import reports, solutions
+from playground.labs.archives import ARCHIVE
+from playground.labs.exported_gradebook import Export, read_export
+from playground.labs.gradebook import Gradebook, Row, as_csv
+from playground.labs.grading import Mark, grade
+from playground.labs.lab import find, is_lab
+from playground.labs.layouts import LAYOUTS
+from playground.labs.lesson_gradebook import LessonGradebook
 from playground.teaching.lessons import grading
 from playground.teaching.lessons.lesson import Lesson
 from playground.teaching.lessons.library import Course

@@ -13,13 +13,13 @@ from algorithms.machine import Note, Received, Send
 from nodes.observation import Observation, Turn
 from playground.cli.handlers.run import run_all
 from playground.cli.handlers.run_options import Options
+from playground.config.own_code import OPTIONS, NodeOptions
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.io.input_file import read_text
 from playground.io.ranges import CLIENTS
 from playground.io.terminal import tell
-from playground.session.own_code import OPTIONS, NodeOptions
-from playground.session.plugin.catalogue import OWN_CODE
+from playground.model.catalogue import OWN_CODE
 
 USUAL_NODES = ("n1", "n2", "n3", "n4", "n5")
 

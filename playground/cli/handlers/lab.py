@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from playground.extras.labs.lab import built_in, find
 from playground.io.escaping import as_argument
 from playground.io.terminal import say
+from playground.labs.lab import built_in, find
 
 
 def show_or_start(name: str | None, folder: str | None) -> None:

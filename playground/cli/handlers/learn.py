@@ -17,8 +17,8 @@ from playground.io.input_file import replies
 from playground.io.notices import inform
 from playground.io.output_file import Output
 from playground.io.terminal import can_show_screen, say, say_file, say_json, tell
-from playground.runs.scenarios.built_in import SCRIPT_SUFFIX, SCRIPTS
-from playground.session.plugin.catalogue import INTRODUCTIONS, system_called
+from playground.model.catalogue import INTRODUCTIONS, system_called
+from playground.scripts.files.built_in import SCRIPT_SUFFIX, SCRIPTS
 from playground.teaching.first_steps import UNLISTED, WHOLE_COURSE
 from playground.teaching.lessons.catalogue import HOME, Phrases, drift, template
 from playground.teaching.lessons.check import Flaw, Proof, prove

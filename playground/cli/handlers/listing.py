@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from playground.io.errors import BadInput
-from playground.runs.scenarios.listing import scenario_list
+from playground.scripts.files.listing import scenario_list
 from playground.teaching.lessons.library import Course, not_covered
 
 MOST_LESSONS = 5

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.runs.scenarios.scenario import Scenario, load
+from playground.scripts.files.scenario import Scenario, load
 
 
 def load_argument(name: str, settings: Sequence[str]) -> Scenario:
     """Load a scenario, or the script that a link carries."""
     if "#script=" in name:  # An ordinary run does not load the package `debug`.
-        from playground.debug.travel.links import script_in
-        from playground.debug.travel.script_links import linked_scenario
+        from playground.debugger.sharing.links import script_in
+        from playground.debugger.sharing.script_links import linked_scenario
 
         if packed := script_in(name):
             return linked_scenario(packed)

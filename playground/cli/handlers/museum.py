@@ -7,16 +7,16 @@ from typing import Any
 
 import msgspec
 
+from playground.experiments.coverage import Coverage, guided, reached
+from playground.experiments.hunt import HuntResult, Method, ablated, hunt_all, refuse_bad
+from playground.experiments.kill_matrix import heat_lines, heat_map, row, summary
 from playground.io.errors import BadInput
 from playground.io.output_file import outputs
 from playground.io.processes import spread
 from playground.io.ranges import WHOLE
 from playground.io.terminal import say, say_json
-from playground.runs.scenarios.scenario import load
-from playground.search.coverage import Coverage, guided, reached
-from playground.search.hunt import HuntResult, Method, ablated, hunt_all, refuse_bad
-from playground.search.kill_matrix import heat_lines, heat_map, row, summary
-from playground.session.planted_bugs.catalogue import chosen
+from playground.scripts.files.scenario import load
+from playground.system_api.planted_bugs.catalogue import chosen
 
 
 def hunt_bugs(

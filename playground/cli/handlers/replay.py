@@ -14,22 +14,29 @@ from playground.checks.histories.lines import write_histories
 from playground.cli.event_options import FILE, NO_EVENTS, EventOptions
 from playground.cli.handlers.events import Recorder, chosen_events, output_events
 from playground.cli.handlers.opening import ReplayProgress, to_play
-from playground.debug.stored.as_typed import AsTyped
-from playground.debug.stored.comparing import Comparison, Divergence, applicable, compare, unverified
-from playground.debug.stored.saving import of_the_systems, report_line
-from playground.debug.stored.telling import about, account, note_lines, saved_events, unplayable_account, verdict_lines
-from playground.debug.stored.verdicts import TodaysVerdict, todays_verdict
-from playground.debug.travel.sharing import read_stored
+from playground.cluster.failure import crash_handler
+from playground.cluster.recording import RunRecord, StoredRun, Unplayable
+from playground.debugger.saved_runs.as_typed import AsTyped
+from playground.debugger.saved_runs.comparing import Comparison, Divergence, applicable, compare, unverified
+from playground.debugger.saved_runs.saving import of_the_systems, report_line
+from playground.debugger.saved_runs.telling import (
+    about,
+    account,
+    note_lines,
+    saved_events,
+    unplayable_account,
+    verdict_lines,
+)
+from playground.debugger.saved_runs.verdicts import TodaysVerdict, todays_verdict
+from playground.debugger.sharing.sharing import read_stored
 from playground.io.errors import ANOTHER_RUN, BadInput, RunFailed
 from playground.io.escaping import visible
 from playground.io.output_file import Output, outputs
 from playground.io.release import this_release
 from playground.io.terminal import tell
-from playground.runs.playing.run import Run
-from playground.session.failure import crash_handler
-from playground.session.language import read_duration
-from playground.session.plugin.registry import system_of
-from playground.session.recording import RunRecord, StoredRun, Unplayable
+from playground.language import read_duration
+from playground.runner.run import Run
+from playground.system_api.registry import system_of
 
 HISTORY = "--history"
 REPORT = "--json"

@@ -37,48 +37,48 @@ from playground.cli.handlers.run_options import (
 )
 from playground.cli.handlers.run_progress import RunProgress
 from playground.cli.handlers.run_recorders import Recorders, verify_determinism, write_events, write_unchecked_events
-from playground.io.console import Report
+from playground.cluster.debugging import before_each_stop, debugging_on_a_terminal
+from playground.cluster.recording import save
+from playground.config.own_code import OPTIONS, node_of
+from playground.config.settings_in_force import set_lines
+from playground.config.variation import as_options, values_by_key
 from playground.io.errors import BUG, BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.garbage import freeze_loaded_code, with_lazy_collector
 from playground.io.output_file import Output
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_file, say_json, tell
-from playground.runs.playing.evidence import (
+from playground.report.json_report import as_json
+from playground.report.report import RunReport, report_of
+from playground.report.terminal import print_report
+from playground.runner.evidence import (
     ProgramWatcher,
     evidence_of,
     refuse_gap,
     requires_evidence,
     with_evidence_verdict,
 )
-from playground.runs.playing.result import RunResult
-from playground.runs.playing.run import Run
-from playground.runs.playing.suspects import with_suspects_tested
-from playground.runs.reports.json_report import as_json
-from playground.runs.reports.report import RunReport, report_of
-from playground.runs.reports.terminal import print_report
-from playground.runs.scenarios.built_in import is_built_in, source_of
-from playground.runs.scenarios.compared_designs import (
+from playground.runner.result import RunResult
+from playground.runner.run import Run
+from playground.runner.suspects import with_suspects_tested
+from playground.scripts.files.built_in import is_built_in, source_of
+from playground.scripts.files.compared_designs import (
     Alternatives,
     designs_of,
     first_design,
     read_alternatives,
     unfixed_alternatives,
 )
-from playground.runs.scenarios.estimate import announce_cost
-from playground.runs.scenarios.scenario import Scenario, load
-from playground.runs.scenarios.single_fault import FAULT, KILL, NO_FAULT, SingleFault
-from playground.runs.scenarios.what_if import edited
-from playground.session.debugging import before_each_stop, debugging_on_a_terminal
-from playground.session.own_code import OPTIONS, node_of
-from playground.session.recording import save
-from playground.session.settings_in_force import set_lines
-from playground.session.variation import as_options, values_by_key
+from playground.scripts.files.estimate import announce_cost
+from playground.scripts.files.scenario import Scenario, load
+from playground.scripts.files.single_fault import FAULT, KILL, NO_FAULT, SingleFault
+from playground.scripts.files.what_if import edited
+from playground.text.console import Report
 
 if TYPE_CHECKING:
     from playground.cli.handlers.compare import Comparison, Request
-    from playground.debug.reports.cases import Suite
-    from playground.debug.reports.page import Chapter
+    from playground.export.page import Chapter
+    from playground.report.junit import Suite
 
 INTERRUPTED = 130
 """The exit code after Ctrl-C. As in a shell, it is 128 plus the number of SIGINT."""
@@ -104,7 +104,7 @@ class JointReports:
         junit_file = self._outputs.get("--junit")
         if junit_file or result.outcome != "pass":
             # Imported lazily, because a run that passes has no annotations.
-            from playground.debug.reports.cases import annotate, junit, suite_of
+            from playground.report.junit import annotate, junit, suite_of
 
             suite = suite_of(result, wall_seconds)
             self._suites.append(suite)
@@ -115,14 +115,14 @@ class JointReports:
 
         markdown_file = self._outputs.get("--markdown")
         if markdown_file:
-            from playground.runs.reports.markdown import as_markdown
+            from playground.report.markdown import as_markdown
 
             self._reports.append(report_of(running.with_overview(result)))
             markdown_file.write(as_markdown(self._reports).encode())
 
         html_file = self._outputs.get("--html")
         if html_file:
-            from playground.debug.reports.page import chapter, page
+            from playground.export.page import chapter, page
 
             self._chapters.append(chapter(running, result))
             html_file.write(page(self._chapters))
@@ -427,7 +427,7 @@ def _write_reports(
 
     failure_trace: Sequence[str] = ()
     if result.verdict == "fail" and not options.events.shown:
-        from playground.debug.event_report import story_of
+        from playground.debugger.event_report import story_of
 
         failure_trace = story_of(run, result)
 
@@ -447,8 +447,8 @@ def _save_unrepeatable_failure(run: Run, result: RunResult, outputs: dict[str, O
     if is_reproducible:
         return ""
 
-    from playground.debug.stored.saving import origin_of
-    from playground.extras.own_code.saving import written
+    from playground.debugger.saved_runs.saving import origin_of
+    from playground.usercode.testing.saving import written
 
     try:
         node = node_of(run.scenario.spec)

@@ -9,14 +9,14 @@ from functools import partial
 from nodes.world import Unsimulable
 from playground.checks.histories.history import NotDone
 from playground.checks.histories.lines import write_histories
+from playground.cluster.failure import Crash
+from playground.cluster.origin import Origin
+from playground.cluster.recording import save
 from playground.io.errors import BadInput, RunFailed
 from playground.io.output_file import Output
 from playground.io.terminal import tell
-from playground.runs.playing.run import Run
-from playground.runs.reports.sentences import seconds
-from playground.session.failure import Crash
-from playground.session.origin import Origin
-from playground.session.recording import save
+from playground.report.sentences import seconds
+from playground.runner.run import Run
 
 
 def history_of(run: Run, not_done: tuple[NotDone, ...]) -> bytes:
@@ -26,7 +26,7 @@ def history_of(run: Run, not_done: tuple[NotDone, ...]) -> bytes:
 
 def how_to_repeat(error: RunFailed) -> str:
     """Return how to repeat a run that a bug has ended. A crashed run is first saved with its history and events."""
-    from playground.debug.stored.saving import keep_with_record
+    from playground.debugger.saved_runs.saving import keep_with_record
 
     if isinstance(error, Crash):
         with suppress(Exception):  # The bug may affect the replay too, and must still be reported.

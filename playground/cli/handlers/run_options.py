@@ -16,7 +16,7 @@ from playground.cli.commands import plant_option
 from playground.cli.event_options import FILE, EventOptions
 from playground.io.errors import BadInput
 from playground.io.output_file import Output, outputs
-from playground.runs.scenarios.scenario import Scenario
+from playground.scripts.files.scenario import Scenario
 
 if TYPE_CHECKING:
     from playground.cli.handlers.compare import Comparison

@@ -17,19 +17,19 @@ from nodes.observation import Observer, Watch
 from playground.checks.verdict import CheckResult
 from playground.cli.event_options import FILE
 from playground.cli.handlers.run_options import Options
+from playground.cluster.origin import Origin, SavedNote
+from playground.cluster.recording import save
 from playground.io.escaping import visible
 from playground.io.output_file import Output
-from playground.runs.playing.result import RunResult
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import Scenario
-from playground.session.origin import Origin, SavedNote
-from playground.session.recording import save
-from playground.session.spec import Spec
+from playground.model.spec import Spec
+from playground.runner.result import RunResult
+from playground.runner.run import Run
+from playground.scripts.files.scenario import Scenario
 
 if TYPE_CHECKING:
     from playground.cli.handlers.events import Recorder
-    from playground.debug.determinism import FirstRun
-    from playground.debug.stored.saving import OriginRecorder
+    from playground.debugger.determinism import FirstRun
+    from playground.debugger.saved_runs.saving import OriginRecorder
 
 
 class Recorders:
@@ -51,7 +51,7 @@ class Recorders:
             self.observers += self.events.observers
 
         if "--save" in outputs:
-            from playground.debug.stored import saving
+            from playground.debugger.saved_runs import saving
 
             seed = scenario.seed if options.seed is None else options.seed
             self.origin = saving.OriginRecorder(scenario.drawn_for_seed(seed).spec)
@@ -60,7 +60,7 @@ class Recorders:
         self.observers += options.observers
 
         if options.verify:
-            from playground.debug import determinism
+            from playground.debugger import determinism
 
             self.first_run = determinism.FirstRun()
             self.observers.append(self.first_run.observe)
@@ -74,7 +74,7 @@ class Recorders:
 
     def recording_with_record(self, run: Run, result: RunResult) -> bytes:
         """Return the content of the file of `--save`. A script's captions become its notes."""
-        from playground.runs.scenarios.script_comments import commentary_of
+        from playground.scripts.files.script_comments import commentary_of
         from playground.teaching.walkthroughs.stops import stops_at
 
         assert self.origin is not None, "--save was given, and nothing was recorded"
@@ -93,7 +93,7 @@ def write_events(
 ) -> RunResult:
     """Print or save the event log. Return the result with the relevant events attached to its findings."""
     from playground.cli.handlers.events import output_events
-    from playground.debug.event_report import with_evidence
+    from playground.debugger.event_report import with_evidence
 
     checks = with_evidence(result.checks, recorder.log, spec.clients)
     output_events(options.events, recorder.log, checks, spec, outputs.get(FILE))

@@ -5,16 +5,16 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 
-from playground.debug.travel.script_links import LOCAL_SITE, SITE_VARIABLE, link_to, pack, site_address
-from playground.debug.travel.sharing import WITH_SEED
+from playground.debugger.sharing.script_links import LOCAL_SITE, SITE_VARIABLE, link_to, pack, site_address
+from playground.debugger.sharing.sharing import WITH_SEED
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import read_text
 from playground.io.terminal import say, tell
-from playground.runs.scenarios.chaos_script import SCRIPT_SUFFIX, is_script
-from playground.runs.scenarios.estimate import estimate_of
-from playground.runs.scenarios.scenario import load
-from playground.runs.scenarios.what_if import edited
+from playground.scripts.files.chaos_script import SCRIPT_SUFFIX, is_script
+from playground.scripts.files.estimate import estimate_of
+from playground.scripts.files.scenario import load
+from playground.scripts.files.what_if import edited
 from playground.teaching.walkthroughs.linked import linked_walkthrough
 
 

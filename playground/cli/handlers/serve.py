@@ -18,17 +18,10 @@ import msgspec
 
 from algorithms.units import SECOND
 from playground.cli.handlers.run_files import history_of, saved_after_an_error
-from playground.debug.stored.saving import how_to_replay, origin_of
-from playground.extras.serving.chaos import chaos_for
-from playground.extras.serving.cluster import allowing, names_a_cluster, served_scenario
-from playground.extras.serving.control_port import ControlPort
-from playground.extras.serving.drivers import Drivers
-from playground.extras.serving.ports import LOOPBACK, Binding, Limits, Ports
-from playground.extras.serving.program import find_program
-from playground.extras.serving.remedies import ways_out
-from playground.extras.serving.remote import NotYet, Remote
-from playground.extras.serving.server import Server, real_now, warm_up
-from playground.io.console import Report
+from playground.cluster.recording import save
+from playground.cluster.session import Session
+from playground.config.timings import timings_in_words
+from playground.debugger.saved_runs.saving import how_to_replay, origin_of
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
 from playground.io.garbage import with_lazy_collector
@@ -36,19 +29,26 @@ from playground.io.input_file import MB, RECORDING
 from playground.io.output_file import Output, outputs
 from playground.io.signals import handled, interrupts_noted
 from playground.io.terminal import can_show_screen, say, say_json, tell
-from playground.io.wording import format_value
-from playground.runs.chaos.schedule import Chaos
-from playground.runs.playing.evidence import refuse_gaps
-from playground.runs.playing.run import Run
-from playground.runs.reports.json_report import as_json
-from playground.runs.reports.terminal import print_report
-from playground.runs.scenarios.scenario import Scenario
-from playground.session.language import read_duration
-from playground.session.language.grammar import LONGEST_SENTENCE
-from playground.session.plugin.running import Done
-from playground.session.recording import save
-from playground.session.session import Session
-from playground.session.timings import timings_in_words
+from playground.language import read_duration
+from playground.language.grammar import LONGEST_SENTENCE
+from playground.nemesis.schedule import Chaos
+from playground.report.json_report import as_json
+from playground.report.terminal import print_report
+from playground.runner.evidence import refuse_gaps
+from playground.runner.run import Run
+from playground.scripts.files.scenario import Scenario
+from playground.serve.chaos import chaos_for
+from playground.serve.cluster import allowing, names_a_cluster, served_scenario
+from playground.serve.control_port import ControlPort
+from playground.serve.drivers import Drivers
+from playground.serve.ports import LOOPBACK, Binding, Limits, Ports
+from playground.serve.program import find_program
+from playground.serve.remedies import ways_out
+from playground.serve.remote import NotYet, Remote
+from playground.serve.server import Server, real_now, warm_up
+from playground.system_api.running import Done
+from playground.text.console import Report
+from playground.text.values import format_value
 
 STDERR = 2
 

@@ -13,33 +13,33 @@ from typing import NamedTuple
 import tomli_w
 
 from algorithms.machine import counted
-from playground.debug.travel.as_script import accepting, header_of
-from playground.debug.travel.sharing import as_scenario, named, tidied
-from playground.debug.violations import checked, expectations_of, violation
-from playground.extras.own_code.options import Limits
-from playground.extras.own_code.preparation import prepare_scenario
-from playground.extras.own_code.report import search_text
-from playground.extras.own_code.saving import how_to_look
-from playground.extras.own_code.search import Examination
+from playground.cluster.failure import EXCEPTION, Crash, crash_handler
+from playground.cluster.recording import Recording
+from playground.config.own_code import NodeOptions, node_of
+from playground.debugger.sharing.as_script import accepting, header_of
+from playground.debugger.sharing.sharing import as_scenario, named, tidied
+from playground.debugger.violations import checked, expectations_of, violation
+from playground.experiments.own_nodes import can_search
+from playground.experiments.shrinking import attempt
+from playground.experiments.shrinking.best import Player
+from playground.experiments.shrinking.edits import REQUESTS
+from playground.experiments.shrinking.script_lines import fewest_lines, first_failed_line
+from playground.experiments.shrinking.shrinker import Shrinker
 from playground.io.errors import BadInput, NothingFails
 from playground.io.escaping import as_argument, visible
 from playground.io.output_file import Output
 from playground.io.processes import cores
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say_file, tell
-from playground.runs.playing.result import STEPS
-from playground.runs.scenarios.scenario import Expectations, Scenario
-from playground.search.own_nodes import can_search
-from playground.search.shrinking import attempt
-from playground.search.shrinking.best import Player
-from playground.search.shrinking.edits import REQUESTS
-from playground.search.shrinking.script_lines import fewest_lines, first_failed_line
-from playground.search.shrinking.shrinker import Shrinker
-from playground.session.failure import EXCEPTION, Crash, crash_handler
-from playground.session.language import write_step
-from playground.session.own_code import NodeOptions, node_of
-from playground.session.planted_bugs.catalogue import planted_bug, with_bug
-from playground.session.recording import Recording
+from playground.language import write_step
+from playground.runner.result import STEPS
+from playground.scripts.files.scenario import Expectations, Scenario
+from playground.system_api.planted_bugs.catalogue import planted_bug, with_bug
+from playground.usercode.testing.options import Limits
+from playground.usercode.testing.preparation import prepare_scenario
+from playground.usercode.testing.report import search_text
+from playground.usercode.testing.saving import how_to_look
+from playground.usercode.testing.search import Examination
 
 OTHER_SEEDS = range(900_000, 900_020)
 """The seeds under which a shrunk scenario is tried."""

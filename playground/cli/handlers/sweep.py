@@ -15,32 +15,32 @@ from playground.checks.decision import decide
 from playground.checks.evidence import Evidence
 from playground.cli.habits import read_seconds
 from playground.cli.handlers.sweep_files import Files, as_case
-from playground.debug.reports.cases import annotate
-from playground.extras.own_code.options import Limits
-from playground.extras.own_code.preparation import Experiment, prepare_scenario
+from playground.config.own_code import NodeOptions, node_options
+from playground.config.production import product_names
+from playground.config.sandboxing import without_secret
+from playground.experiments.causes import refuse_empty
+from playground.experiments.own_nodes import can_search
+from playground.experiments.sweeps.batch import SeedResult
+from playground.experiments.sweeps.history import show_command, totals_text
+from playground.experiments.sweeps.outcomes import Outcomes
+from playground.experiments.sweeps.progress import SweepProgress
+from playground.experiments.sweeps.store import BROKEN_OFF, Store, Summary, open_store, usual_path
+from playground.experiments.sweeps.sweep import Sweep
+from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.io.errors import BUG, BadInput, how_to_install
 from playground.io.escaping import brief
 from playground.io.processes import Workers, cores, processes
 from playground.io.ranges import WHOLE
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import tell
-from playground.runs.playing.run import refuse_unknown_checks
-from playground.runs.scenarios.compared_designs import first_design
-from playground.runs.scenarios.estimate import announce_cost
-from playground.runs.scenarios.scenario import Scenario, load
-from playground.runs.scenarios.what_if import edited
-from playground.search.causes import refuse_empty
-from playground.search.own_nodes import can_search
-from playground.search.sweeps.batch import SeedResult
-from playground.search.sweeps.history import show_command, totals_text
-from playground.search.sweeps.outcomes import Outcomes
-from playground.search.sweeps.progress import SweepProgress
-from playground.search.sweeps.store import BROKEN_OFF, Store, Summary, open_store, usual_path
-from playground.search.sweeps.sweep import Sweep
-from playground.search.sweeps.unmeasured import without_unused_meters
-from playground.session.own_code import NodeOptions, node_options
-from playground.session.production import product_names
-from playground.session.sandboxing import without_secret
+from playground.report.junit import annotate
+from playground.runner.run import refuse_unknown_checks
+from playground.scripts.files.compared_designs import first_design
+from playground.scripts.files.estimate import announce_cost
+from playground.scripts.files.scenario import Scenario, load
+from playground.scripts.files.what_if import edited
+from playground.usercode.testing.options import Limits
+from playground.usercode.testing.preparation import Experiment, prepare_scenario
 
 USUAL_SEEDS = 100
 MOST_ANNOTATIONS = 10
@@ -175,9 +175,9 @@ def _searched(experiment: Experiment, options: Options, limit: float, files: Fil
     Returns the scenario of its failure, if there is one; the sweep then runs only that. Its doubts are the sweep's too.
     """
     # Imported lazily, because only a user's node needs them.
-    from playground.extras.own_code.report import search_text
-    from playground.extras.own_code.saving import how_to_look, saved
-    from playground.extras.own_code.search import Examination
+    from playground.usercode.testing.report import search_text
+    from playground.usercode.testing.saving import how_to_look, saved
+    from playground.usercode.testing.search import Examination
 
     examination = Examination(experiment, Limits(options.jobs or cores(), search_time=limit / 2)).run()
     files.speak(search_text(examination))
@@ -206,7 +206,7 @@ def hired(asked: int | None, dask: str | None, runs: float) -> Workers:
         raise BadInput("a sweep uses all of the Dask scheduler's workers; omit --jobs")
     if find_spec("distributed") is None:
         raise BadInput(f"--dask requires Dask; {how_to_install('dask')}")
-    from playground.search.sweeps.dask_workers import DaskWorkers
+    from playground.experiments.sweeps.dask_workers import DaskWorkers
 
     return DaskWorkers(dask, jobs)
 

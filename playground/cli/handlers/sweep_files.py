@@ -14,15 +14,15 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from playground.debug.reports.cases import Case, Suite, annotate, junit
+from playground.experiments.sweeps.batch import SeedResult
+from playground.experiments.sweeps.history import facts, name_of
+from playground.experiments.sweeps.store import Store, Summary, Total
 from playground.io.errors import BadInput
 from playground.io.output_file import Output, outputs
 from playground.io.terminal import say, tell
-from playground.runs.playing.result import EXERCISED
-from playground.runs.scenarios.scenario import Scenario
-from playground.search.sweeps.batch import SeedResult
-from playground.search.sweeps.history import facts, name_of
-from playground.search.sweeps.store import Store, Summary, Total
+from playground.report.junit import Case, Suite, annotate, junit
+from playground.runner.result import EXERCISED
+from playground.scripts.files.scenario import Scenario
 
 MOST_ON_A_PAGE = 200
 """Failures."""
@@ -59,7 +59,7 @@ class Files:
                 annotate(named[total.scenario], case, self.speak)
         first = next((_as_run(named[failure.scenario], failure) for failure in failures if failure.digest), None)
         if output := self._outputs.get("--html"):
-            from playground.debug.reports.page import sweep_page
+            from playground.export.page import sweep_page
 
             output.write(sweep_page(facts(summary), failures, first))
         if (output := self._outputs.get("--shrink")) and first is not None:

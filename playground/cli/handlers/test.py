@@ -1,6 +1,6 @@
 """Implement `playground test`: validate the options, test the user's code, and print and save the result.
 
-The testing itself is in `playground.extras.own_code`. `test_code` calls its stages in order:
+The testing itself is in `playground.usercode.testing`. `test_code` calls its stages in order:
 
 1. `prepare` runs the code without faults (the dry run) and plans an `Experiment`.
 2. A `Retrial` replays an earlier failure, taken from a file on the command line or from the `Memory` of the last test.
@@ -29,25 +29,10 @@ from rich.text import Text
 
 from playground.checks.evidence import Remark
 from playground.cli.habits import STANDARD_OUTPUT
-from playground.debug.reports.cases import Suite, junit
-from playground.extras.hosts.program.checks import AT_LEAST_ONCE
-from playground.extras.hosts.program.env import masked, masked_data, names_of, replay_reminder, with_values
-from playground.extras.own_code import report
-from playground.extras.own_code.failure import Failure
-from playground.extras.own_code.memory import Memory
-from playground.extras.own_code.options import EFFORT_OPTIONS, REPORT_OPTIONS, Limits, Options, limits_of
-from playground.extras.own_code.preparation import Experiment, prepare
-from playground.extras.own_code.programs.command_lines import stem_of
-from playground.extras.own_code.programs.setup import setup_of
-from playground.extras.own_code.recipe import flags_of, is_a_failure_file, recipe_in, version_of
-from playground.extras.own_code.retrial import Retrial
-from playground.extras.own_code.run_report import Row
-from playground.extras.own_code.saving import saved
-from playground.extras.own_code.search import Examination
-from playground.extras.own_code.second_look import is_only_slow
-from playground.extras.own_code.slowness import SlowDryRun, profile_slow_run
-from playground.extras.own_code.sources import IN_WORDS, Kind, kind_of
-from playground.io.console import Report
+from playground.cluster.saved_files import keep_new
+from playground.config.own_code import NO_OPTIONS, node_options
+from playground.experiments.causes import refuse_empty
+from playground.experiments.sweeps.progress import SweepProgress, span
 from playground.io.deadline import TimeIsUp, deadline
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, as_command, visible
@@ -55,10 +40,25 @@ from playground.io.long_computations import LONG_COMPUTATIONS, without_long_comp
 from playground.io.output_file import Output, outputs
 from playground.io.run_limits import without_real_io
 from playground.io.terminal import say_json, tell
-from playground.search.causes import refuse_empty
-from playground.search.sweeps.progress import SweepProgress, span
-from playground.session.own_code import NO_OPTIONS, node_options
-from playground.session.saved_files import keep_new
+from playground.report.junit import Suite, junit
+from playground.text.console import Report
+from playground.usercode.hosts.program.checks import AT_LEAST_ONCE
+from playground.usercode.hosts.program.env import masked, masked_data, names_of, replay_reminder, with_values
+from playground.usercode.testing import report
+from playground.usercode.testing.failure import Failure
+from playground.usercode.testing.memory import Memory
+from playground.usercode.testing.options import EFFORT_OPTIONS, REPORT_OPTIONS, Limits, Options, limits_of
+from playground.usercode.testing.preparation import Experiment, prepare
+from playground.usercode.testing.programs.command_lines import stem_of
+from playground.usercode.testing.programs.setup import setup_of
+from playground.usercode.testing.recipe import flags_of, is_a_failure_file, recipe_in, version_of
+from playground.usercode.testing.retrial import Retrial
+from playground.usercode.testing.run_report import Row
+from playground.usercode.testing.saving import saved
+from playground.usercode.testing.search import Examination
+from playground.usercode.testing.second_look import is_only_slow
+from playground.usercode.testing.slowness import SlowDryRun, profile_slow_run
+from playground.usercode.testing.sources import IN_WORDS, Kind, kind_of
 
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 """The Rich style for each value of `Row.style`."""
@@ -144,7 +144,7 @@ def test_code(
     _write_reports(build_json, build_suite, files, options)
 
     if options.pdb is not None and not examination.is_interrupted:
-        from playground.extras.own_code.debugger import debug
+        from playground.usercode.testing.debugger import debug
 
         debug(examination, options.pdb)
     return examination.exit_code

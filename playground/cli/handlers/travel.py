@@ -9,28 +9,28 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.cli.handlers.opening import opened
-from playground.debug.reports.comparison_files import diff_as_json
-from playground.debug.reports.comparison_table import ComparisonTable
-from playground.debug.stored.saving import origin_of, stored_run_of
-from playground.debug.travel.comparison import Divergence, divergence, with_settings
-from playground.debug.travel.differences import (
+from playground.cluster.recording import Recording
+from playground.debugger.saved_runs.saving import origin_of, stored_run_of
+from playground.debugger.sharing.script_links import site_address
+from playground.debugger.sharing.sharing import as_line, moment_of
+from playground.debugger.time_travel.comparison import Divergence, divergence, with_settings
+from playground.experiments.compare.comparison_table import ComparisonTable
+from playground.experiments.compare.differences import (
     ELECTIONS,
     Column,
     RunFigures,
     measured,
     recorded_and_measured,
 )
-from playground.debug.travel.script_links import site_address
-from playground.debug.travel.sharing import as_line, moment_of
+from playground.export.comparison_files import diff_as_json
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.processes import spread
 from playground.io.terminal import say, say_json, tell
-from playground.runs.reports.terminal import width_of_tables
-from playground.runs.scenarios.compared_designs import heading_of
-from playground.runs.scenarios.estimate import announce_cost
-from playground.runs.scenarios.scenario import Scenario
-from playground.session.planted_bugs.mutation import planted_now
-from playground.session.recording import Recording
+from playground.report.terminal import width_of_tables
+from playground.scripts.files.compared_designs import heading_of
+from playground.scripts.files.estimate import announce_cost
+from playground.scripts.files.scenario import Scenario
+from playground.system_api.planted_bugs.mutation import planted_now
 
 
 def share(

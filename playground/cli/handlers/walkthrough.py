@@ -12,13 +12,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import counted
-from playground.debug.travel.links import script_in
+from playground.debugger.sharing.links import script_in
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.input_file import read_text
 from playground.io.notices import inform, warn
-from playground.runs.scenarios.built_in import SCRIPT_SUFFIX, SCRIPTS, source_of
-from playground.session.plugin.catalogue import system_called
+from playground.model.catalogue import system_called
+from playground.scripts.files.built_in import SCRIPT_SUFFIX, SCRIPTS, source_of
 from playground.teaching.lessons.catalogue import HOME
 from playground.teaching.lessons.check import Flaw, Proof
 from playground.teaching.lessons.library import Course
@@ -94,7 +94,7 @@ def check_script(name: str, options: dict[str, Any]) -> Proof:
 
 def _read(name: str, options: dict[str, Any], *, compares: bool) -> Walkthrough:
     """Build the walkthrough of a link, of a file or, if there is no such file, of the example with that name."""
-    from playground.runs.scenarios.scenario import load
+    from playground.scripts.files.scenario import load
     from playground.teaching.walkthroughs import walkthrough_of
     from playground.teaching.walkthroughs.linked import linked_walkthrough
 

@@ -11,15 +11,15 @@ from algorithms.machine import Note, Send
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.calls import queued_commands
-from playground.session.plugin.inspection import Farewell, Welcome
-from playground.status.holdings import Held, Holders, Holding, Shares
-from playground.status.timeline import Timeline
-from playground.status.words import they
+from playground.health.holdings import Held, Holders, Holding, Shares
+from playground.health.timeline import Timeline
+from playground.system_api.inspection import Farewell, Welcome
 from playground.systems.balancer.report import BalancerLedger, views
 from playground.systems.balancer.state import BalancerState
+from playground.text.phrases import they
 
 if TYPE_CHECKING:
-    from playground.session.session import Session
+    from playground.cluster.session import Session
 
 
 class BalancerHolders(Holders):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.balancer.messages import Busy, Finished, Healthy, Job, Pool, Probe, Request, Response
-from playground.session.plugin.speech import Saying, Sayings, few, shown
+from playground.system_api.speech import Saying, Sayings, few, shown
 
 OUTCOMES = {
     "ok": "Done.",

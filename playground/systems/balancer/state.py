@@ -13,16 +13,16 @@ from algorithms.balancer.view import BalancerView, WorkerView
 from algorithms.balancer.worker import Worker
 from algorithms.machine import counted
 from playground.checks.calls import client_of
-from playground.status.causes import OVERLOADED, Cause, Missing, Reason
-from playground.status.state import Hop, Past, ServiceState
-from playground.status.values import Health, Status
-from playground.status.words import listed, they
+from playground.health.causes import OVERLOADED, Cause, Missing, Reason
+from playground.health.state import Hop, Past, ServiceState
+from playground.health.values import Health, Status
 from playground.systems.balancer.report import views
+from playground.text.phrases import listed, they
 
 if TYPE_CHECKING:
     from nodes.world import World
-    from playground.session.plugin.running import Running
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
+    from playground.system_api.running import Running
 
 
 OVERLOAD = 5

@@ -8,13 +8,13 @@ from algorithms.balancer import rules
 from algorithms.balancer.messages import Busy, Finished, Job, Request, Response
 from algorithms.machine import counted
 from nodes.observation import Turn
-from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.log_line import Sort
-from playground.session.events.service_log import ServiceNotes
-from playground.status.story import Narrator, cites
-from playground.status.values import Health
-from playground.status.words import listed, they
+from playground.health.story import Narrator, cites
+from playground.health.values import Health
+from playground.model.chapter import Chapter, rules_in
+from playground.model.log_line import Sort
+from playground.system_api.service_log import ServiceNotes
 from playground.systems.balancer.state import BalancerState
+from playground.text.phrases import listed, they
 
 BALANCER = Chapter(
     "balancer",

@@ -14,9 +14,10 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES, SOME, TIME_OR_NONE, Range
-from playground.session.language.names import no_such
-from playground.session.language.values import Ask, Named, Reach
-from playground.session.plugin.system import (
+from playground.language.names import no_such
+from playground.model.values import Ask, Named, Reach
+from playground.model.workload import WorkloadSpec
+from playground.system_api.system import (
     Checker,
     Checking,
     FaultModel,
@@ -27,7 +28,6 @@ from playground.session.plugin.system import (
     System,
     Workloads,
 )
-from playground.session.workload import WorkloadSpec
 from playground.systems.balancer.checks.checker import GUARANTEES, BalancerChecker
 from playground.systems.balancer.checks.guarantees import GuaranteeChecker
 from playground.systems.balancer.holders import BalancerHolders, farewell, left_outside, welcome
@@ -38,8 +38,8 @@ from playground.systems.replicated.language.verbs import Members
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
-    from playground.session.plugin.running import Running
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
+    from playground.system_api.running import Running
 
 VERBS = ("get", "members")
 

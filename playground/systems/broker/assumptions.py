@@ -8,13 +8,13 @@ from __future__ import annotations
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import AlterTopic, CreateTopic, DeleteTopic
 from algorithms.broker.declared_topics import DeclaredTopic
-from playground.figures.words.moves import REASSIGNMENT
-from playground.session.language.faults import LOSSY
-from playground.session.plugin.assumptions import CUTS, NO_BATCHING, STARTS, STOPS, Assumption, ServiceFacts, data_size
-from playground.session.plugin.faults import write_list
-from playground.status.unavailability import MissingResource
-from playground.status.words import lasting
+from playground.health.unavailability import MissingResource
+from playground.language.faults import LOSSY
+from playground.metrics.words.moves import REASSIGNMENT
+from playground.system_api.assumptions import CUTS, NO_BATCHING, STARTS, STOPS, Assumption, ServiceFacts, data_size
+from playground.system_api.faults import write_list
 from playground.systems.broker.topic_settings import TopicSettings
+from playground.text.phrases import lasting
 
 
 def _topics(run: ServiceFacts) -> TopicSettings:

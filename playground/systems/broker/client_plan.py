@@ -10,9 +10,9 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import counted
 from playground.io.ranges import CLIENTS
 from playground.io.tables import Table
-from playground.session.language.names import next_name
-from playground.session.plugin.faults import write_list
-from playground.session.spec import ServiceSpec
+from playground.language.names import next_name
+from playground.model.spec import ServiceSpec
+from playground.system_api.faults import write_list
 from playground.systems.broker.language.consumers import settings_of
 from playground.systems.broker.workload import BrokerWorkload
 

@@ -18,7 +18,7 @@ from algorithms.units import SECOND
 from nodes.work import PASSING_ON
 from nodes.world import World
 from playground.checks.calls import client_of
-from playground.status.gauges import Gauge, Gauges
+from playground.health.gauges import Gauge, Gauges
 
 RECENT_READINGS = 8
 BUSY = 0.75

@@ -11,7 +11,7 @@ from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import CENTURY, COUNT, WHOLE
-from playground.session.plugin.spelling import Changes, Notation, Spelling
+from playground.system_api.spelling import Changes, Notation, Spelling
 from playground.systems.broker import idempotence, rebalance_protocol
 from playground.systems.broker.settings import CLIENT_RANGES
 

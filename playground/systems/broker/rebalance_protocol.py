@@ -13,7 +13,7 @@ from playground.io.tables import Table
 from playground.systems.broker.language.consumers import settings_of
 
 if TYPE_CHECKING:
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
 
 KEY = "rebalance_protocol"
 EAGER = "eager"

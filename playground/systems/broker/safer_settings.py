@@ -11,9 +11,9 @@ from algorithms.broker.commands import AlterTopic, CreateTopic
 from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Record
-from playground.session.plugin.cures import Cure, Exposure, for_all_clients
-from playground.session.spec import ServiceSpec
-from playground.status.unavailability import Work
+from playground.health.unavailability import Work
+from playground.model.spec import ServiceSpec
+from playground.system_api.cures import Cure, Exposure, for_all_clients
 from playground.systems.broker.language.consumers import client_settings
 from playground.systems.broker.settings import FACTORS
 from playground.systems.broker.topic_settings import TopicSettings

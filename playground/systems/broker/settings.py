@@ -16,14 +16,14 @@ from algorithms.units import MS, SECOND
 from playground.io.amounts import write_duration
 from playground.io.escaping import brief
 from playground.io.ranges import COUNT, NODES, SOME, TIME_OR_NONE, WHOLE, Range, Ranges
-from playground.session.plugin.machines import Variable
-from playground.session.plugin.timings import RealTimings
+from playground.system_api.machines import Variable
+from playground.system_api.timings import RealTimings
 from playground.systems.broker.workload import BrokerWorkload
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
-    from playground.session.spec import ServiceSpec
-    from playground.session.workload import WorkloadSpec
+    from playground.model.spec import ServiceSpec
+    from playground.model.workload import WorkloadSpec
 
 FACTORS = ("default_replication_factor", "offsets_topic_replication_factor", "transaction_topic_replication_factor")
 PARTITIONS = Range(1, 200)

@@ -1,7 +1,7 @@
 """Registers the broker service (modelled on Kafka) with the playground, as the plug-in `SYSTEM`.
 
 The algorithm is in `algorithms.broker`. This module connects it to the simulator with one class for each part of the
-plug-in interface. Their base classes in `playground.session.plugin` document the attributes.
+plug-in interface. Their base classes in `playground.system_api` document the attributes.
 
 - `BrokerMachines` creates the brokers and clients.
 - `BrokerRequests` turns the user's commands into client requests.
@@ -45,9 +45,11 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
-from playground.session.plugin.cures import Cure, Exposure
-from playground.session.plugin.faults import write_list
-from playground.session.plugin.system import (
+from playground.health.group_history import GroupHistory
+from playground.health.unavailability import Work
+from playground.system_api.cures import Cure, Exposure
+from playground.system_api.faults import write_list
+from playground.system_api.system import (
     Checker,
     Checking,
     Demo,
@@ -58,8 +60,6 @@ from playground.session.plugin.system import (
     Requests,
     System,
 )
-from playground.status.group_history import GroupHistory
-from playground.status.unavailability import Work
 from playground.systems.broker import checks, topic_keys
 from playground.systems.broker.checks.checker import BrokerChecker
 from playground.systems.broker.checks.translator import BrokerTranslator, answer
@@ -99,8 +99,8 @@ from playground.systems.broker.validation import PLACES, VERBS, place, refusal, 
 from playground.systems.broker.workload import BrokerWorkload, BrokerWorkloads
 
 if TYPE_CHECKING:
-    from playground.session.language.values import Ask
-    from playground.session.spec import ServiceSpec, Spec
+    from playground.model.spec import ServiceSpec, Spec
+    from playground.model.values import Ask
 
 
 MESSAGES: tuple[type[Record], ...] = (
@@ -483,7 +483,7 @@ SYSTEM = System(
         settings={"auto_create_topics_enable": True, "num_partitions": 3, "retention_bytes": 65_536},
         showing=SHOWING,
     ),
-    adapter="playground.extras.protocols.kafka.adapter",
+    adapter="playground.protocols.kafka.adapter",
     real_timings=REAL_TIMINGS,
     production=PRODUCTION,
     client_libraries=("aiokafka", "kafka"),

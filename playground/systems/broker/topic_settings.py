@@ -17,8 +17,8 @@ from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL
 from algorithms.machine import Record
-from playground.session.spec import ServiceSpec
-from playground.session.workload import WorkloadSpec
+from playground.model.spec import ServiceSpec
+from playground.model.workload import WorkloadSpec
 from playground.systems.broker.workload import BrokerWorkload, read_producers
 
 

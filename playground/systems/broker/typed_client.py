@@ -12,18 +12,18 @@ from algorithms.broker.topics import TopicConfig, TopicPartition, is_topic_name,
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
 from playground.io.ranges import COUNT, NODES
-from playground.runs.playing.blocks import block
-from playground.runs.playing.service_client import (
+from playground.systems.broker import lookup
+from playground.systems.broker.language.verbs import OFFSETS
+from playground.systems.broker.settings import PARTITIONS
+from playground.systems.broker.typed_consumer import Consumer, TopicRecord, record_of, settings_of
+from playground.typed_clients.blocks import block
+from playground.typed_clients.service_client import (
     LEADER_WAIT,
     RequestFailed,
     ServiceClient,
     checked_number,
     checked_text,
 )
-from playground.systems.broker import lookup
-from playground.systems.broker.language.verbs import OFFSETS
-from playground.systems.broker.settings import PARTITIONS
-from playground.systems.broker.typed_consumer import Consumer, TopicRecord, record_of, settings_of
 
 LONGEST_START = 5 * SECOND
 """A broker that has not registered by then is kept from it by a fault."""

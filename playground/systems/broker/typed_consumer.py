@@ -22,7 +22,8 @@ from algorithms.machine import Answer, Asked, Invoke
 from nodes.observation import Observation, Turn, Watch
 from playground.io.errors import BadInput
 from playground.io.ranges import COUNT, SOME
-from playground.runs.playing.service_client import (
+from playground.systems.broker import lookup
+from playground.typed_clients.service_client import (
     SHORTEST_FAILURE,
     Caller,
     RequestError,
@@ -30,7 +31,6 @@ from playground.runs.playing.service_client import (
     checked_number,
     microseconds,
 )
-from playground.systems.broker import lookup
 
 
 @dataclass(frozen=True)

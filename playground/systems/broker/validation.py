@@ -18,10 +18,10 @@ from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.checks.calls import queued_commands
 from playground.io.errors import BadInput
-from playground.session.language.names import no_such
-from playground.session.language.requests import verb_of
-from playground.session.language.values import Ask, PlaceSelector, Reach, Who, name_of
-from playground.session.language.write import write
+from playground.language.names import no_such
+from playground.language.write import write
+from playground.model.requests import verb_of
+from playground.model.values import Ask, PlaceSelector, Reach, Who, name_of
 from playground.systems.broker import lookup
 from playground.systems.broker.language import consumers
 from playground.systems.broker.language.verbs import (
@@ -36,8 +36,8 @@ from playground.systems.broker.settings import PARTITIONS
 from playground.systems.servers.language.verbs import ShutDown
 
 if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
+    from playground.system_api.running import Running
 
 VERBS = (
     "topic create",

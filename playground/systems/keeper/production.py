@@ -10,9 +10,9 @@ from algorithms.keeper.settings import granted_timeout
 from algorithms.keeper.zookeeper import channel_of
 from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
-from playground.session.language import read_duration, write_duration
-from playground.session.plugin.production import Default, Production
-from playground.session.spec import ServiceSpec
+from playground.language import read_duration, write_duration
+from playground.model.spec import ServiceSpec
+from playground.system_api.production import Default, Production
 from playground.systems.keeper.assumptions import ASSUMPTIONS
 from playground.systems.keeper.real_setting_names import SPELLING
 from playground.systems.keeper.settings import REAL_TIMINGS, SESSION_TICKS

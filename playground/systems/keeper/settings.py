@@ -10,7 +10,7 @@ from algorithms.machine import Record
 from algorithms.units import MS, SECOND
 from playground.io.errors import nearest
 from playground.io.ranges import SOME, TIME_OR_NONE, Range, Ranges
-from playground.session.plugin.timings import RealTimings
+from playground.system_api.timings import RealTimings
 
 if TYPE_CHECKING:
     from playground.io.tables import Table

@@ -16,16 +16,16 @@ from algorithms.keeper.zookeeper import ZooKeeperMachine
 from algorithms.keeper.zxid import ZERO
 from algorithms.machine import Ok
 from nodes.world import World
-from playground.session.probe import Probe
-from playground.status.causes import Cause, Missing, Reason, missing_among
-from playground.status.elections import CANDIDATE, ELECTED, FOLLOWER, LEADER, ElectionState, Voter
-from playground.status.state import WHOLE, Heading, Hop, Member, Past
-from playground.status.words import lasting
+from playground.cluster.probe import Probe
+from playground.health.causes import Cause, Missing, Reason, missing_among
+from playground.health.elections import CANDIDATE, ELECTED, FOLLOWER, LEADER, ElectionState, Voter
+from playground.health.state import WHOLE, Heading, Hop, Member, Past
 from playground.systems.keeper import lookup
+from playground.text.phrases import lasting
 
 if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
+    from playground.system_api.running import Running
 
 ANSWERS = (
     Error.NONODE, Error.NODEEXISTS, Error.BADVERSION, Error.NOTEMPTY, Error.NOCHILDRENFOREPHEMERALS, Error.NOAUTH,

@@ -1,7 +1,7 @@
 """Registers the keeper service (modelled on ZooKeeper) with the playground, as the plug-in `SYSTEM`.
 
 The algorithm is in `algorithms.keeper`. This module connects it to the simulator with one class for each part of the
-plug-in interface. Their base classes in `playground.session.plugin` document the attributes.
+plug-in interface. Their base classes in `playground.system_api` document the attributes.
 
 - `KeeperMachines` creates the servers and clients.
 - `KeeperRequests` turns the user's commands into client requests.
@@ -43,12 +43,13 @@ from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder, Key
 from playground.checks.invariants import INVARIANTS
+from playground.health.summary_rows import SummaryValue
 from playground.io.amounts import write_duration
-from playground.session.language.values import Ask
-from playground.session.plugin.cures import Cure, Exposure
-from playground.session.plugin.faults import write_list
-from playground.session.plugin.machines import VOTERS
-from playground.session.plugin.system import (
+from playground.model.values import Ask
+from playground.system_api.cures import Cure, Exposure
+from playground.system_api.faults import write_list
+from playground.system_api.machines import VOTERS
+from playground.system_api.system import (
     Checker,
     Checking,
     Demo,
@@ -60,7 +61,6 @@ from playground.session.plugin.system import (
     Showing,
     System,
 )
-from playground.status.summary_rows import SummaryValue
 from playground.systems.keeper import checks, lookup
 from playground.systems.keeper.checks.translator import KeeperTranslator
 from playground.systems.keeper.checks.watcher import KeeperWatcher
@@ -79,7 +79,7 @@ from playground.systems.keeper.validation import PLACES, place, refusal, request
 from playground.systems.keeper.workload import KeeperWorkload, KeeperWorkloads
 
 if TYPE_CHECKING:
-    from playground.session.spec import ServiceSpec, Spec
+    from playground.model.spec import ServiceSpec, Spec
 
 
 MESSAGES = (
@@ -393,7 +393,7 @@ SYSTEM = System(
         # How the keeper appears when no scenario is named. Services are listed in the order of `place`.
         showing=Showing(place=5, workload=replace(DEMO, rate=3, start=200_000), client={"connect_on_demand": True}),
     ),
-    adapter="playground.extras.protocols.zookeeper.gateway",
+    adapter="playground.protocols.zookeeper.gateway",
     real_timings=REAL_TIMINGS,
     production=PRODUCTION,
     client_libraries=("kazoo",),

@@ -12,8 +12,11 @@ from algorithms.keeper.view import RecipeView
 from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
 from playground.io.ranges import COUNT
-from playground.runs.playing.blocks import block
-from playground.runs.playing.service_client import (
+from playground.language.grammar import LONGEST_WORD
+from playground.language.quoting import PATH
+from playground.systems.keeper import lookup
+from playground.typed_clients.blocks import block
+from playground.typed_clients.service_client import (
     LEADER_WAIT,
     RequestError,
     RequestFailed,
@@ -22,9 +25,6 @@ from playground.runs.playing.service_client import (
     checked_text,
     microseconds,
 )
-from playground.session.language.grammar import LONGEST_WORD
-from playground.session.language.quoting import PATH
-from playground.systems.keeper import lookup
 
 MODES = {
     (False, False): Mode.PERSISTENT,

@@ -14,16 +14,16 @@ from algorithms.machine import Record
 from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.io.errors import BadInput
-from playground.session.language.names import no_such
-from playground.session.language.requests import verb_of
-from playground.session.language.values import Ask, PlaceSelector, Reach
+from playground.language.names import no_such
+from playground.model.requests import verb_of
+from playground.model.values import Ask, PlaceSelector, Reach
 from playground.systems.keeper import lookup
 from playground.systems.keeper.language.verbs import REQUESTS
 from playground.systems.servers.language.verbs import ShutDown, terminate
 
 if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
+    from playground.system_api.running import Running
 
 PLACES = ("lock-holder", "znode-owner", "server-of")
 

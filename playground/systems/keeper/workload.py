@@ -16,8 +16,8 @@ from algorithms.keeper.commands import Mode
 from algorithms.keeper.errors import Error
 from algorithms.machine import Failed, Ok, Record
 from playground.io.ranges import PERCENT
-from playground.session.plugin.system import Workloads
-from playground.session.workload import Operations, WorkloadSpec
+from playground.model.workload import Operations, WorkloadSpec
+from playground.system_api.system import Workloads
 from playground.systems.keeper.varied_requests import Choices, RecipeRequests, unusual
 
 LOCK = "/lock"

@@ -3,7 +3,7 @@
 The algorithm is in `algorithms.paxos`. This module connects it to the simulator with one class for each part of the
 plug-in interface: creating servers, describing messages, reading state, checking correctness, and varying settings in
 random tests. What all key-value stores on a replicated log share comes from `playground.systems.replicated`, and the
-base classes in `playground.session.plugin` document the attributes.
+base classes in `playground.system_api` document the attributes.
 
 A *slot* is a position in the log. A *configuration* is a set of acceptors: one that is chosen in slot i takes effect in
 slot i + `alpha`. An *acceptor* is a server that votes. A *ballot* is a round number with the name of its proposer, and
@@ -28,13 +28,13 @@ from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import LINEARIZABLE
 from playground.io.ranges import NODES, Range
-from playground.session.plugin.system import (
+from playground.model.workload import KvWorkload
+from playground.system_api.system import (
     Checker,
     Demo,
     Messaging,
     Showing,
 )
-from playground.session.workload import KvWorkload
 from playground.systems.paxos.checks import NAMES, PaxosChecker
 from playground.systems.paxos.checks.watcher import PaxosWatcher
 from playground.systems.paxos.narration.event_log import PaxosLog
@@ -59,7 +59,7 @@ from playground.systems.replicated.system import (
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
-    from playground.session.spec import PresetSpec, ServiceSpec
+    from playground.model.spec import PresetSpec, ServiceSpec
 
 
 def _last_slot_of_old_acceptors(saved: Saved, alpha: int) -> int:

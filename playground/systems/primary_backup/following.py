@@ -11,11 +11,11 @@ from algorithms.primary_backup.machine import PrimaryBackupMachine
 from algorithms.primary_backup.messages import StateUpdate
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.session.plugin.followed import Remark, Tone
-from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
-from playground.status.story import cites
-from playground.status.words import listed, they
+from playground.health.story import cites
+from playground.system_api.followed import Remark, Tone
+from playground.system_api.following import Following, Tracer, Trail, sends, shown
 from playground.systems.replicated.narration.request_walkthrough import Tries, effect_of, holds, label_of, noun_of
+from playground.text.phrases import listed, they
 
 
 class PrimaryTracer(Tracer):

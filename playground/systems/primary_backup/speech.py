@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.primary_backup.messages import Acknowledgement, StateUpdate
-from playground.session.plugin.speech import Saying, Sayings
+from playground.system_api.speech import Saying, Sayings
 from playground.systems.replicated.narration.messages import REPLICATED
 
 SAYINGS: Sayings = {

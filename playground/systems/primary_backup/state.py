@@ -10,12 +10,12 @@ from algorithms.machine import counted
 from algorithms.primary_backup.machine import PrimaryBackupMachine
 from algorithms.primary_backup.view import PrimaryBackupView
 from nodes.world import World
-from playground.status.state import Member, ServiceState
-from playground.status.values import Health, Status
-from playground.status.words import lasting, listed
+from playground.health.state import Member, ServiceState
+from playground.health.values import Health, Status
+from playground.text.phrases import lasting, listed
 
 if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
+    from playground.system_api.running import Running
 
 
 def views(world: World, service: str) -> dict[str, PrimaryBackupView]:

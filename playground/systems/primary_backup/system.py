@@ -13,8 +13,8 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
-from playground.session.plugin.faults import FaultModel
-from playground.session.plugin.system import (
+from playground.system_api.faults import FaultModel
+from playground.system_api.system import (
     Checker,
     Checking,
     Inspection,
@@ -31,7 +31,7 @@ from playground.systems.replicated.checks.checker import OneCopy
 from playground.systems.replicated.system import LogMachines
 
 if TYPE_CHECKING:
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
 
 
 class PrimaryBackupMachines(LogMachines):
@@ -108,5 +108,5 @@ SYSTEM = System(
     checking=PrimaryBackupChecking(),
     fault_model=PrimaryBackupFaultModel(),
     following="playground.systems.primary_backup.following",
-    adapter="playground.extras.protocols.redis.on_log",
+    adapter="playground.protocols.redis.on_log",
 )

@@ -14,11 +14,11 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
-from playground.session.language import read_duration, write_duration
-from playground.session.plugin.production import Default, Production
-from playground.session.plugin.timings import RealTimings
-from playground.session.spec import ServiceSpec
-from playground.session.workload import KvWorkload
+from playground.language import read_duration, write_duration
+from playground.model.spec import ServiceSpec
+from playground.model.workload import KvWorkload
+from playground.system_api.production import Default, Production
+from playground.system_api.timings import RealTimings
 from playground.systems.raft.assumptions import ASSUMPTIONS, DIFFERENCES
 from playground.systems.raft.real_setting_names import SPELLING
 from playground.systems.raft.wiped import guard_start

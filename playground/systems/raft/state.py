@@ -7,12 +7,12 @@ from typing import Any
 from algorithms.raft.log import has_majority
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State
-from playground.status.elections import ASKING, ElectionState, Voter
-from playground.status.state import Heading, Member
-from playground.status.words import they
+from playground.health.elections import ASKING, ElectionState, Voter
+from playground.health.state import Heading, Member
 from playground.systems.raft.wiped import was_removed_since_wipe
 from playground.systems.replicated.lookup import log_state
 from playground.systems.replicated.state import LogSettling
+from playground.text.phrases import they
 
 
 def backers(state: State) -> tuple[str, ...]:

@@ -1,6 +1,6 @@
 """Registers Raft with the playground, as the value `SYSTEM`.
 
-A `System` consists of parts, whose interfaces are documented in `playground.session.plugin`. Raft's parts create its
+A `System` consists of parts, whose interfaces are documented in `playground.system_api`. Raft's parts create its
 servers and clients (`RaftMachines`), describe its messages (`RaftMessaging`), read its state (`RaftInspection`), check
 its runs (`RaftChecking`) and guide random fault injection (`RaftFaultModel`). What Raft shares with Multi-Paxos comes
 from `playground.systems.replicated.system`.
@@ -48,15 +48,15 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.io.ranges import COUNT, SOME, Range
-from playground.session.plugin.cures import Cure, Exposure, for_all_clients
-from playground.session.plugin.machines import VOTERS, Variable
-from playground.session.plugin.system import (
+from playground.model.workload import KvWorkload
+from playground.system_api.cures import Cure, Exposure, for_all_clients
+from playground.system_api.machines import VOTERS, Variable
+from playground.system_api.system import (
     Checker,
     Demo,
     Messaging,
     Showing,
 )
-from playground.session.workload import KvWorkload
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
 from playground.systems.raft.checks.safety import RaftInvariants
 from playground.systems.raft.checks.weaknesses import weaknesses
@@ -82,8 +82,8 @@ from playground.systems.replicated.system import (
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
-    from playground.session.plugin.running import Running
-    from playground.session.spec import PresetSpec, ServiceSpec, Spec
+    from playground.model.spec import PresetSpec, ServiceSpec, Spec
+    from playground.system_api.running import Running
 
 _BYTE_LIMIT_RANGE = Range(1_024, COUNT.most)
 """The valid values of a setting that limits the bytes sent to a follower."""

@@ -13,10 +13,10 @@ from algorithms.replicated.messages import ClientRequest
 from algorithms.replicated.server import Server
 from algorithms.units import MS
 from nodes.work import AFTER_ALL_WORK, FREE, ONE_COPY, PASSING_ON, Context, Cost, Prices
-from playground.session.plugin.capacity import Capacity, busy_client_values
-from playground.session.spec import ServiceSpec, Spec
-from playground.session.workload import KvWorkload
-from playground.status.gauges import Gauge, Gauges
+from playground.health.gauges import Gauge, Gauges
+from playground.model.spec import ServiceSpec, Spec
+from playground.model.workload import KvWorkload
+from playground.system_api.capacity import Capacity, busy_client_values
 
 
 def request_cost(message: ClientRequest, server: Server, followers: int) -> Cost:

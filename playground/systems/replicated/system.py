@@ -1,7 +1,7 @@
 """The parts of a `System` that Raft and Multi-Paxos share: a key-value store on a replicated log, and its clients.
 
 Nothing here depends on the consensus algorithm. A system subclasses the parts that it needs to extend, and passes them
-to `store_on_a_log`, which fills in the rest. The parts' interfaces are documented in `playground.session.plugin`.
+to `store_on_a_log`, which fills in the rest. The parts' interfaces are documented in `playground.system_api`.
 
 A *voter* is a server that counts towards a majority. By default, adding or removing a node does not change the voters,
 so `LogInspection` has notices that show which `members` command would. Raft overrides this for the `production` preset
@@ -25,14 +25,16 @@ from algorithms.replicated.messages import ChangeConfiguration, ClientCommand, N
 from nodes.node import Factory
 from nodes.world import World
 from playground.checks.calls import client_of
+from playground.health.timeline import Timeline
 from playground.io.errors import BadInput
 from playground.io.ranges import SOME, TIME_OR_NONE, Ranges
-from playground.session.language.names import no_such
-from playground.session.language.values import Ask, Named, Reach, names_in
-from playground.session.plugin.inspection import Farewell
-from playground.session.plugin.machines import VOTERS, Variable
-from playground.session.plugin.registry import system_of
-from playground.session.plugin.system import (
+from playground.language.names import no_such
+from playground.model.values import Ask, Named, Reach, names_in
+from playground.model.workload import KvWorkload
+from playground.system_api.inspection import Farewell
+from playground.system_api.machines import VOTERS, Variable
+from playground.system_api.registry import system_of
+from playground.system_api.system import (
     AtServer,
     Checking,
     Demo,
@@ -44,19 +46,17 @@ from playground.session.plugin.system import (
     Welcome,
     Workloads,
 )
-from playground.session.workload import KvWorkload
-from playground.status.timeline import Timeline
-from playground.status.words import they
 from playground.systems.replicated.faults import LogFaults
 from playground.systems.replicated.language.verbs import Endpoints, Members, Transfer
 from playground.systems.replicated.lookup import log_views, survivor, value
 from playground.systems.replicated.state import LogSettling
 from playground.systems.servers.language.verbs import ShutDown, terminate
+from playground.text.phrases import they
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
-    from playground.session.plugin.running import Running
-    from playground.session.spec import PresetSpec, ServiceSpec
+    from playground.model.spec import PresetSpec, ServiceSpec
+    from playground.system_api.running import Running
 
 
 VERBS = ("put", "get", "cas", "append", "transfer", "members", "endpoints", "shut down")
@@ -319,6 +319,6 @@ def store_on_a_log(title: str, **own: Any) -> System:
         "checking": LogChecking(),
         "fault_model": LogFaultModel(),
         "demo": Demo(workload=DEMO),
-        "adapter": "playground.extras.protocols.redis.on_log",
+        "adapter": "playground.protocols.redis.on_log",
     }
     return System(**(defaults | own))

@@ -9,9 +9,9 @@ from algorithms.machine import Record
 from algorithms.placement.ring import Member
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring
-from playground.session.language.values import name_of
-from playground.status.member_changes import ChangeStatus, Obstacle, Stage
-from playground.status.servers import Servers
+from playground.health.member_changes import ChangeStatus, Obstacle, Stage
+from playground.health.servers import Servers
+from playground.model.values import name_of
 from playground.systems.ring.language.verbs import AddNode, RemoveNode, SetWeight
 from playground.systems.ring.narration.blocked_move import BlockedMove
 

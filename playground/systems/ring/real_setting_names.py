@@ -10,7 +10,7 @@ from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import CENTURY
-from playground.session.plugin.spelling import Changes, Notation, Spelling
+from playground.system_api.spelling import Changes, Notation, Spelling
 
 PERCENTILE_99 = 10 * MS
 """The time that stands for a percentile of the read latencies. With a capacity, servers measure it instead."""

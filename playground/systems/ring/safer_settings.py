@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from algorithms.ring.settings import RingSettings
-from playground.session.plugin.cures import Cure, Exposure
-from playground.session.spec import ServiceSpec
+from playground.model.spec import ServiceSpec
+from playground.system_api.cures import Cure, Exposure
 
 
 def cure(service: ServiceSpec, exposure: Exposure) -> Cure | None:

@@ -11,7 +11,7 @@ from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
 from playground.io.errors import nearest
 from playground.io.ranges import NODES, SOME, TIME_OR_NONE, Range, Ranges
-from playground.session.plugin.machines import Variable
+from playground.system_api.machines import Variable
 
 if TYPE_CHECKING:
     from playground.io.tables import Table

@@ -16,13 +16,13 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, placement
 from nodes.world import World
-from playground.status.causes import CLOSED, NO_SPACE, TAKEN_FOR_DEAD, Cause, Missing, Reason, missing_among
-from playground.status.servers import Servers
-from playground.status.state import WHOLE, Route
+from playground.health.causes import CLOSED, NO_SPACE, TAKEN_FOR_DEAD, Cause, Missing, Reason, missing_among
+from playground.health.servers import Servers
+from playground.health.state import WHOLE, Route
 from playground.systems.ring.lookup import table
 
 if TYPE_CHECKING:
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
 
 MOST_ROUTES = 16
 """The most pending requests of a client whose routes are read at one time. An overload has thousands."""

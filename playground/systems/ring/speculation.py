@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
-from playground.status.causes import Cause, Reason, missing_among
-from playground.status.servers import Servers
+from playground.health.causes import Cause, Reason, missing_among
+from playground.health.servers import Servers
 
 
 def why_reads_miss_quorum(

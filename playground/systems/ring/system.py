@@ -1,6 +1,6 @@
 """Registers the ring store (modelled on Dynamo and Cassandra) with the playground, as the value `SYSTEM`.
 
-A `System` consists of parts, whose interfaces are documented in `playground.session.plugin`. The ring's parts create
+A `System` consists of parts, whose interfaces are documented in `playground.system_api`. The ring's parts create
 its servers and clients (`RingMachines`), translate commands (`RingRequests`), describe its messages (`RingMessaging`),
 read its state (`RingInspection`), check its runs (`RingChecking`) and guide random fault injection (`RingFaultModel`).
 Most of them delegate to the other modules of this package.
@@ -43,9 +43,11 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
-from playground.session.language.values import Ask
-from playground.session.plugin.cures import Cure, Exposure
-from playground.session.plugin.system import (
+from playground.config.zones import settings_in_zones
+from playground.health.unavailability import Work
+from playground.model.values import Ask
+from playground.system_api.cures import Cure, Exposure
+from playground.system_api.system import (
     Checker,
     Checking,
     Demo,
@@ -57,8 +59,6 @@ from playground.session.plugin.system import (
     System,
     Welcome,
 )
-from playground.session.zones import settings_in_zones
-from playground.status.unavailability import Work
 from playground.systems.ring import checks
 from playground.systems.ring.checks.acknowledged import count_lost
 from playground.systems.ring.checks.checker import RingChecker
@@ -88,7 +88,7 @@ from playground.systems.ring.validation import VERBS, files, place, refusal, req
 from playground.systems.ring.workload import RingWorkload, RingWorkloads, as_request
 
 if TYPE_CHECKING:
-    from playground.session.spec import ServiceSpec, Spec
+    from playground.model.spec import ServiceSpec, Spec
 
 
 def preload(members: tuple[str, ...], settings: RingSettings) -> Iterator[tuple[str, Save]]:
@@ -426,5 +426,5 @@ SYSTEM = System(
     replicas="playground.systems.ring.narration.one_key",
     typed_client="playground.systems.ring.typed_client",
     demo=Demo(workload=RingWorkload(keys=12, get=4, put=3, delete=0, start=500_000), showing=SHOWING),
-    adapter="playground.extras.protocols.redis.on_ring",
+    adapter="playground.protocols.redis.on_ring",
 )

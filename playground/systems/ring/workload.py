@@ -10,10 +10,10 @@ from algorithms.ring.commands import Delete, Quorum, Read, Write
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import Value
 from playground.io.tables import Table
-from playground.session.language.values import Ask, Reach
-from playground.session.plugin.requests import SimulationCost
-from playground.session.plugin.system import Workloads
-from playground.session.workload import Operations, WorkloadSpec
+from playground.model.values import Ask, Reach
+from playground.model.workload import Operations, WorkloadSpec
+from playground.system_api.requests import SimulationCost
+from playground.system_api.system import Workloads
 from playground.systems.ring.language import verbs
 from playground.systems.ring.settings import check_reach
 

@@ -6,7 +6,7 @@ from typing import assert_never
 
 from algorithms import kv
 from algorithms.listing import KeysListed, ListKeys
-from playground.session.plugin.speech import Saying, Sayings, few, literal, shown
+from playground.system_api.speech import Saying, Sayings, few, literal, shown
 
 NO_VALUE = "Done; no value to return."
 """An answer does not name its command, so this must suit a write as well as a read that has found nothing."""

@@ -24,10 +24,10 @@ from algorithms.synod.messages import (
 )
 from nodes.observation import Turn
 from nodes.world import World
-from playground.session.plugin.followed import Remark, Tone
-from playground.session.plugin.following import Following, Reaction, Tracer, Trail, notes, rule_of, sends, shown, values
-from playground.status.words import are_needed, listed, they
+from playground.system_api.followed import Remark, Tone
+from playground.system_api.following import Following, Reaction, Tracer, Trail, notes, rule_of, sends, shown, values
 from playground.systems.replicated.narration.fault_walkthrough import QuorumReaction
+from playground.text.phrases import are_needed, listed, they
 
 COLOURS = ("red", "blue", "green")
 

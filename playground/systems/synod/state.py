@@ -16,14 +16,14 @@ from algorithms.synod.machine import CELL
 from algorithms.synod.messages import AcceptorState
 from algorithms.synod.settings import SynodSettings
 from algorithms.synod.view import SynodView
+from playground.health.state import ServiceState
+from playground.health.values import Health, Status
 from playground.io.escaping import brief
-from playground.status.state import ServiceState
-from playground.status.values import Health, Status
-from playground.status.words import they
 from playground.systems.synod.lookup import views
+from playground.text.phrases import they
 
 if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
+    from playground.system_api.running import Running
 
 
 LONGEST_VALUE = 16

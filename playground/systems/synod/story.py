@@ -11,14 +11,14 @@ from algorithms.synod import messages as synod
 from algorithms.synod import rules
 from algorithms.synod.view import SynodView
 from nodes.observation import Turn
+from playground.health.story import Narrator, cites
+from playground.health.values import Health
 from playground.io.escaping import brief
-from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.log_line import Sort
-from playground.session.events.service_log import ServiceNotes
-from playground.status.story import Narrator, cites
-from playground.status.values import Health
-from playground.status.words import they
+from playground.model.chapter import Chapter, rules_in
+from playground.model.log_line import Sort
+from playground.system_api.service_log import ServiceNotes
 from playground.systems.synod.state import LONGEST_VALUE, SynodState
+from playground.text.phrases import they
 
 SYNOD = Chapter(
     "synod",

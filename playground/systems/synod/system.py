@@ -16,9 +16,9 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder, Key
 from playground.checks.invariants import INVARIANTS
 from playground.io.problems import unsupported
-from playground.session.language.requests import verb_of
-from playground.session.language.values import Ask, Reach
-from playground.session.plugin.system import (
+from playground.model.requests import verb_of
+from playground.model.values import Ask, Reach
+from playground.system_api.system import (
     Checker,
     Checking,
     FaultModel,
@@ -40,7 +40,7 @@ from playground.systems.synod.state import SynodSettling, SynodState
 from playground.systems.synod.story import SynodLog, SynodNarrator
 
 if TYPE_CHECKING:
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
 
 VERBS = ("propose", "learn")
 

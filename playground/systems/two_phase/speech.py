@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.two_phase.messages import Book, Decision, Done, Inquiry, Prepare, Prepared, Refused
-from playground.session.plugin.speech import Saying, Sayings, shown
+from playground.system_api.speech import Saying, Sayings, shown
 
 SAYINGS: Sayings = {
     Prepare: Saying(lambda it: f"Prepare {shown(it.booking.key)}.", asks=True),

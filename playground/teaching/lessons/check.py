@@ -15,14 +15,14 @@ from itertools import chain
 from msgspec import Struct, field
 from msgspec.structs import replace
 
+from playground.cluster.failure import crash_handler
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import Value, calls_in, explain, named
-from playground.runs.conditions.impossible import impossible
-from playground.session.failure import crash_handler
-from playground.session.language import write, write_condition
-from playground.session.language.conditions import Both, Call, Condition, Either, Negation, ValueComparison, Word, asks
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.language import write, write_condition
+from playground.model.conditions import Both, Call, Condition, Either, Negation, ValueComparison, Word, asks
+from playground.model.spec import Spec
+from playground.scripts.conditions.evaluation import Value, calls_in, explain, named
+from playground.scripts.conditions.impossible import impossible
 from playground.teaching.lessons.lesson import CounterRun, DeadEnd, Demonstration, Goal, Lesson, Page, Setup
 from playground.teaching.lessons.parser import SEEDS
 from playground.teaching.lessons.player import LessonPlayer, Stage

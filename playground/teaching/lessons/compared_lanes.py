@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import closing
 
-from playground.runs.checking.second_run import second_run
-from playground.runs.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.runs.reports.groups_so_far import groups_so_far, record_since
-from playground.runs.reports.lanes import Panel, as_text, paint_lanes
+from playground.metrics.incidents.group_record import GroupIncidentKind, GroupRecord
+from playground.metrics.observed.second_run import second_run
+from playground.report.groups_so_far import groups_so_far, record_since
+from playground.report.lanes import Panel, as_text, paint_lanes
 from playground.teaching.lessons.lesson import Lesson
 from playground.teaching.lessons.scene import scene_at
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import deque
 from contextlib import suppress
 
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.steps.line import Claim
-from playground.session.session import Session
+from playground.model.line import Claim
 from playground.teaching.lessons.lesson import RunExcerpt
 
 

@@ -1,6 +1,6 @@
 """Says what a command of the reader has changed, for the caption of an experiment.
 
-It only reads the run's monitor. A report words the same moves with times and totals (`figures.words.moves`). A caption
+It only reads the run's monitor. A report words the same moves with times and totals (`metrics.words.moves`). A caption
 names who has what now, in the lesson's language.
 """
 
@@ -13,16 +13,16 @@ from typing import NamedTuple
 
 from algorithms.machine import Failed, Unknown
 from algorithms.units import SECOND
-from playground.figures.measure.moves import added_up, by_holding, net_hand_overs
-from playground.figures.words.moves import FEW
+from playground.cluster.session import Session
+from playground.health.causes import Reason
+from playground.health.holdings import Held, Move
+from playground.health.state import WHOLE, ServiceState
+from playground.health.timeline import Timeline
+from playground.health.values import Health, Status
 from playground.io.escaping import visible
-from playground.runs.narration.story.monitor import Monitor
-from playground.session.session import Session
-from playground.status.causes import Reason
-from playground.status.holdings import Held, Move
-from playground.status.state import WHOLE, ServiceState
-from playground.status.timeline import Timeline
-from playground.status.values import Health, Status
+from playground.metrics.measure.moves import added_up, by_holding, net_hand_overs
+from playground.metrics.words.moves import FEW
+from playground.narration.live.monitor import Monitor
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.stored_values import Values, changed_values, stored_values, with_absent_servers
 

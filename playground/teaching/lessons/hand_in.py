@@ -14,10 +14,10 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.io.errors import BadInput
-from playground.runs.scenarios.chaos_script import names_after
-from playground.session.language import Names, names_of, parse_step, write
-from playground.session.language.steps import Step, commands_in, requests
-from playground.session.migrations import migrate_step
+from playground.language import Names, names_of, parse_step, write
+from playground.migrations import migrate_step
+from playground.model.steps import Step, commands_in, requests
+from playground.scripts.files.chaos_script import names_after
 from playground.teaching.lessons.blocks import Written
 from playground.teaching.lessons.hand_in_text import without_formatting
 from playground.teaching.lessons.lesson import Goal, Lesson, Page

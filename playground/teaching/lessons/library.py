@@ -17,7 +17,7 @@ from playground.io.errors import BadInput, did_you_mean, nearest
 from playground.io.escaping import brief, visible, visible_lines
 from playground.io.input_file import read_text
 from playground.io.release import VERSION
-from playground.session.plugin.catalogue import INTRODUCTIONS, other_names, system_called
+from playground.model.catalogue import INTRODUCTIONS, other_names, system_called
 from playground.teaching.first_steps import MERGED, SHORT_PATH, WHOLE_COURSE
 from playground.teaching.lessons.blocks import EDGE, Prose, blocks, front_matter
 from playground.teaching.lessons.catalogue import HOME, Phrases, read_catalogue, released_paragraphs, translated

@@ -12,23 +12,23 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from playground.cluster.file_access import require_files
+from playground.config.own_code import is_hosted
+from playground.config.real_tables import translate_products
+from playground.config.spec_tables import read_spec, with_workloads
+from playground.config.variation import varied
 from playground.io import consent
 from playground.io.errors import BadInput
 from playground.io.ranges import WHOLE, Range
 from playground.io.tables import Table, read_toml
-from playground.runs.scenarios.scenario import read_chaos
-from playground.runs.steps.line import Line
-from playground.session.file_access import require_files
-from playground.session.language import names_of
-from playground.session.language.steps import commands_in
-from playground.session.load import reject_excess_traffic
-from playground.session.migrations import migrate_scenario, migrate_settings
-from playground.session.own_code import is_hosted
-from playground.session.planted_bugs.catalogue import planted_bug
-from playground.session.plugin.catalogue import OWN_CODE
-from playground.session.real_tables import translate_products
-from playground.session.spec_tables import read_spec, with_workloads
-from playground.session.variation import varied
+from playground.language import names_of
+from playground.migrations import migrate_scenario, migrate_settings
+from playground.model.catalogue import OWN_CODE
+from playground.model.line import Line
+from playground.model.load import reject_excess_traffic
+from playground.model.steps import commands_in
+from playground.scripts.files.scenario import read_chaos
+from playground.system_api.planted_bugs.catalogue import planted_bug
 from playground.teaching.lessons import showing, tasks
 from playground.teaching.lessons.blocks import Block, Prose, blocks, front_matter
 from playground.teaching.lessons.lesson import Cover, Demonstration, Doubt, Formerly, Goal, Lesson, Page, Setup

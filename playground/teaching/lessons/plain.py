@@ -10,19 +10,19 @@ from contextlib import closing
 from itertools import takewhile
 from operator import eq
 
+from playground.cluster.event_log.lines import text_lines
+from playground.cluster.event_log.run_log import RunLog
+from playground.cluster.event_log.sentences import is_routine
+from playground.cluster.failure import crash_handler
+from playground.cluster.requests import comparable
+from playground.cluster.session import Session
 from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
-from playground.runs.narration.story.monitor import Monitor
-from playground.runs.narration.story.watchers import watching
-from playground.session.events.lines import text_lines
-from playground.session.events.run_log import RunLog
-from playground.session.events.sentences import is_routine
-from playground.session.failure import crash_handler
-from playground.session.language import write
-from playground.session.plugin.client_panel import KEY, column_of
-from playground.session.requests import comparable
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.language import write
+from playground.model.spec import Spec
+from playground.narration.live.monitor import Monitor
+from playground.narration.live.watchers import watching
+from playground.system_api.client_panel import KEY, column_of
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.experiment import Experiment
 from playground.teaching.lessons.glossary import terms_in, terms_of

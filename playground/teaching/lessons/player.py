@@ -27,12 +27,12 @@ from itertools import chain
 
 from msgspec.structs import replace
 
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.steps.line import Line
-from playground.session.language import Command, bind, names_of, parse, parse_step, write
-from playground.session.language.steps import After, At, Changes, Every, Now, Step, commands_in, is_one_command
-from playground.session.plugin.running import Done
-from playground.session.session import Session
+from playground.language import Command, bind, names_of, parse, parse_step, write
+from playground.model.line import Line
+from playground.model.steps import After, At, Changes, Every, Now, Step, commands_in, is_one_command
+from playground.system_api.running import Done
 from playground.teaching.lessons.attempt import Attempt, Move, Verb
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.free_hint import has_free_hint

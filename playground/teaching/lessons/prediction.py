@@ -8,7 +8,7 @@ from __future__ import annotations
 from algorithms.machine import Record
 from playground.io.amounts import whole_in
 from playground.io.escaping import brief
-from playground.runs.conditions.evaluation import Value, format_answer
+from playground.scripts.conditions.evaluation import Value, format_answer
 from playground.teaching.lessons.lesson import Option, Predict, Quiz
 from playground.teaching.lessons.scene import Scene
 

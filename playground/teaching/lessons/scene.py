@@ -17,23 +17,23 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from nodes.random_streams import RandomStream
-from playground.debug.replicas import Replicas
-from playground.debug.sequence.conversation import Conversation
-from playground.debug.sequence.selection import ColumnValue, Selection
+from playground.cluster.session import Session
+from playground.config.own_code import hosting, with_node
+from playground.debugger.replicas import Replicas
+from playground.debugger.sequence.conversation import Conversation
+from playground.debugger.sequence.selection import ColumnValue, Selection
 from playground.io.errors import BadInput
-from playground.runs.chaos.schedule import uniform_faults
-from playground.runs.checking.second_run import breaks_something
-from playground.runs.conditions.evaluation import Value, evaluate, look_up, named
-from playground.runs.steps.line import Claim, Line
-from playground.runs.steps.script import Script
-from playground.runs.steps.state import GRID
-from playground.session.language.conditions import Condition, Term, asks
-from playground.session.language.resolve import bind, bind_node, resolve, resolve_node
-from playground.session.language.values import Command, Group, Named, Who
-from playground.session.own_code import hosting, with_node
-from playground.session.planted_bugs.catalogue import with_bug
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.language.resolve import bind, bind_node, resolve, resolve_node
+from playground.metrics.observed.second_run import breaks_something
+from playground.model.conditions import Condition, Term, asks
+from playground.model.line import Claim, Line
+from playground.model.spec import Spec
+from playground.model.values import Command, Group, Named, Who
+from playground.nemesis.schedule import uniform_faults
+from playground.scripts.conditions.evaluation import Value, evaluate, look_up, named
+from playground.scripts.steps.script import Script
+from playground.scripts.steps.state import GRID
+from playground.system_api.planted_bugs.catalogue import with_bug
 from playground.teaching.lessons.excerpt import ExcerptPlayer
 from playground.teaching.lessons.lesson import DeadEnd, Demonstration, Focus, Goal, Lesson, Need, Page, Setup
 from playground.teaching.lessons.reaction import ReactionWatch

@@ -24,19 +24,19 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult
-from playground.debug.causes.diagram import Diagram
-from playground.debug.causes.graph import Graph
+from playground.cluster.session import Session
+from playground.debugger.why.diagram import Diagram
+from playground.debugger.why.graph import Graph
 from playground.io.amounts import duration
 from playground.io.browser import IN_BROWSER
-from playground.runs.checking.second_run import second_run
-from playground.runs.conditions.evaluation import calls_in, named
-from playground.runs.narration.captions.steps import captions
-from playground.session.language.conditions import Condition
-from playground.session.language.steps import Let, Step, Wait, commands_in
-from playground.session.language.values import Ask, Group
-from playground.session.planted_bugs.catalogue import planted_bug
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.metrics.observed.second_run import second_run
+from playground.model.conditions import Condition
+from playground.model.spec import Spec
+from playground.model.steps import Let, Step, Wait, commands_in
+from playground.model.values import Ask, Group
+from playground.narration.captions.steps import captions
+from playground.scripts.conditions.evaluation import calls_in, named
+from playground.system_api.planted_bugs.catalogue import planted_bug
 from playground.teaching.lessons.catalogue import Phrases, translated_captions
 from playground.teaching.lessons.compared_lanes import lanes_drawing
 from playground.teaching.lessons.free_hint import has_free_hint

@@ -9,15 +9,15 @@ from typing import NamedTuple, get_args
 from msgspec.structs import replace
 
 from algorithms.machine import RECORD_KINDS, counted
-from playground.debug.sequence.events import CLOCKS
+from playground.debugger.sequence.events import CLOCKS
+from playground.health.details import DETAILS, Detail
 from playground.io.errors import nearest
 from playground.io.escaping import brief
-from playground.session.language import parse_step, read_duration, write
-from playground.session.language.names import no_such
-from playground.session.language.steps import Let, commands_in
-from playground.session.plugin.client_panel import KEY
-from playground.session.plugin.replicas import Extra
-from playground.status.details import DETAILS, Detail
+from playground.language import parse_step, read_duration, write
+from playground.language.names import no_such
+from playground.model.steps import Let, commands_in
+from playground.system_api.client_panel import KEY
+from playground.system_api.replicas import Extra
 from playground.teaching.lessons.blocks import Block
 from playground.teaching.lessons.lesson import Demonstration, Drawn, Focus, Gauge, LowerPane, Page
 from playground.teaching.lessons.tasks import Entry, Place, entries_of

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import Value, look_up
-from playground.session.language.conditions import Call, Constant, Word
-from playground.session.session import Session
+from playground.model.conditions import Call, Constant, Word
+from playground.scripts.conditions.evaluation import Value, look_up
 from playground.teaching.lessons.prediction import rounded
 
 MOST_KEYS = 12

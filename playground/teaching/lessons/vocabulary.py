@@ -9,11 +9,11 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.io.escaping import visible
-from playground.runs.steps.line import Line
-from playground.session.language import STEPS, Ask, Command, parse, write, write_step
-from playground.session.language.steps import Acting, Expect, ExpectFor, Now, Show, Wait, WaitUntil, commands_in
-from playground.session.language.table import language
-from playground.session.plugin.forms import Form
+from playground.language import STEPS, Ask, Command, parse, write, write_step
+from playground.language.table import language
+from playground.model.forms import Form
+from playground.model.line import Line
+from playground.model.steps import Acting, Expect, ExpectFor, Now, Show, Wait, WaitUntil, commands_in
 from playground.teaching.lessons.lesson import Demonstration, RunExcerpt
 
 QUOTED = re.compile(r'"(?:[^"\\]|\\.)*"')

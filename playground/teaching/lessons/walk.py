@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import closing
 
-from playground.runs.narration.following.walk import Walk
-from playground.session.language import Ask
-from playground.session.plugin.followed import Step
+from playground.language import Ask
+from playground.narration.follow.walk import Walk
+from playground.system_api.followed import Step
 from playground.teaching.lessons.attempt import Attempt
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import Demonstration, Lesson

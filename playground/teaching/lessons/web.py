@@ -15,9 +15,8 @@ from typing import Literal, NamedTuple
 from markdown_it import MarkdownIt
 from msgspec.structs import replace
 
-from playground.debug.export.packing import CELLS_SCRIPT, packed
-from playground.io.pages import render, source
-from playground.session.failure import crash_handler
+from playground.cluster.failure import crash_handler
+from playground.export.film.packing import CELLS_SCRIPT, packed
 from playground.teaching.lessons.attempt import Attempt
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.free_hint import has_free_hint
@@ -32,6 +31,7 @@ from playground.teaching.lessons.slides import Slide, slide_counts, slides_of
 from playground.teaching.lessons.vocabulary import code, preview
 from playground.teaching.lessons.walk import step_passage, walked_service
 from playground.teaching.lessons.wording import why_refused
+from playground.text.pages import render, source
 from tui.views.lesson_camera import LessonCamera
 from tui.views.lesson_frames import Album, Frame
 

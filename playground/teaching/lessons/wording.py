@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from playground.runs.narration.captions.conditions import condition_clause
-from playground.runs.narration.captions.naming import Naming
-from playground.session.language import write_condition, write_term
-from playground.session.language.conditions import (
+from playground.language import write_condition, write_term
+from playground.model.conditions import (
     Both,
     Call,
     Condition,
@@ -17,6 +15,8 @@ from playground.session.language.conditions import (
     ValueComparison,
     Word,
 )
+from playground.narration.captions.conditions import condition_clause
+from playground.narration.captions.naming import Naming
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import Goal, Need
 from playground.teaching.lessons.prediction import rounded

@@ -7,7 +7,7 @@ from importlib import import_module
 
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
-from playground.session.plugin.catalogue import PRACTICE, system_called
+from playground.model.catalogue import PRACTICE, system_called
 from playground.teaching.practice.case import Kind
 
 

@@ -3,12 +3,12 @@
 The script runs once, as in `playground run`. Its recording is then cut at the *stops*, and each part becomes a page of
 a lesson in memory. Dividing the script's lines instead would change the run, because steps can overlap in time.
 
-Start with `building`. `runs.scenarios.script_comments` decides which comments are captions, and `stops` places them in
+Start with `building`. `scripts.files.script_comments` decides which comments are captions, and `stops` places them in
 the run or generates them. `results` formats what the steps have found, `panes` chooses what is drawn, and `ending`
 formats the run's report. `linked` builds the walkthrough of a link.
 """
 
-from playground.runs.scenarios.script_comments import as_comment
+from playground.scripts.files.script_comments import as_comment
 from playground.teaching.walkthroughs.building import Walkthrough, walkthrough_of
 from playground.teaching.walkthroughs.session import WalkthroughSession
 

@@ -6,17 +6,17 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from playground.debug.reports.comparison_table import ComparisonTable
-from playground.debug.travel.differences import Column
+from playground.experiments.compare.comparison_table import ComparisonTable
+from playground.experiments.compare.differences import Column
+from playground.experiments.sweeps.batch import run_seed
 from playground.io.escaping import visible
-from playground.runs.playing.shortcuts import needs_invariants
-from playground.runs.reports.check_entries import CheckEntry
-from playground.runs.reports.headline import closing_words
-from playground.runs.reports.report import RunReport
-from playground.runs.scenarios.compared_designs import Design, heading_of
-from playground.runs.scenarios.scenario import Scenario
-from playground.search.sweeps.batch import run_seed
-from playground.session.language.steps import Expect, ExpectFor, WaitUntil
+from playground.model.steps import Expect, ExpectFor, WaitUntil
+from playground.report.check_entries import CheckEntry
+from playground.report.headline import closing_words
+from playground.report.report import RunReport
+from playground.runner.shortcuts import needs_invariants
+from playground.scripts.files.compared_designs import Design, heading_of
+from playground.scripts.files.scenario import Scenario
 from playground.teaching.lessons.passage import Passage
 
 COMPARED_SEEDS = 5

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.runs.playing.run import Run
-from playground.runs.steps.line import Line
-from playground.session.language import parse
-from playground.session.language.steps import At, StepAction, Wait
+from playground.language import parse
+from playground.model.line import Line
+from playground.model.steps import At, StepAction, Wait
+from playground.runner.run import Run
 from playground.teaching.lessons.lesson import Demonstration, Page, RunExcerpt
 from playground.teaching.lessons.passage import Passage
 from playground.teaching.walkthroughs.panes import PaneChooser

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from playground.runs.playing.run import Run
-from playground.session.default_cluster import TILES
-from playground.session.plugin.client_panel import KEY, column_of
+from playground.config.default_cluster import TILES
+from playground.runner.run import Run
+from playground.system_api.client_panel import KEY, column_of
 from playground.teaching.lessons.lesson import Focus, LowerPane
 from playground.teaching.walkthroughs.stops import Position
 

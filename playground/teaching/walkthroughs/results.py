@@ -8,14 +8,14 @@ from typing import NamedTuple
 from rich.cells import cell_len, set_cell_size
 
 from algorithms.machine import Failed, Unknown
+from playground.cluster.requests import comparable
 from playground.io.escaping import brief, visible
-from playground.runs.playing.run import Run
-from playground.runs.steps.show import ReportBlock
-from playground.session.requests import comparable
-from playground.status.words import in_tenths
+from playground.runner.run import Run
+from playground.scripts.steps.show import ReportBlock
 from playground.teaching.lessons.passage import Passage
 from playground.teaching.lessons.prediction import rounded
 from playground.teaching.walkthroughs.stops import Position, start_of
+from playground.text.phrases import in_tenths
 
 
 class StepResult(NamedTuple):

@@ -9,18 +9,18 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from playground.cluster.commands.given_commands import GivenCommand
 from playground.io.escaping import brief, visible
-from playground.runs.commands.given_commands import GivenCommand
-from playground.runs.narration.captions.commands import caption, command_clause, sentence
-from playground.runs.narration.captions.naming import Naming
-from playground.runs.narration.captions.steps import captions
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.script_comments import Comment
-from playground.session.language import Command, parse
-from playground.session.language.steps import Changes, Every, RollingRestart
-from playground.session.language.values import HealAll, Named, OnNodes, SetLoad
-from playground.status.words import lasting
+from playground.language import Command, parse
+from playground.model.steps import Changes, Every, RollingRestart
+from playground.model.values import HealAll, Named, OnNodes, SetLoad
+from playground.narration.captions.commands import caption, command_clause, sentence
+from playground.narration.captions.naming import Naming
+from playground.narration.captions.steps import captions
+from playground.runner.run import Run
+from playground.scripts.files.script_comments import Comment
 from playground.teaching.lessons.check import Flaw
+from playground.text.phrases import lasting
 
 MOST_GENERATED = 50
 """The most stops that are generated. Loops and random faults can give thousands of commands."""

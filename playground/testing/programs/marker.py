@@ -16,19 +16,19 @@ from urllib.parse import quote
 
 import pytest
 
-from playground.extras.hosts.program.env import masked, replay_reminder
-from playground.extras.own_code.options import Limits, Options
-from playground.extras.own_code.preparation import prepare
-from playground.extras.own_code.programs.setup import PROMISES
-from playground.extras.own_code.report import failure_rows, file_rows, verdict_rows
-from playground.extras.own_code.search import Examination
-from playground.extras.own_code.sweep import NEVER_TRUE
+from playground.cluster.saved_files import keep_new
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
-from playground.runs.chaos.profiles import PROFILES
-from playground.session.saved_files import keep_new
+from playground.nemesis.profiles import PROFILES
 from playground.testing.programs import function
+from playground.usercode.hosts.program.env import masked, replay_reminder
+from playground.usercode.testing.options import Limits, Options
+from playground.usercode.testing.preparation import prepare
+from playground.usercode.testing.programs.setup import PROMISES
+from playground.usercode.testing.report import failure_rows, file_rows, verdict_rows
+from playground.usercode.testing.search import Examination
+from playground.usercode.testing.sweep import NEVER_TRUE
 
 USUAL_SEEDS = 20
 LISTS = ("services", "topics", "input", "env", "allow", "spare", "never", "eventually", "sometimes", "progress")

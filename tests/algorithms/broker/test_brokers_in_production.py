@@ -13,12 +13,12 @@ from algorithms.machine import Answer, Received, Send
 from algorithms.units import MS, SECOND
 from nodes.faults import Kill, ShutDown
 from nodes.observation import Turn
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import load
-from playground.session.plugin.production import values_of
-from playground.session.production import head_start_for
-from playground.session.session import Session
-from playground.session.spec import ServiceSpec, Spec
+from playground.cluster.session import Session
+from playground.config.production import head_start_for
+from playground.model.spec import ServiceSpec, Spec
+from playground.runner.run import Run
+from playground.scripts.files.scenario import load
+from playground.system_api.production import values_of
 from playground.systems.broker import lookup
 from playground.systems.broker.production import PRODUCTION
 from playground.systems.broker.settings import REAL_TIMINGS

@@ -13,7 +13,7 @@ from helpers.tiers import cases
 
 from algorithms.machine import Received, Rule
 from algorithms.replicated.messages import ChangeConfiguration
-from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.system_api.planted_bugs.mutation import Mutation, planted
 
 QUICK: dict[str, Any] = {"pre_prepare": False, "leader_stickiness": False, "check_quorum": False}
 SMALL: dict[str, Any] = {"snapshot_after": 5, "keep_slots": 1, "snapshot_chunk": 100, "max_batch": 2, "alpha": 3}

@@ -12,7 +12,7 @@ from algorithms.machine import Asked, Received, Save, Send
 from algorithms.two_phase.coordinator import Coordinator, Standing
 from algorithms.two_phase.messages import Booking, Decision, Prepare, Prepared
 from algorithms.two_phase.participant import Participant, Reservation
-from playground.session.session import Session
+from playground.cluster.session import Session
 from playground.systems.two_phase.system import HELD, SYSTEM
 from playground.teaching.lessons import load
 

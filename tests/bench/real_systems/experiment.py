@@ -9,12 +9,12 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from playground.runs.scenarios.scenario import Scenario, load
-from playground.session.language import parse_step
-from playground.session.language.requests import verb_of
-from playground.session.language.steps import commands_in
-from playground.session.language.validity import ADD_NODE, REMOVE_NODE
-from playground.session.language.values import Ask, OnLinks
+from playground.language import parse_step
+from playground.language.validity import ADD_NODE, REMOVE_NODE
+from playground.model.requests import verb_of
+from playground.model.steps import commands_in
+from playground.model.values import Ask, OnLinks
+from playground.scripts.files.scenario import Scenario, load
 
 FOLDER = Path(__file__).with_name("experiments")
 SYSTEM_OF = {"raft": "etcd", "broker": "kafka", "ring": "cassandra", "keeper": "zookeeper"}

@@ -21,12 +21,12 @@ from typing import NamedTuple
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
-from playground.figures.measure.diagnosis import Diagnoses
-from playground.figures.measure.latencies import percentile
-from playground.figures.measure.outages import Outages
-from playground.figures.measure.requests import End, OpenRequest
-from playground.figures.measure.service_context import ServiceContext
-from playground.status.slow_threshold import SLOW_THRESHOLD, VERY_LONG
+from playground.health.slow_threshold import SLOW_THRESHOLD, VERY_LONG
+from playground.metrics.measure.diagnosis import Diagnoses
+from playground.metrics.measure.latencies import percentile
+from playground.metrics.measure.outages import Outages
+from playground.metrics.measure.requests import End, OpenRequest
+from playground.metrics.measure.service_context import ServiceContext
 
 Figures = dict[str, float | bool | list[str] | None]
 """None stands for something that did not happen in the run."""

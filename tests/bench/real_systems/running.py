@@ -17,11 +17,12 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from nodes import faults
-from playground.runs.commands.standing_faults import StandingFault, StandingFaults
-from playground.session.language import Command, Step, faults_of, parse_condition, write, write_step, write_who
-from playground.session.language.requests import as_node_shutdown
-from playground.session.language.steps import At, Let, Now, RollingRestart, StepAction, Wait, WaitUntil
-from playground.session.language.values import (
+from playground.cluster.commands.standing_faults import StandingFault, StandingFaults
+from playground.config.production import REAL_GRACE
+from playground.language import Command, Step, faults_of, parse_condition, write, write_step, write_who
+from playground.model.requests import as_node_shutdown
+from playground.model.steps import At, Let, Now, RollingRestart, StepAction, Wait, WaitUntil
+from playground.model.values import (
     Ask,
     But,
     Choice,
@@ -35,7 +36,6 @@ from playground.session.language.values import (
     Who,
     names_in,
 )
-from playground.session.production import REAL_GRACE
 from real_systems import network
 from real_systems.cluster import APPLICATION, Cluster, Stuck, wait_until
 from real_systems.experiment import Experiment

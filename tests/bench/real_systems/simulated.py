@@ -19,10 +19,10 @@ from algorithms.machine import Answer, Failed, Invoke, Received, Record, Unknown
 from algorithms.ring.commands import Read
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
-from playground.runs.playing.result import RunResult
-from playground.runs.playing.run import Run
-from playground.session.language.requests import verb_of
-from playground.session.language.validity import ADD_NODE, REMOVE_NODE
+from playground.language.validity import ADD_NODE, REMOVE_NODE
+from playground.model.requests import verb_of
+from playground.runner.result import RunResult
+from playground.runner.run import Run
 from playground.systems.broker.lookup import newest_image
 from playground.systems.keeper.narration.report import KeeperFacts
 from playground.systems.ring.lookup import servers

@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterable
 from pathlib import Path
 from typing import ClassVar
 
-from playground.session.language import write_step
+from playground.language import write_step
 from real_systems import figures, jvm
 from real_systems.cluster import APPLICATION, CLIENTS, Cluster, Setup
 from real_systems.experiment import Experiment, Settings, real_options

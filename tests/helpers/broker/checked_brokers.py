@@ -10,11 +10,11 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.units import MS
 from nodes.observation import Watch
 from playground.checks.search import never
-from playground.runs.chaos.drawing import as_stated
-from playground.runs.chaos.picker import Picker
-from playground.runs.chaos.profiles import Chaos
-from playground.session.session import Session
-from playground.session.spec import ClientSpec, ServiceSpec, Spec
+from playground.cluster.session import Session
+from playground.model.spec import ClientSpec, ServiceSpec, Spec
+from playground.nemesis.drawing import as_stated
+from playground.nemesis.picker import Picker
+from playground.nemesis.profiles import Chaos
 from playground.systems.broker.checks import BrokerChecker
 from playground.systems.broker.checks.invariants import BrokerInvariants
 from playground.systems.broker.faults.sequences import FaultSequence

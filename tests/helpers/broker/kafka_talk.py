@@ -16,8 +16,8 @@ from msgspec.structs import replace
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.topics import TopicPartition
 from helpers.dialing import Dial, cluster_of, warmed_up
-from playground.extras.protocols.kafka.adapter import CALLS
-from playground.extras.serving.gateway import framed
+from playground.protocols.kafka.adapter import CALLS
+from playground.serve.gateway import framed
 from playground.systems.broker import lookup
 
 APIS = {each.__name__: each for each in CALLS.values()}

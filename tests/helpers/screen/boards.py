@@ -9,8 +9,8 @@ from textual.geometry import Size
 
 from helpers.screen.hunting import spec_of
 from helpers.screen.started import at_work, only_forwards
-from playground.session.default_cluster import showcase
-from playground.session.spec import Spec
+from playground.config.default_cluster import showcase
+from playground.model.spec import Spec
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.layout import PANE, tile_id
 from tui.dashboard.picture import Viewpoint

@@ -3,8 +3,8 @@
 import re
 from typing import NamedTuple
 
-from playground.runs.incidents.ranking import Weight
-from playground.runs.reports.cost_cells import Quantity
+from playground.metrics.incidents.ranking import Weight
+from playground.report.cost_cells import Quantity
 from tui.dashboard.cost_rows import count_rows
 from tui.dashboard.cost_table import MOST_LINES, columns_of
 from tui.dashboard.layout import COSTS, COSTS_FRAME

@@ -1,6 +1,6 @@
 """What is true of one service, from its machines, disks and links alone.
 
-It must not use `playground.status`, a system's state or a tracer, whose sentences it serves to check.
+It must not use `playground.health`, a system's state or a tracer, whose sentences it serves to check.
 """
 
 from collections import Counter, defaultdict

@@ -16,13 +16,13 @@ from helpers.screen.patterns import NAME, SOME, names_in, verdicts
 from helpers.screen.step_claims import STEPS, Write
 from helpers.small_clusters import working
 from nodes.observation import Watch
+from playground.cluster.session import Session
+from playground.config.default_cluster import unlimited_showcase
+from playground.config.set_option import apply_set_options
 from playground.io.errors import BadInput
-from playground.runs.narration.following.follower import Follower
-from playground.runs.narration.story.monitor import Monitor
-from playground.session.default_cluster import unlimited_showcase
-from playground.session.session import Session
-from playground.session.set_option import apply_set_options
-from playground.session.spec import Spec, service_of
+from playground.model.spec import Spec, service_of
+from playground.narration.follow.follower import Follower
+from playground.narration.live.monitor import Monitor
 
 MS = 1_000
 PACE_OF_SCRIPTS = ("broker.client.process_time=40ms", "workload.broker.start=300ms")

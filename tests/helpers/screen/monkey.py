@@ -16,10 +16,10 @@ from textual.drivers.headless_driver import HeadlessDriver
 from textual.geometry import Size
 from textual.pilot import Pilot, WaitForScreenTimeout
 
-from playground.runs.scenarios.scenario import built_in
-from playground.runs.scenarios.scenario import load as load_scenario
-from playground.session.default_cluster import showcase
-from playground.session.spec import Spec
+from playground.config.default_cluster import showcase
+from playground.model.spec import Spec
+from playground.scripts.files.scenario import built_in
+from playground.scripts.files.scenario import load as load_scenario
 from playground.teaching.lessons import names as lesson_names
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.progress import LessonSession

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from helpers.own_nodes import scenario
 from helpers.wrong_rafts import REFERENCE
-from playground.session.own_code import with_node
-from playground.session.spec import Spec
+from playground.config.own_code import with_node
+from playground.model.spec import Spec
 
 
 def own_raft() -> Spec:

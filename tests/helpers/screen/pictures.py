@@ -7,7 +7,7 @@ from contextlib import closing
 from dataclasses import replace
 
 from helpers.screen.boards import LOOK, Watched
-from playground.runs.scenarios.scenario import load
+from playground.scripts.files.scenario import load
 from tui.dashboard.board import Board
 from tui.drawing.canvas import Canvas
 from tui.live.pace import AUTOMATIC

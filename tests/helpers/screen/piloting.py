@@ -13,8 +13,8 @@ from textual.pilot import Pilot
 
 from helpers.screen.started import at_work
 from helpers.small_clusters import working
-from playground.session.default_cluster import showcase
-from playground.session.spec import Spec
+from playground.config.default_cluster import showcase
+from playground.model.spec import Spec
 from tui.app import STEADY, PlaygroundApp
 from tui.config import Config
 from tui.dashboard.layout import TILE

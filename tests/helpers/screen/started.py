@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import closing
 from math import inf
 
-from playground.session.spec import Spec
+from playground.model.spec import Spec
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace
 from tui.live.runs import new_cluster_run, run_until_ready

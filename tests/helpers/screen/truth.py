@@ -1,6 +1,6 @@
 """Compares what the dashboard says of the default cluster with the world.
 
-It reads only machines, nodes and links. It must not use `playground.status` or any system's state, which it checks.
+It reads only machines, nodes and links. It must not use `playground.health` or any system's state, which it checks.
 """
 
 import re

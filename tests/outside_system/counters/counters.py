@@ -8,11 +8,20 @@ from counters_machines import Client, Count, Increment, Peek, SavingServer, Serv
 from counters_state import CounterState
 
 from algorithms.machine import Microseconds, Record
-from playground.checks.findings import Findings
-from playground.checks.invariants import Derived, ProtocolInvariants
-from playground.io.ranges import Range
-from playground.session.plugin.system import Checking, Inspection, Machines, Requests, System, Workloads
-from playground.session.workload import Operations, WorkloadSpec
+from playground.plugin import (
+    Checking,
+    Derived,
+    Findings,
+    Inspection,
+    Machines,
+    Operations,
+    ProtocolInvariants,
+    Range,
+    Requests,
+    System,
+    Workloads,
+    WorkloadSpec,
+)
 
 
 class Settings(Record, frozen=True):

@@ -2,10 +2,7 @@
 
 from counters_machines import Increment
 
-from playground.session.language.quoting import quote
-from playground.session.language.requests import Request, its_value
-from playground.session.language.words import GrammarError, Words
-from playground.session.plugin.forms import Form, Forms, Question
+from playground.plugin import Form, Forms, GrammarError, Question, Request, Words, its_value, quote
 
 FORMS = Forms(
     verbs=__name__,

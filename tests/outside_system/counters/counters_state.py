@@ -1,7 +1,6 @@
 """What the counters look like now."""
 
-from playground.status.state import ServiceState
-from playground.status.values import Health, Status
+from playground.plugin import Health, ServiceState, Status
 
 
 class CounterState(ServiceState):

@@ -25,9 +25,7 @@ from algorithms.machine import (
 )
 from nodes.observation import Observation
 from nodes.world import World
-from playground.checks.findings import Findings
-from playground.checks.verdict import CheckResult
-from playground.session.plugin.system import Checking, Inspection, Machines, Requests, System
+from playground.plugin import Checking, CheckResult, Findings, Inspection, Machines, Requests, System
 
 HOLD, PATIENCE = 50_000, 1_000_000  # Microseconds.
 

@@ -16,8 +16,8 @@ from helpers.tiers import cases
 from playground.checks.histories.lines import write_histories, write_lines
 from playground.cli.handlers.check import Options
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
 
 
 def line(process: int, type: str, f: str, value: object, **more: str) -> str:

@@ -15,9 +15,9 @@ from helpers.tiers import cases
 from playground.cli.event_options import EventOptions
 from playground.cli.main import _main
 from playground.io.errors import BUG, DEBUG
-from playground.runs.playing.run import check_names
-from playground.runs.scenarios.built_in import all_names
-from playground.session.spec import Spec
+from playground.model.spec import Spec
+from playground.runner.run import check_names
+from playground.scripts.files.built_in import all_names
 
 ROOT = Path(__file__).parents[3]
 COMMAND = [sys.executable, "-m", "playground"]
@@ -94,7 +94,7 @@ def test_a_run_that_is_not_deterministic_exits_1(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The planted bug: every world has a different seed."""
-    from playground.session import session
+    from playground.cluster import session
 
     usual, count = session.build_world, iter(range(100))
     monkeypatch.setattr(session, "build_world", lambda spec, seed, *more: usual(spec, next(count), *more))

@@ -8,7 +8,7 @@ import pytest
 from helpers.measured import scenario_of
 from helpers.releases import playground
 
-from playground.runs.scenarios.compared_designs import designs_of, heading_of, read_alternatives
+from playground.scripts.files.compared_designs import designs_of, heading_of, read_alternatives
 
 RAFT = 'set services=["raft"]\n'
 SECOND = 1_000_000
@@ -69,7 +69,7 @@ def test_values_are_read_as_people_write_them_and_combined(texts, designs):
     ],
 )
 def test_what_cannot_be_compared_is_refused_before_any_run(run, monkeypatch, text, options, complaint):
-    monkeypatch.delattr("playground.runs.playing.run.Run.go_on")
+    monkeypatch.delattr("playground.runner.run.Run.go_on")
     ran = run(text, options)
     assert (ran.code, ran.out) == (2, "")
     assert complaint in ran.err

@@ -10,11 +10,11 @@ from helpers.drawn_comparisons import drawn_comparison
 from helpers.releases import playground
 from markdown_it import MarkdownIt
 
-from playground.debug.reports.comparison_table import ComparisonTable
-from playground.debug.travel.differences import Column, RunFigures
-from playground.figures.record import ServiceFigures
-from playground.figures.request_stats import RequestStats
-from playground.runs.reports.phases import Phase, PhaseRow
+from playground.experiments.compare.comparison_table import ComparisonTable
+from playground.experiments.compare.differences import Column, RunFigures
+from playground.metrics.record import ServiceFigures
+from playground.metrics.request_stats import RequestStats
+from playground.report.phases import Phase, PhaseRow
 
 MS = 1_000
 RAFT = 'set services=["raft"]\n'

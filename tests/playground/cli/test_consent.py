@@ -12,8 +12,8 @@ import pytest
 
 from playground import BadInput, open_cluster, run_simulated
 from playground.cli.main import _main
-from playground.runs.scenarios.built_in import LABS
-from playground.runs.scenarios.scenario import load
+from playground.scripts.files.built_in import LABS
+from playground.scripts.files.scenario import load
 from playground.testing.markers import read_markers
 
 RUN_PROGRAMS = "PLAYGROUND_RUN_PROGRAMS"

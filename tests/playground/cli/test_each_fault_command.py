@@ -13,10 +13,10 @@ from helpers.tiers import cases
 
 from algorithms.units import SECOND
 from playground.cli.handlers import compare
-from playground.runs.scenarios.scenario import script_scenario
-from playground.runs.scenarios.single_fault import fault_duration
-from playground.search.sweeps import batch
-from playground.session.language import write_step
+from playground.experiments.sweeps import batch
+from playground.language import write_step
+from playground.scripts.files.scenario import script_scenario
+from playground.scripts.files.single_fault import fault_duration
 
 ETCD = 'use production\nset services=["raft"]\nset workload.rate=1\n'
 KAFKA = 'set services=["broker"]\n'

@@ -9,9 +9,9 @@ from helpers.releases import playground
 from helpers.tiers import cases
 
 from playground.cli.main import _main
-from playground.runs.scenarios.built_in import EXAMPLES, FOLDER, SCRIPTS, built_in, source_of
-from playground.runs.scenarios.scenario import load
-from playground.session.plugin.catalogue import INTRODUCTIONS
+from playground.model.catalogue import INTRODUCTIONS
+from playground.scripts.files.built_in import EXAMPLES, FOLDER, SCRIPTS, built_in, source_of
+from playground.scripts.files.scenario import load
 
 
 @pytest.fixture(autouse=True)

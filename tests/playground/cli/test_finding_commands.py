@@ -9,10 +9,10 @@ import pytest
 
 from playground.cli.contents import GROUPS, summary
 from playground.cli.main import _main, app
-from playground.extras.serving.cluster import served_scenario
-from playground.runs.scenarios.listing import entries
-from playground.runs.scenarios.scenario import load
-from playground.session.plugin.catalogue import BUILT_IN, INTRODUCTIONS, other_names
+from playground.model.catalogue import BUILT_IN, INTRODUCTIONS, other_names
+from playground.scripts.files.listing import entries
+from playground.scripts.files.scenario import load
+from playground.serve.cluster import served_scenario
 from playground.teaching.lessons.library import load as load_lesson
 
 PRODUCTS = {"etcd": "raft", "kafka": "broker", "zookeeper": "keeper", "dynamo": "ring", "cassandra": "ring"}

@@ -10,9 +10,9 @@ import pytest
 from helpers.releases import playground
 from helpers.tiers import cases
 
-from playground.debug.travel.group_rows import KEPT_AT_ZERO, LABELS
-from playground.runs.reports.lanes import Sign
-from playground.status.words import lasting
+from playground.experiments.compare.group_rows import KEPT_AT_ZERO, LABELS
+from playground.report.lanes import Sign
+from playground.text.phrases import lasting
 
 pytestmark = pytest.mark.slow
 

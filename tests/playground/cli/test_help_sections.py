@@ -9,12 +9,12 @@ from helpers.releases import playground
 from playground.cli.handlers.compare import USUAL_SEEDS
 from playground.cli.main import app
 from playground.cli.sections import option_description
-from playground.extras.own_code.options import SEEDS, STEPS, SWEEP_TIME
-from playground.extras.own_code.programs.setup import RECORD
-from playground.runs.chaos.profiles import PROFILES
-from playground.runs.scenarios.listing import entries, example_list
-from playground.search.own_nodes import USUAL_STEPS
-from playground.search.placement.comparison import STRATEGIES
+from playground.experiments.own_nodes import USUAL_STEPS
+from playground.experiments.placement.comparison import STRATEGIES
+from playground.nemesis.profiles import PROFILES
+from playground.scripts.files.listing import entries, example_list
+from playground.usercode.testing.options import SEEDS, STEPS, SWEEP_TIME
+from playground.usercode.testing.programs.setup import RECORD
 
 
 def walk(command, path=""):

@@ -26,10 +26,10 @@ from hypothesis import strategies as st
 import playground
 from playground.cli.check import check
 from playground.cli.main import _main
+from playground.cluster.session import Session
+from playground.config.variation import MOST_EXAMINED
 from playground.io.errors import BadInput
-from playground.session.language import COMMANDS, parse, write
-from playground.session.session import Session
-from playground.session.variation import MOST_EXAMINED
+from playground.language import COMMANDS, parse, write
 
 resource = pytest.importorskip("resource")
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="watches time and memory by Linux's means")

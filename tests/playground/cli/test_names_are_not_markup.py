@@ -6,8 +6,8 @@ import pytest
 from rich.table import Table
 
 from playground.cli.handlers import run_progress
-from playground.io.console import Report
-from playground.runs.scenarios.scenario import script_scenario
+from playground.scripts.files.scenario import script_scenario
+from playground.text.console import Report
 
 pytestmark = pytest.mark.parametrize("name", ["kill[red].chaos", "a[/b]", "on:fire:.chaos"])
 

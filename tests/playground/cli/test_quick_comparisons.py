@@ -9,10 +9,10 @@ from helpers.measured import scenario_of
 from helpers.releases import playground
 
 from playground.cli.handlers import compare
+from playground.experiments.sweeps import batch
+from playground.experiments.sweeps.progress import CURSOR_UP, ERASE_LINE
+from playground.experiments.sweeps.untouched import untouched_services, without_services
 from playground.io.terminal import Outlet
-from playground.search.sweeps import batch
-from playground.search.sweeps.progress import CURSOR_UP, ERASE_LINE
-from playground.search.sweeps.untouched import untouched_services, without_services
 
 OF_RAFT = "compare raft.pre_vote=true,false\nwait 10ms"
 ONLY_RAFT = f'set services=["raft"]\nset nodes=1\n{OF_RAFT}'

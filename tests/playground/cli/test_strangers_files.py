@@ -14,20 +14,20 @@ from pathlib import Path
 import pytest
 
 from playground.cli.main import _main
-from playground.extras.hosts.maelstrom.guests import sandbox
+from playground.cluster.session import Session
+from playground.config.own_code import hosting
+from playground.config.sandboxing import SECRET
+from playground.experiments.sweeps.batch import SeedResult, pack
+from playground.experiments.sweeps.store import open_store, usual_path
 from playground.io import processes, terminal
 from playground.io.consent import APPROVED, RUN_PROGRAMS
 from playground.io.errors import BadInput
 from playground.io.input_file import opened
-from playground.runs.scenarios.scenario import load
-from playground.search.sweeps.batch import SeedResult, pack
-from playground.search.sweeps.store import open_store, usual_path
-from playground.session.own_code import hosting
-from playground.session.sandboxing import SECRET
-from playground.session.session import Session
+from playground.scripts.files.scenario import load
 from playground.teaching.lessons import library
 from playground.teaching.lessons.progress import LessonSession, as_csv
 from playground.teaching.lessons.scene import scene_at
+from playground.usercode.hosts.maelstrom.guests import sandbox
 
 CLUSTER = """
 [cluster]
@@ -183,8 +183,8 @@ def test_a_sweep_runs_without_its_usual_store_and_warns(obstacle, capsys):
 
 
 def test_a_sweep_keeps_its_results_when_the_store_stops_taking_them(monkeypatch):
-    monkeypatch.setattr("playground.search.sweeps.store.FLUSH", 0)
-    monkeypatch.setattr("playground.search.sweeps.store.LOCKED", 0)
+    monkeypatch.setattr("playground.experiments.sweeps.store.FLUSH", 0)
+    monkeypatch.setattr("playground.experiments.sweeps.store.LOCKED", 0)
     with open_store(usual_path(), is_optional=True) as store:
         store.begin([load("raft-leader-crash")], "1 process")
         store.add([SeedResult("raft-leader-crash", 1, "pass")])

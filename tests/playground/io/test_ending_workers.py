@@ -62,9 +62,9 @@ from pathlib import Path
 
 from playground.io.errors import BadInput
 from playground.io.processes import processes, spread
-from playground.runs.scenarios.scenario import load
-from playground.search.sweeps.batch import run_seed
-from playground.search.sweeps.sweep import Sweep
+from playground.scripts.files.scenario import load
+from playground.experiments.sweeps.batch import run_seed
+from playground.experiments.sweeps.sweep import Sweep
 
 
 def die_while_sending(_=None):

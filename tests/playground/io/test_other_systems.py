@@ -21,16 +21,16 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from playground.cli.repeat_line import without_command
-from playground.extras.hosts.maelstrom.guests.guest import Input
-from playground.extras.hosts.maelstrom.guests.python_class import Code
-from playground.extras.hosts.maelstrom.guests.sandbox import Sandbox
+from playground.config.own_code import hosting, with_node
 from playground.io import output_file, processes, sandbox
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, as_command, command_words
 from playground.io.terminal import Outlet, say, say_file, say_json
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import load
-from playground.session.own_code import hosting, with_node
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import load
+from playground.usercode.hosts.maelstrom.guests.guest import Input
+from playground.usercode.hosts.maelstrom.guests.python_class import Code
+from playground.usercode.hosts.maelstrom.guests.sandbox import Sandbox
 
 pytestmark = pytest.mark.filterwarnings("ignore:the sandbox could not install")
 
@@ -146,13 +146,13 @@ def test_cores_are_counted_without_affinities(monkeypatch):
 
 HAS_INHERITED = """
 import multiprocessing, sys, threading
-import playground.io.wording
+import playground.text.values
 from playground.io.processes import spread
 multiprocessing.set_start_method("forkserver")  # The default from Python 3.14 on.
 sys.is_parent = True
 if sys.argv[1] == "thread":
     threading.Thread(target=threading.Event().wait, daemon=True).start()
-questions = ["hasattr(__import__('sys'), 'is_parent')", "'playground.io.wording' in __import__('sys').modules"]
+questions = ["hasattr(__import__('sys'), 'is_parent')", "'playground.text.values' in __import__('sys').modules"]
 print(*spread(eval, questions, 2))
 """
 

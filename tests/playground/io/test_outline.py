@@ -3,7 +3,7 @@
 import pytest
 
 from algorithms.machine import Record
-from playground.io.wording import field_words, outline
+from playground.text.values import field_words, outline
 
 
 class Stat(Record, frozen=True):

@@ -11,11 +11,11 @@ import pytest
 from helpers.platforms import needs_unix
 from helpers.releases import playground
 
+from playground.cluster.recording import Recording
+from playground.cluster.saved_files import keep_new, keep_recording
 from playground.io.errors import BadInput
 from playground.io.output_file import Output
-from playground.session.recording import Recording
-from playground.session.saved_files import keep_new, keep_recording
-from playground.session.spec import Spec
+from playground.model.spec import Spec
 
 SCRIPT = 'set services=["raft"]\nwait 500ms\n'
 COMMANDS = [

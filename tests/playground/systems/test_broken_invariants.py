@@ -11,10 +11,10 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.checks.findings import Findings
-from playground.runs.playing.run import played
-from playground.runs.scenarios.scenario import load, read_scenario
-from playground.session.planted_bugs.catalogue import planted_bug
-from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.runner.run import played
+from playground.scripts.files.scenario import load, read_scenario
+from playground.system_api.planted_bugs.catalogue import planted_bug
+from playground.system_api.planted_bugs.mutation import Mutation, planted
 
 pytestmark = pytest.mark.slow
 

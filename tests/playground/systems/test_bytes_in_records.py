@@ -10,19 +10,19 @@ from pathlib import Path
 
 import pytest
 
+from playground.cluster.digest import Digest
+from playground.cluster.recording import load, save
+from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.digest import Digest
-from playground.session.plugin import catalogue
-from playground.session.recording import load, save
-from playground.session.session import Session, replay
-from playground.session.spec import Spec
+from playground.model import catalogue
+from playground.model.spec import Spec
+from playground.scripts.files.scenario import read_scenario
 
 MODULE = """
 from functools import partial
 
 from algorithms.machine import Received, Record, Save, Send, SetTimer, Started, TimerFired
-from playground.session.plugin.system import Machines, System
+from playground.system_api.system import Machines, System
 
 
 class Seal(Record, frozen=True):

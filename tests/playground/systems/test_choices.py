@@ -8,10 +8,10 @@ from typing import Any, Literal, get_args, get_origin, get_type_hints
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import Scenario, read_scenario
-from playground.session.plugin.catalogue import names as systems
-from playground.session.plugin.registry import system_of
+from playground.model.catalogue import names as systems
+from playground.runner.run import Run
+from playground.scripts.files.scenario import Scenario, read_scenario
+from playground.system_api.registry import system_of
 
 FORBIDDEN = {str: '"sometimes"', int: "9", bool: '"yes"'}
 """A forbidden value for each type of allowed values, as written in a file."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from algorithms.keeper.recipes.lock import LockRecipe
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.playing.run import Run, RunResult
-from playground.runs.scenarios.scenario import load, read_scenario, source_of
-from playground.session import recording
+from playground.cluster import recording
+from playground.runner.evidence import run_scenario as run
+from playground.runner.run import Run, RunResult
+from playground.scripts.files.scenario import load, read_scenario, source_of
 
 pytestmark = pytest.mark.slow
 

@@ -13,11 +13,11 @@ from helpers.tiers import cases
 
 from algorithms.machine import Rule
 from nodes.observation import Watch
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import load
-from playground.session.planted_bugs.mutation import Mutation, planted
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
+from playground.cluster.session import Session
+from playground.model.spec import Spec, service_of
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import load
+from playground.system_api.planted_bugs.mutation import Mutation, planted
 from playground.systems.broker.checks.checker import BrokerChecker
 
 FOLDER = Path(__file__).with_name("false_alarms")

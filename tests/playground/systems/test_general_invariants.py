@@ -6,9 +6,9 @@ import pytest
 from helpers.catching import finding
 from msgspec.structs import replace
 
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.planted_bugs.catalogue import planted_bug
-from playground.session.planted_bugs.mutation import planted
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.catalogue import planted_bug
+from playground.system_api.planted_bugs.mutation import planted
 
 pytestmark = pytest.mark.slow
 

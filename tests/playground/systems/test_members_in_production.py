@@ -8,11 +8,11 @@ from helpers.tiers import cases
 
 from algorithms.ring import driver
 from algorithms.ring.cassandra import CassandraState
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import script_scenario
-from playground.session.language.requests import nodes_of
-from playground.session.language.values import names_in
-from playground.status.holdings import Held
+from playground.health.holdings import Held
+from playground.model.requests import nodes_of
+from playground.model.values import names_in
+from playground.runner.run import Run
+from playground.scripts.files.scenario import script_scenario
 from playground.systems.ring.language.verbs import RemoveNode
 from playground.systems.ring.lookup import table
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import Scenario, read_scenario
-from playground.session.plugin.catalogue import names as systems
-from playground.session.plugin.registry import system_of
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.model.catalogue import names as systems
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import Scenario, read_scenario
+from playground.system_api.registry import system_of
 
 pytestmark = pytest.mark.slow
 

@@ -13,12 +13,12 @@ from helpers.tiers import cases
 from algorithms.machine import Microseconds
 from playground.io.errors import BadInput
 from playground.io.ranges import Range, Ranges, range_of
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import Scenario, read_scenario
-from playground.session.language import write_duration
-from playground.session.plugin.catalogue import names as systems
-from playground.session.plugin.registry import system_of
-from playground.session.workload import RANGES as WORKLOAD
+from playground.language import write_duration
+from playground.model.catalogue import names as systems
+from playground.model.workload import RANGES as WORKLOAD
+from playground.runner.run import Run
+from playground.scripts.files.scenario import Scenario, read_scenario
+from playground.system_api.registry import system_of
 
 
 def numbers(settings: type, ranges: Ranges) -> Iterator[tuple[str, bool, Range]]:

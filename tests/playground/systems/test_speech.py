@@ -23,12 +23,12 @@ from algorithms.replicated.messages import NoOp
 from algorithms.ring import messages as ring
 from algorithms.synod import messages as synod
 from nodes.observation import Turn
-from playground.extras.hosts.program.packets import Data
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import load
-from playground.session.plugin.catalogue import BUILT_IN, HOSTS
-from playground.session.plugin.registry import system_of
-from playground.session.plugin.speech import LONGEST_DETAILS, LONGEST_PHRASE, Speech
+from playground.model.catalogue import BUILT_IN, HOSTS
+from playground.runner.run import Run
+from playground.scripts.files.scenario import load
+from playground.system_api.registry import system_of
+from playground.system_api.speech import LONGEST_DETAILS, LONGEST_PHRASE, Speech
+from playground.usercode.hosts.program.packets import Data
 
 KINDS = (*BUILT_IN, *HOSTS)
 NEVER_EMPTY = {kafka.MetadataQuorum, zab.Forwarded}

@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 from nodes.observation import Watch
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.planted_bugs.catalogue import with_bug
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.catalogue import with_bug
 
 pytestmark = pytest.mark.slow
 

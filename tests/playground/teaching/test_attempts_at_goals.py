@@ -17,8 +17,8 @@ import pytest
 from helpers.lesson_texts import as_released, on_the_page
 
 from playground.io.errors import BadInput
-from playground.runs.advice.for_the_console import advise
-from playground.runs.advice.situation import Situation
+from playground.scripts.hints.for_the_console import advise
+from playground.scripts.hints.situation import Situation
 from playground.teaching.first_steps import FIRST_HOUR, HUNTS, SHORT_PATH
 from playground.teaching.lessons import LessonPlayer, library
 from playground.teaching.lessons.attempt import Attempt

@@ -7,8 +7,8 @@ from contextlib import closing
 import pytest
 from helpers.tiers import cases
 
-from playground.runs.steps.line import Line
-from playground.session.language import parse_step
+from playground.language import parse_step
+from playground.model.line import Line
 from playground.teaching.lessons import load
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.player import LessonPlayer, Stage

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.io.release import this_release
-from playground.session.language import parse_condition
+from playground.language import parse_condition
 from playground.teaching.first_steps import SHORT_PATH
 from playground.teaching.lessons import LessonPlayer, Stage, names
 from playground.teaching.lessons.attempt import Attempt

@@ -9,8 +9,8 @@ from helpers.lesson_texts import AIM, ELECT, lesson, on_the_page
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.runs.steps.line import Line
-from playground.session.language import parse_step
+from playground.language import parse_step
+from playground.model.line import Line
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.catalogue import id_of, translated
 from playground.teaching.lessons.check import prove

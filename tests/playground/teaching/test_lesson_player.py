@@ -8,8 +8,8 @@ import pytest
 from helpers.lesson_texts import AIM, ASK, ELECT, lesson, on_the_page
 
 from playground.io.errors import BadInput
-from playground.session.planted_bugs.catalogue import planted_bug
-from playground.session.planted_bugs.mutation import function_of
+from playground.system_api.planted_bugs.catalogue import planted_bug
+from playground.system_api.planted_bugs.mutation import function_of
 from playground.teaching.lessons import LessonPlayer, Stage
 
 

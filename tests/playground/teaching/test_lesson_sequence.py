@@ -12,7 +12,7 @@ from rich.cells import cell_len
 
 from algorithms.balancer.messages import Finished, Job
 from algorithms.broker.records import KeyValue, RecordBatch
-from playground.debug.sequence.selection import Selection
+from playground.debugger.sequence.selection import Selection
 from playground.io.errors import BadInput
 from playground.teaching.lessons import load
 from playground.teaching.lessons.library import Course

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from helpers.warm import run_python
 
-from playground.session.plugin.catalogue import INTRODUCTIONS
+from playground.model.catalogue import INTRODUCTIONS
 from playground.teaching.first_steps import MERGED, UNLISTED
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import offers_after

@@ -12,15 +12,14 @@ import pytest
 from helpers.lesson_pages import scenes_in
 
 from playground.cli.main import _main
-from playground.debug.travel.script_links import MOST_BYTES, linked_scenario, opened_link, pack
-from playground.debug.travel.sharing import stored_or_scenario
+from playground.cluster.session import Session
+from playground.debugger.sharing.script_links import MOST_BYTES, linked_scenario, opened_link, pack
+from playground.debugger.sharing.sharing import stored_or_scenario
 from playground.io.errors import BadInput
-from playground.runs.playing.run import played
-from playground.runs.scenarios.built_in import SCRIPTS, source_of
-from playground.runs.scenarios.scenario import read_file
-from playground.session import untrusted
-from playground.session.plugin import catalogue
-from playground.session.session import Session
+from playground.model import catalogue, untrusted
+from playground.runner.run import played
+from playground.scripts.files.built_in import SCRIPTS, source_of
+from playground.scripts.files.scenario import read_file
 from playground.systems.ring.language.spool import Spool
 from playground.teaching.walkthroughs import walkthrough_of
 from playground.teaching.walkthroughs.linked import linked_walkthrough

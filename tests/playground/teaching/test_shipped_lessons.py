@@ -12,8 +12,8 @@ import pytest
 from helpers.lesson_texts import as_in_0_8, as_released
 from helpers.tiers import cases
 
-from playground.session.language import parse_condition, write
-from playground.session.language.steps import commands_in
+from playground.language import parse_condition, write
+from playground.model.steps import commands_in
 from playground.teaching.first_steps import DEEPER, FIRST_HOUR, MERGED, SECOND_HOUR, SHORT_PATH
 from playground.teaching.lessons import library, names
 from playground.teaching.lessons.catalogue import Phrases, drift, interface, paragraphs, translated_captions

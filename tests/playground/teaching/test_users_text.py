@@ -11,8 +11,8 @@ from markdown_it import MarkdownIt
 
 from playground.cli.main import _main
 from playground.io.escaping import brief, visible
-from playground.io.markdown import escaped_around_code
 from playground.teaching.lessons.passage import split_at_code
+from playground.text.markdown import escaped_around_code
 
 MARKDOWN = MarkdownIt("commonmark").enable(["table", "strikethrough"])
 PERSIAN = "می\u200cخواهم \u200fصندلی"

@@ -10,7 +10,7 @@ import pytest
 from helpers.lesson_pages import scenes_in
 
 from playground.cli.main import _main
-from playground.runs.scenarios.chaos_script import read_script
+from playground.scripts.files.chaos_script import read_script
 
 RAFT = 'set services=["raft"]\nset nodes=3\n'
 FAILING = RAFT + "# The leader dies.\nkill leader\n# Too early.\nexpect outage(raft) > 1s\n"

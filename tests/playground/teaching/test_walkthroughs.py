@@ -8,13 +8,13 @@ from helpers.drawn_scripts import drawn_script
 from helpers.tiers import cases
 
 from algorithms.units import SECOND
+from playground.cluster.digest import Digest
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.built_in import SCRIPTS, question_of, source_of
-from playground.runs.scenarios.scenario import script_scenario
-from playground.runs.scenarios.script_comments import commentary_of
-from playground.session.digest import Digest
-from playground.session.session import Session
+from playground.runner.run import Run
+from playground.scripts.files.built_in import SCRIPTS, question_of, source_of
+from playground.scripts.files.scenario import script_scenario
+from playground.scripts.files.script_comments import commentary_of
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.walkthroughs import as_comment, walkthrough_of
 from playground.teaching.walkthroughs.building import MOST_CAPTIONS

@@ -4,7 +4,7 @@ import pytest
 import trio
 
 from playground import BadInput, Spec, open_cluster, run_simulated
-from playground.runs.playing.run import Run
+from playground.runner.run import Run
 
 pytestmark = pytest.mark.cluster(nodes=3)
 

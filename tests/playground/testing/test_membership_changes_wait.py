@@ -6,11 +6,11 @@ import trio
 from algorithms.machine import Ok
 from algorithms.units import SECOND
 from playground import open_cluster, run_simulated
-from playground.debug.travel.sharing import as_scenario
-from playground.extras.serving.background import serving
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario, script_scenario
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.debugger.sharing.sharing import as_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario, script_scenario
+from playground.serve.background import serving
 from playground.systems.ring.lookup import table
 
 HEAD = 'use production; set services=["ring"]; set nodes=3; set workload.rate=4; set ring.preloaded_keys=60'

@@ -6,7 +6,7 @@ import trio
 from nodes.host import SteppingClock
 from nodes.host.batches import SCHEDULER
 from playground import Cluster, Spec, open_cluster, run_simulated
-from playground.session.session import Session
+from playground.cluster.session import Session
 
 
 async def race():

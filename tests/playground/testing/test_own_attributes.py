@@ -3,9 +3,9 @@
 import pytest
 
 from playground import BadInput, Cluster
-from playground.session.plugin.catalogue import BUILT_IN
-from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.cluster.session import Session
+from playground.model.catalogue import BUILT_IN
+from playground.model.spec import Spec
 
 ALWAYS_READ_ONLY = ("nodes", "here", "world", "now")
 """No release has let a test set these. A name that joined them would break the tests that use it for themselves."""

@@ -9,7 +9,7 @@ from helpers.tiers import cases
 
 from nodes.faults import Kill
 from playground import BadInput, ChecksFailed, Cluster, Session, Spec, load_scenario, open_cluster, run_simulated
-from playground.runs.checking.checked_session import CheckedSession
+from playground.metrics.observed.checked_session import CheckedSession
 from playground.testing.markers import read_markers
 from playground.testing.trial import Trial
 

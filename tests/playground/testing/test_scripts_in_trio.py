@@ -8,7 +8,7 @@ import trio
 from algorithms.ring.commands import Found
 from nodes.host import Stuck
 from playground import BadInput, Get, Put, open_cluster, run_simulated
-from playground.runs.scenarios.scenario import load
+from playground.scripts.files.scenario import load
 from playground.testing.markers import read_markers
 
 OUTAGE = Path(__file__).parents[3] / "examples" / "outage.chaos"

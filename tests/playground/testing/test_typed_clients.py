@@ -11,7 +11,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from playground import BadInput, RequestFailed, UnknownOutcome, open_cluster, run_simulated
-from playground.session.language import parse
+from playground.language import parse
 
 VALUES = st.one_of(
     st.none(),

@@ -13,9 +13,9 @@ import pytest
 from helpers.browser import PATIENCE
 from helpers.static_site import served
 
-from playground.debug.travel.sharing import as_line, named, read_stored, recorded
-from playground.runs.scenarios.scenario import load
-from playground.session.recording import Intervention, Recording, save
+from playground.cluster.recording import Intervention, Recording, save
+from playground.debugger.sharing.sharing import as_line, named, read_stored, recorded
+from playground.scripts.files.scenario import load
 
 pytestmark = [pytest.mark.long, pytest.mark.outside]
 
@@ -28,8 +28,8 @@ const python = await boot(here + "pyodide/", here + "standard.zip", (await fetch
 python.runPython(`
 import gc; gc.enable()
 from playground.io.errors import BadInput
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import load
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import load
 def digest(name, seed):
     try:
         return run(load(name), seed).digest[:16]

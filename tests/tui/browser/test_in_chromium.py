@@ -7,9 +7,9 @@ import json
 
 import pytest
 
-from playground.debug.stored.saving import origin_of
-from playground.debug.travel.script_links import pack
-from playground.debug.travel.sharing import as_line, named, read_stored, recorded
+from playground.debugger.saved_runs.saving import origin_of
+from playground.debugger.sharing.script_links import pack
+from playground.debugger.sharing.sharing import as_line, named, read_stored, recorded
 
 SMALL = {"width": 840, "height": 540}
 """A window of 120 by 36 cells, which is cheap to paint without a graphics card."""

@@ -2,11 +2,11 @@
 
 import pytest
 
-from playground.runs.narration.story.actions import action_lines
-from playground.session.default_cluster import showcase
-from playground.session.language import faults_of, parse
-from playground.session.session import Session
-from playground.session.variation import varied
+from playground.cluster.session import Session
+from playground.config.default_cluster import showcase
+from playground.config.variation import varied
+from playground.language import faults_of, parse
+from playground.narration.live.actions import action_lines
 from tui.dashboard.action_names import names_of_actions
 from tui.dashboard.picture import machines_of, topology_on_screen
 from tui.frame.link_words import broken_links

@@ -2,7 +2,7 @@
 
 from contextlib import closing
 
-from playground.runs.scenarios.scenario import read_scenario
+from playground.scripts.files.scenario import read_scenario
 from tui.dashboard.narrative import actor_of, lines_of
 from tui.live.pace import Pace
 from tui.live.runs import scenario_run

@@ -11,7 +11,7 @@ from helpers.tiers import cases
 
 from algorithms.ring.rules import READ_SIBLINGS
 from algorithms.units import SECOND
-from playground.session.spec import Spec
+from playground.model.spec import Spec
 from tui.capture.tree import machine_tree, rows_of
 from tui.dashboard.narrative import lines_of
 from tui.input.key_commands import Choice

@@ -5,8 +5,8 @@ from itertools import combinations
 
 import pytest
 
-from playground.runs.commands.topology import Cut, Side
-from playground.runs.commands.topology import arrange as topology
+from playground.cluster.commands.topology import Cut, Side
+from playground.cluster.commands.topology import arrange as topology
 from tui.dashboard.layout import most_tiles, usual_tiles
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.regions import regions

@@ -15,14 +15,14 @@ from msgspec.structs import replace
 
 from algorithms.machine import Failed, Unknown
 from playground.checks.harm import Harm
-from playground.debug.travel.as_script import as_script
-from playground.runs.playing.run import Run, played
-from playground.runs.reports.so_far import overview_so_far
-from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import showcase, unlimited_showcase
-from playground.session.plugin.client_panel import Operation
-from playground.session.session import Session
-from playground.status.cause_words import in_words
+from playground.cluster.session import Session
+from playground.config.default_cluster import showcase, unlimited_showcase
+from playground.debugger.sharing.as_script import as_script
+from playground.health.cause_words import in_words
+from playground.report.so_far import overview_so_far
+from playground.runner.run import Run, played
+from playground.scripts.files.scenario import load
+from playground.system_api.client_panel import Operation
 from playground.systems.broker import lookup
 from tui.dashboard.client_requests import send, write_commands
 from tui.dashboard.client_rows import next_value, visible_rows

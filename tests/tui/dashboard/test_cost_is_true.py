@@ -16,12 +16,12 @@ from helpers.tiers import cases
 from nodes.faults import Kill, Pause, PowerLoss, Restart
 from nodes.observation import Injected
 from playground.checks.stale_reads import stale_reads
-from playground.runs.checking.checked_session import CheckedSession
-from playground.runs.commands.standing_faults import StandingFaults
-from playground.runs.incidents.ranking import Weight
-from playground.runs.reports import cost_cells
-from playground.session.default_cluster import showcase
-from playground.status.slow_threshold import SLOW_THRESHOLD
+from playground.cluster.commands.standing_faults import StandingFaults
+from playground.config.default_cluster import showcase
+from playground.health.slow_threshold import SLOW_THRESHOLD
+from playground.metrics.incidents.ranking import Weight
+from playground.metrics.observed.checked_session import CheckedSession
+from playground.report import cost_cells
 from tui.dashboard.cost_rows import MOST_UPDATED
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import new_cluster_run

@@ -16,12 +16,12 @@ from helpers.tiers import cases
 
 from algorithms.machine import Unknown
 from algorithms.units import SECOND
-from playground.runs.commands.add_and_remove_nodes import behind_the_wall
-from playground.runs.playing.run import played
-from playground.runs.reports import cost_cells
-from playground.runs.reports.cost_cells import Quantity
-from playground.runs.reports.results import results_of
-from playground.session.spec import Spec
+from playground.cluster.commands.add_and_remove_nodes import behind_the_wall
+from playground.model.spec import Spec
+from playground.report import cost_cells
+from playground.report.cost_cells import Quantity
+from playground.report.results import results_of
+from playground.runner.run import played
 from tui.dashboard import cost_rows
 from tui.dashboard.board import Board
 from tui.dashboard.cost_table import columns_of

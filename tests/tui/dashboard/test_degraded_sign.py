@@ -4,8 +4,8 @@ import pytest
 from helpers.screen.boards import alone
 from helpers.screen.hunting import MS
 
-from playground.runs.narration.story.outcome import Outcome, Sign
-from playground.status.response import done
+from playground.health.response import done
+from playground.narration.live.outcome import Outcome, Sign
 
 
 @pytest.mark.parametrize("service", ["ring", "raft", "broker"])

@@ -10,7 +10,7 @@ from helpers.tiers import cases
 
 from algorithms.placement.ring import Member
 from algorithms.ring.table import placement
-from playground.session.variation import varied
+from playground.config.variation import varied
 from playground.systems.ring.movement import shares_of
 
 

@@ -9,8 +9,8 @@ from helpers.screen.hunting import spec_of
 from helpers.screen.pictures import TILE, grid_of, health_of, text_of
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts
 
-from playground.runs.commands.add_and_remove_nodes import behind_the_wall
-from playground.runs.narration.following.follower import sample
+from playground.cluster.commands.add_and_remove_nodes import behind_the_wall
+from playground.narration.follow.follower import sample
 from tui.dashboard.picture import Spotlight
 from tui.dashboard.sides import partition_command
 from tui.drawing.style import Look

@@ -9,7 +9,7 @@ from helpers.small_clusters import working
 from helpers.tiers import cases
 from textual.actions import SkipAction
 
-from playground.session.spec import Spec
+from playground.model.spec import Spec
 from tui.dashboard.layout import TILE
 
 

@@ -5,7 +5,7 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched, alone
 
-from playground.status.values import Health
+from playground.health.values import Health
 
 
 def statuses(service, command, milliseconds):

@@ -3,10 +3,10 @@
 import pytest
 from helpers.screen.boards import LOOK
 
-from playground.debug.causes.diagram import Diagram
-from playground.debug.causes.graph import Graph
-from playground.session.recording import Intervention, Recording
-from playground.session.spec import Spec
+from playground.cluster.recording import Intervention, Recording
+from playground.debugger.why.diagram import Diagram
+from playground.debugger.why.graph import Graph
+from playground.model.spec import Spec
 from tui.dashboard.space_time import Plot, draw_diagram
 from tui.drawing.canvas import Canvas
 

@@ -7,7 +7,7 @@ import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.piloting import newcomer, opened, press, shown, texts
 
-from playground.runs.commands.topology import topology_of
+from playground.cluster.commands.topology import topology_of
 from tui.config import Config
 from tui.input.actions import add_machine
 

@@ -10,8 +10,8 @@ from helpers.screen.hunting import MS
 from helpers.screen.pictures import health_of
 from helpers.tiers import cases
 
-from playground.runs.narration.story.service_monitor import RECOVERY
-from playground.status.response import Stage
+from playground.health.response import Stage
+from playground.narration.live.service_monitor import RECOVERY
 from tui.input.keys import KEYS
 
 SYSTEMS = ("ring", "raft", "broker")

@@ -7,7 +7,7 @@ import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.piloting import answer, press, shown
 
-from playground.runs.scenarios.scenario import read_scenario
+from playground.scripts.files.scenario import read_scenario
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.dashboard import layout

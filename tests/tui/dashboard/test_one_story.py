@@ -8,17 +8,17 @@ from helpers.measured import report, scenario_of
 from helpers.tiers import cases
 
 from algorithms.units import SECOND
-from playground.debug.stored.saving import OriginRecorder, stored_run_of
-from playground.debug.travel.keyframes import Keyframes
-from playground.runs.narration.story import service_monitor
-from playground.runs.playing.run import played
-from playground.runs.reports.figure_table import run_rows
-from playground.runs.reports.on_screen.conclusion import conclude
-from playground.runs.reports.on_screen.ending import Ending
-from playground.runs.reports.results import results_of
-from playground.runs.reports.so_far import overview_so_far
-from playground.runs.reports.strips import Strips
-from playground.session.recording import read, save
+from playground.cluster.recording import read, save
+from playground.debugger.saved_runs.saving import OriginRecorder, stored_run_of
+from playground.debugger.time_travel.keyframes import Keyframes
+from playground.narration.live import service_monitor
+from playground.report.figure_table import run_rows
+from playground.report.on_screen.conclusion import conclude
+from playground.report.on_screen.ending import Ending
+from playground.report.results import results_of
+from playground.report.so_far import overview_so_far
+from playground.report.strips import Strips
+from playground.runner.run import played
 from tui.filming.replay import Replay
 from tui.live.effects import PostFaultRun
 from tui.live.pace import UNLIMITED, Pace

@@ -11,9 +11,9 @@ from helpers.screen.pictures import outcome_of
 from helpers.tiers import cases
 
 from algorithms.units import SECOND
-from playground.figures.measure.history import Quality, RequestHistory, Spans
-from playground.runs.narration.story.outcome import Outcome
-from playground.status.response import done
+from playground.health.response import done
+from playground.metrics.measure.history import Quality, RequestHistory, Spans
+from playground.narration.live.outcome import Outcome
 from tui.dashboard.narrative import given_at
 from tui.dashboard.request_strip import ACTION
 from tui.input.keys import KEYS

@@ -13,9 +13,9 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
-from playground.runs.reports.so_far import overview_so_far
-from playground.session.default_cluster import showcase, unlimited_showcase
-from playground.session.variation import varied
+from playground.config.default_cluster import showcase, unlimited_showcase
+from playground.config.variation import varied
+from playground.report.so_far import overview_so_far
 from tui.input.actions import add_machine
 from tui.live.answering import answer_to
 from tui.live.last_fault import last_fault

@@ -14,12 +14,12 @@ from msgspec.structs import replace
 from textual.widgets import Input
 
 from algorithms.broker.topics import TopicPartition
-from playground.debug.travel.as_script import as_script
+from playground.config.default_cluster import showcase, unlimited_showcase
+from playground.debugger.sharing.as_script import as_script
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run, played
-from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import showcase, unlimited_showcase
-from playground.session.plugin.client_panel import Placement
+from playground.runner.run import Run, played
+from playground.scripts.files.scenario import load
+from playground.system_api.client_panel import Placement
 from playground.systems.broker import lookup as broker
 from playground.systems.broker.narration import client_panel as broker_column
 from playground.systems.ring import lookup as ring

@@ -7,11 +7,11 @@ from helpers.screen.boards import Watched
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
 from helpers.screen.started import at_work
 
+from playground.cluster.session import Session
+from playground.config.default_cluster import showcase
 from playground.io.errors import BadInput
-from playground.runs.advice.situation import Situation
-from playground.runs.advice.typed_settings import all_settings, remark_on_name, settings_in
-from playground.session.default_cluster import showcase
-from playground.session.session import Session
+from playground.scripts.hints.situation import Situation
+from playground.scripts.hints.typed_settings import all_settings, remark_on_name, settings_in
 from tui.dashboard.what_if import WIDTH, draw_answer
 from tui.dialogs.waiting import Waiting
 from tui.dialogs.what_if import AnswerWindow

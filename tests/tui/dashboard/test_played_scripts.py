@@ -6,11 +6,11 @@ import pytest
 from helpers.play import random_play
 from helpers.tiers import cases
 
-from playground.debug.travel.as_script import as_script
-from playground.runs.playing.run import played
-from playground.runs.reports.on_screen.conclusion import conclude
-from playground.runs.scenarios.scenario import script_scenario
-from playground.session.default_cluster import showcase
+from playground.config.default_cluster import showcase
+from playground.debugger.sharing.as_script import as_script
+from playground.report.on_screen.conclusion import conclude
+from playground.runner.run import played
+from playground.scripts.files.scenario import script_scenario
 from tui.dashboard.about import description_of
 from tui.dashboard.layout import ABOUT, OPENING
 from tui.dashboard.picture import Viewpoint

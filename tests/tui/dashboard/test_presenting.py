@@ -6,8 +6,8 @@ import pytest
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, without_frames
 from helpers.small_clusters import working
 
-from playground.runs.scenarios.scenario import load
-from playground.session.spec import Spec
+from playground.model.spec import Spec
+from playground.scripts.files.scenario import load
 from tui.app import STEADY, PlaygroundApp
 from tui.dashboard.request_strip import ACTION
 from tui.drawing.glyphs import UNICODE

@@ -14,11 +14,11 @@ from helpers.tiers import cases
 from algorithms.machine import Answer, Invoke, Ok
 from algorithms.ring.commands import Found
 from nodes.observation import Turn
-from playground.debug.stored.saving import origin_of
-from playground.runs.reports.on_screen.conclusion import conclude
-from playground.runs.reports.on_screen.ending import Ending
-from playground.session.session import Session
-from playground.session.variation import varied
+from playground.cluster.session import Session
+from playground.config.variation import varied
+from playground.debugger.saved_runs.saving import origin_of
+from playground.report.on_screen.conclusion import conclude
+from playground.report.on_screen.ending import Ending
 from playground.systems.ring.checks.reads import Reads
 from tui.dashboard.sides import partition_command
 

@@ -5,7 +5,7 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched
 
-from playground.session.default_cluster import named_cluster
+from playground.config.default_cluster import named_cluster
 
 MS = 1_000
 

@@ -5,11 +5,11 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched
 
-from playground.debug.causes.graph import Graph
-from playground.debug.causes.summary import fault_words
-from playground.runs.advice.situation import Situation
-from playground.runs.narration.console import answer_to
-from playground.session.spec import Spec
+from playground.debugger.why.graph import Graph
+from playground.debugger.why.summary import fault_words
+from playground.model.spec import Spec
+from playground.narration.console import answer_to
+from playground.scripts.hints.situation import Situation
 
 FAULTS = (
     "cut n1 n2", "cut n1 -> n2 of AppendEntries", "isolate n1", "mute n1", "deafen n1", "partition n1", "kill n1",

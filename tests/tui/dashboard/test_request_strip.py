@@ -7,7 +7,7 @@ import pytest
 from helpers.screen.boards import Watched, alone
 from helpers.screen.hunting import MS
 
-from playground.runs.scenarios.scenario import load
+from playground.scripts.files.scenario import load
 from tui.dashboard.request_strip import ACTION
 
 WIDTHS = (26, 33, 40, 67)

@@ -14,11 +14,11 @@ from msgspec.structs import replace
 from rich.cells import cell_len, set_cell_size
 from textual.geometry import Size
 
-from playground.debug.travel.sharing import recorded
-from playground.runs.reports.on_screen.conclusion import conclude
-from playground.runs.scenarios.scenario import built_in, load, read_scenario
-from playground.session.spec import Spec
-from playground.status.values import Line
+from playground.debugger.sharing.sharing import recorded
+from playground.health.values import Line
+from playground.model.spec import Spec
+from playground.report.on_screen.conclusion import conclude
+from playground.scripts.files.scenario import built_in, load, read_scenario
 from tui.app import PlaygroundApp, prepared
 from tui.config import Config
 from tui.dashboard import layout

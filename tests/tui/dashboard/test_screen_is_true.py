@@ -12,8 +12,8 @@ from helpers.screen.piloting import let_pass, newcomer, press
 from helpers.screen.truth import Truth
 from helpers.tiers import cases
 
+from playground.health.elections import ElectionState
 from playground.io.errors import BadInput
-from playground.status.elections import ElectionState
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.paper import clip

@@ -12,8 +12,8 @@ from helpers.screen.piloting import click_on, opened, press, texts
 from helpers.tiers import cases
 from textual import events
 
-from playground.runs.scenarios.what_if import varied
-from playground.session.spec import Spec
+from playground.model.spec import Spec
+from playground.scripts.files.what_if import varied
 from tui.dashboard import layout
 
 

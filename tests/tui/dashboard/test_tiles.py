@@ -10,8 +10,8 @@ from helpers.screen.started import at_work
 from textual.geometry import Size
 
 from algorithms.ring.machine import RingMachine
-from playground.runs.scenarios.scenario import load, read_scenario
-from playground.session.spec import Spec
+from playground.model.spec import Spec
+from playground.scripts.files.scenario import load, read_scenario
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.layout import tile_id
 from tui.dashboard.regions import paint_board

@@ -7,7 +7,7 @@ from helpers.screen.boards import Watched, cluster_for, only
 from helpers.screen.started import at_work
 from helpers.tiers import cases
 
-from playground.session.default_cluster import showcase
+from playground.config.default_cluster import showcase
 from tui.dashboard.client_requests import readers, send, write_commands
 from tui.dashboard.sides import leader_minority, partition_command
 from tui.dashboard.tour import TOUR_ACKS, Phase, Tour

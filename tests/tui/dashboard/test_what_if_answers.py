@@ -12,20 +12,20 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
-from playground.figures.measure.history import RequestHistory
-from playground.figures.measure.intervals import Interval
-from playground.figures.record import Period, ServiceFigures
+from playground.cluster.recording import Intervention
+from playground.cluster.session import play_again
+from playground.config.default_cluster import showcase
+from playground.config.variation import varied
+from playground.health.backlog import Unread
+from playground.health.state import WHOLE
 from playground.io.job import Job
-from playground.runs.incidents.record import Incident, IncidentKind
-from playground.runs.narration.story.outcome import Account
-from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import showcase
-from playground.session.recording import Intervention
-from playground.session.session import play_again
-from playground.session.spec import Spec
-from playground.session.variation import varied
-from playground.status.backlog import Unread
-from playground.status.state import WHOLE
+from playground.metrics.incidents.record import Incident, IncidentKind
+from playground.metrics.measure.history import RequestHistory
+from playground.metrics.measure.intervals import Interval
+from playground.metrics.record import Period, ServiceFigures
+from playground.model.spec import Spec
+from playground.narration.live.outcome import Account
+from playground.scripts.files.scenario import load
 from tui.dialogs.progress import Progress
 from tui.dialogs.waiting import Waiting
 from tui.filming.replay import Replay

@@ -6,10 +6,10 @@ import pytest
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
 from helpers.small_clusters import working
 
-from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import showcase
-from playground.session.recording import read
-from playground.session.spec import Spec, service_of
+from playground.cluster.recording import read
+from playground.config.default_cluster import showcase
+from playground.model.spec import Spec, service_of
+from playground.scripts.files.scenario import load
 from tui.dashboard.form import Form
 from tui.dialogs.waiting import Waiting
 from tui.live.runs import ready_cluster_run

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from helpers.screen.piloting import opened, press, shown
 
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.session.plugin.catalogue import names
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
+from playground.model.catalogue import names
+from playground.model.spec import Spec, service_of
 from tui.systems import registry
 from tui.systems.registry import display_of
 from tui.systems.usual import facts

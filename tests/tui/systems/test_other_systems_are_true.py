@@ -11,8 +11,8 @@ from helpers.screen.pictures import SIZES, TILE, played, text_of
 from algorithms.keeper.rules import SESSION_EXPIRED
 from algorithms.keeper.zxid import zxid_of
 from nodes.observation import Turn, Watch
-from playground.status.story import cites
-from playground.status.values import Health
+from playground.health.story import cites
+from playground.health.values import Health
 
 
 def story_of(hunt):

@@ -9,8 +9,8 @@ import pytest
 from helpers.own_nodes import subclass
 from helpers.screen.piloting import main_screen
 
-from playground.runs.scenarios.scenario import load
-from playground.session.sandboxing import SANDBOX, SECRET
+from playground.config.sandboxing import SANDBOX, SECRET
+from playground.scripts.files.scenario import load
 from tui.app import PlaygroundApp
 from tui.config import Config, from_environment
 from tui.live.pace import Pace

@@ -10,8 +10,8 @@ from helpers.screen.pictures import grid_of
 from textual.geometry import Size
 
 from playground.cli.handlers.screen import _cluster_to_watch
-from playground.runs.scenarios.scenario import load
-from playground.session.own_code import NodeOptions, node_options
+from playground.config.own_code import NodeOptions, node_options
+from playground.scripts.files.scenario import load
 from tui.dashboard.board import Board
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.regions import paint_board

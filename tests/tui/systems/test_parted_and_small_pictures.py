@@ -9,8 +9,8 @@ from helpers.screen.boards import Watched, alone
 from helpers.screen.hunting import spec_of
 from helpers.screen.pictures import SMALL_TILE, drawn
 
-from playground.runs.commands.topology import arrange as topology
-from playground.session.variation import varied
+from playground.cluster.commands.topology import arrange as topology
+from playground.config.variation import varied
 from tui.drawing.style import Look
 from tui.tiles.arrangement import CARD, arrange, arrange_partitioned
 

@@ -20,8 +20,8 @@ from helpers.screen.pictures import (
 from helpers.screen.started import at_work
 
 from algorithms.raft import rules as raft_rules
-from playground.runs.commands.topology import arrange as topology
-from playground.runs.narration.following.follower import Follower, sample
+from playground.cluster.commands.topology import arrange as topology
+from playground.narration.follow.follower import Follower, sample
 from tui.dashboard.board import Board
 from tui.drawing.canvas import Canvas
 from tui.drawing.style import Look

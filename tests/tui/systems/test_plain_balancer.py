@@ -8,7 +8,7 @@ from helpers.screen.pictures import played, text_of
 from msgspec.structs import replace
 
 from algorithms.balancer.settings import BalancerSettings, Policy
-from playground.session.spec import Spec, service_of
+from playground.model.spec import Spec, service_of
 from tui.dashboard.board import Board
 from tui.systems.balancer.plain import POLICY_WORDS, demand
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from textual.geometry import Size
 
-from playground.extras.hosts.program.packets import Datagram
-from playground.runs.scenarios.scenario import load
+from playground.scripts.files.scenario import load
+from playground.usercode.hosts.program.packets import Datagram
 from tui.dashboard.board import Board
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.regions import paint_board

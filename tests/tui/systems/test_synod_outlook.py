@@ -4,7 +4,7 @@ from contextlib import closing
 
 from helpers.screen.boards import Watched
 
-from playground.runs.scenarios.scenario import load
+from playground.scripts.files.scenario import load
 
 
 def test_a_value_is_called_safe_only_while_a_quorum_has_it_on_disk():

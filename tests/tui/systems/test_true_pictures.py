@@ -7,8 +7,8 @@ import pytest
 from helpers.screen.boards import Watched, alone
 from helpers.screen.pictures import LESSON, SIZES, SMALL_ZOOM, TILE, ZOOM, drawn, grid_of, played, step_until, text_of
 
-from playground.runs.scenarios.scenario import load
-from playground.status.values import Health
+from playground.health.values import Health
+from playground.scripts.files.scenario import load
 from tui.dashboard.layout import TILE as TILE_ZOOM
 from tui.dashboard.narrative import lines_of
 from tui.live.pace import AUTOMATIC

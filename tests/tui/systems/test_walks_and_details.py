@@ -10,9 +10,9 @@ from helpers.screen.boards import Watched
 from helpers.screen.pictures import LARGE_ZOOM, LESSON, ZOOM, step_until, text_of
 from msgspec.structs import replace
 
-from playground.session.plugin.followed import Carrier, Followed, Remark, Step
-from playground.session.spec import Spec, service_of
-from playground.status.details import DETAILS
+from playground.health.details import DETAILS
+from playground.model.spec import Spec, service_of
+from playground.system_api.followed import Carrier, Followed, Remark, Step
 from tui.drawing.names import COLORED_VALUES
 
 BESIDE_A_PAGE, ABOVE_THE_STEPS = (40, 18), (76, 9)

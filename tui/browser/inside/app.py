@@ -11,7 +11,7 @@ from textual.driver import Driver
 
 from playground.io.browser import download, tell_page
 from playground.io.errors import BadInput
-from playground.runs.scenarios.scenario import Scenario
+from playground.scripts.files.scenario import Scenario
 from tui.app import PlaygroundApp
 from tui.browser.inside.driver import PageDriver
 from tui.screens.restarting import Replaced

@@ -14,7 +14,7 @@ import msgspec
 import page
 
 from playground.io.release import PACKAGES
-from playground.session.plugin.catalogue import HOSTS
+from playground.model.catalogue import HOSTS
 from tui.browser.inside.main import Tab
 
 HEADER = MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes(8)
@@ -25,16 +25,17 @@ WANTED = (
     "tui/live/pump.py",
     "tui/dialogs/*.py",
     "tui/systems/*/display.py",
-    "playground/debug/stored/*.py",
-    "playground/figures/**/*.py",
-    "playground/runs/chaos/schedule.py",
-    "playground/runs/reports/on_screen/conclusion.py",
-    "playground/runs/advice/*.py",
-    "playground/runs/narration/console.py",
+    "playground/debugger/saved_runs/*.py",
+    "playground/metrics/**/*.py",
+    "playground/nemesis/schedule.py",
+    "playground/report/on_screen/conclusion.py",
+    "playground/scripts/hints/*.py",
+    "playground/narration/console.py",
     "playground/systems/*/system.py",
     "playground/systems/*/language/*.py",
     "playground/systems/*/checks/*.py",
-    "playground/extras/*/*/system.py",
+    "playground/usercode/hosts/*/system.py",
+    "playground/protocols/*/system.py",
     "playground/systems/broker/narration/lag.py",
 )
 """With what these import. Any other module is compiled in the page, if it is ever needed."""

@@ -11,14 +11,14 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from playground.debug.travel.links import read_address
+from playground.cluster.failure import Crash
+from playground.cluster.recording import StoredRun, save
+from playground.debugger.sharing.links import read_address
 from playground.io.browser import download, tell_page
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import visible
 from playground.io.garbage import without_collector
 from playground.io.job import Job
-from playground.session.failure import Crash
-from playground.session.recording import StoredRun, save
 from tui.browser.inside.app import PageApp
 from tui.browser.inside.loop import PageLoop
 from tui.browser.inside.opening import Target, show
@@ -85,7 +85,7 @@ class Tab:
 
     def _take(self, app: PageApp, name: str, content: bytes) -> str:
         """A dropped file is the answer to a lesson's exercise, or a run to open. Raises BadInput."""
-        from playground.debug.travel.sharing import stored_or_scenario
+        from playground.debugger.sharing.sharing import stored_or_scenario
 
         if name.endswith(".py"):
             exercise = app.main.lesson.player.exercise if app.sitting else None  # type: ignore[attr-defined]
@@ -106,7 +106,7 @@ class Tab:
 
 
 def _download_crash(crash: Crash) -> str:
-    from playground.debug.stored.saving import origin_of
+    from playground.debugger.saved_runs.saving import origin_of
 
     return download("crash.json", save(crash.recording, origin_of(crash.recording)).decode())
 

@@ -6,13 +6,13 @@ import gc
 from collections.abc import Callable, Collection, Sequence
 from pathlib import Path
 
-from playground.debug.travel.links import Address
+from playground.cluster.recording import StoredRun
+from playground.debugger.sharing.links import Address
 from playground.io.browser import tell_page
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
-from playground.runs.scenarios.built_in import all_names
-from playground.runs.scenarios.scenario import Scenario, load
-from playground.session.recording import StoredRun
+from playground.scripts.files.built_in import all_names
+from playground.scripts.files.scenario import Scenario, load
 from tui.app import PlaygroundApp, ScriptComments, prepared
 from tui.control.refusals import refuse_programs
 from tui.screens.main import MainScreen
@@ -28,7 +28,7 @@ async def show(target: Target, make_app: MakeApp) -> None:
     elif isinstance(target, Scenario):
         await _show_scenario(target, None, make_app)
     elif target.run:
-        from playground.debug.travel.sharing import read_line
+        from playground.debugger.sharing.sharing import read_line
 
         await _show_run(read_line(target.run), make_app)
     elif target.script:
@@ -89,9 +89,9 @@ async def _show_walkthrough(packed: str, make_app: MakeApp) -> None:
 async def _show_run(stored: StoredRun, make_app: MakeApp) -> None:
     from msgspec.structs import replace
 
-    from playground.debug.stored.comparing import applicable, compare, is_known
-    from playground.debug.stored.telling import whole_account
-    from playground.session.planted_bugs.catalogue import with_bug
+    from playground.debugger.saved_runs.comparing import applicable, compare, is_known
+    from playground.debugger.saved_runs.telling import whole_account
+    from playground.system_api.planted_bugs.catalogue import with_bug
 
     run = stored.recording
     account = tuple[str, ...]()

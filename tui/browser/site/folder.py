@@ -14,7 +14,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.folders import cache_folder
 from playground.io.input_file import read_text
-from playground.runs.scenarios.scenario import load
+from playground.scripts.files.scenario import load
 from playground.teaching.lessons.blocks import EDGE
 from playground.teaching.lessons.library import Course
 from tui.browser.site.bundle import archive, compiled, python_files, standard_zip, write_files

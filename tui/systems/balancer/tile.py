@@ -10,10 +10,10 @@ from msgspec import Struct
 from algorithms.balancer.balancer import RECENT
 from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BalancerView, WorkerView
-from playground.figures.measure.latencies import percentile
-from playground.runs.narration.story.service_monitor import is_unserved
-from playground.session.spec import ServiceSpec
-from playground.status.holdings import imbalance
+from playground.health.holdings import imbalance
+from playground.metrics.measure.latencies import percentile
+from playground.model.spec import ServiceSpec
+from playground.narration.live.service_monitor import is_unserved
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip

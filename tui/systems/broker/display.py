@@ -6,8 +6,8 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.topics import write_partition
 from algorithms.broker.view import BrokerView
 from algorithms.machine import Ok, Record
-from playground.runs.commands.add_and_remove_nodes import removed_nodes
-from playground.session.session import Session
+from playground.cluster.commands.add_and_remove_nodes import removed_nodes
+from playground.cluster.session import Session
 from playground.systems.broker.language.welcome import farewell
 from playground.systems.broker.lookup import newest_image
 from playground.systems.broker.state.service import BrokerState

@@ -7,26 +7,26 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
+from playground.health.backlog import NEVER_READ
+from playground.health.group_history import GroupHistory, LaneState
 from playground.io.escaping import visible
-from playground.runs.incidents.group_record import (
+from playground.metrics.incidents.group_record import (
     GroupIncident,
     GroupIncidentKind,
     GroupRecord,
     has_open_pause,
     unread_times,
 )
-from playground.runs.narration.story.service_monitor import monitor_of
-from playground.runs.reports.group_sentences import unread_phrases
-from playground.status.backlog import NEVER_READ
-from playground.status.group_history import GroupHistory, LaneState
-from playground.status.words import at_least, lasting
+from playground.narration.live.service_monitor import monitor_of
+from playground.report.group_sentences import unread_phrases
+from playground.text.phrases import at_least, lasting
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 
 if TYPE_CHECKING:
-    from playground.runs.reports.lanes import Row
+    from playground.report.lanes import Row
 
 RECENT = 10 * SECOND
 """For how long after its end the tile reports an interruption (us)."""
@@ -61,7 +61,7 @@ def news_of(scene: Scene) -> list[GroupNews]:
         return []
     if not any(_may_have_news(history, scene.world.now) for history in monitor.measurement.groups.histories(None)):
         return []
-    from playground.runs.reports.groups_so_far import groups_so_far, record_since  # A calm group needs no record.
+    from playground.report.groups_so_far import groups_so_far, record_since  # A calm group needs no record.
 
     records = groups_so_far(scene.session, scene.spec.name, monitor.measurement, scene.world.now - RECENT)
     news = []
@@ -190,7 +190,7 @@ def _deserves_lanes(record: GroupRecord) -> bool:
 
 def _fitted_lanes(record: GroupRecord, width: int, height: int) -> list[Row]:
     """Paint a group's interruptions with as many lanes as fit; nothing if too few do."""
-    from playground.runs.reports.lanes import MOST_LANES, Panel, paint_lanes, window_of
+    from playground.report.lanes import MOST_LANES, Panel, paint_lanes, window_of
 
     window = window_of([record])
     if window is None:

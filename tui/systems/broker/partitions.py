@@ -8,9 +8,9 @@ from typing import NamedTuple
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
+from playground.health.causes import NO_SPACE, Cause, Reason
+from playground.health.state import WHOLE
 from playground.io.escaping import visible
-from playground.status.causes import NO_SPACE, Cause, Reason
-from playground.status.state import WHOLE
 from playground.systems.broker.state.causes import why_down
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas

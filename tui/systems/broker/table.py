@@ -7,10 +7,10 @@ from math import ceil
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
-from playground.session.plugin.client_panel import column_of
-from playground.status.words import listed, they
+from playground.system_api.client_panel import column_of
 from playground.systems.broker.narration.event_log import BrokerLog
 from playground.systems.broker.state.service import BrokerState
+from playground.text.phrases import listed, they
 from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene

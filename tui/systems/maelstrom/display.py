@@ -5,8 +5,8 @@ from __future__ import annotations
 from algorithms.machine import Record
 from algorithms.maelstrom.protocol import Message, Numbered
 from playground.checks.histories.history import Compound
-from playground.extras.hosts.maelstrom.server import ServerView
 from playground.io.escaping import brief
+from playground.usercode.hosts.maelstrom.server import ServerView
 from tui.systems.display import Display, Inspection
 from tui.systems.maelstrom.messages import LABEL
 from tui.systems.maelstrom.tile import draw_tile

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from textwrap import wrap
 
-from playground.extras.hosts.program.settings import ClientSettings, ServerSettings
-from playground.extras.hosts.program.state import ProgramState
-from playground.extras.hosts.program.views import ProgramView
 from playground.io.escaping import brief, visible
+from playground.usercode.hosts.program.settings import ClientSettings, ServerSettings
+from playground.usercode.hosts.program.state import ProgramState
+from playground.usercode.hosts.program.views import ProgramView
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Role

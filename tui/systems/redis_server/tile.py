@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.redis_server.settings import RedisSettings
-from playground.extras.protocols.redis_server.server import RedisServer
-from playground.extras.protocols.redis_server.views import RedisView, described
-from playground.session.spec import ServiceSpec
+from playground.model.spec import ServiceSpec
+from playground.protocols.redis_server.server import RedisServer
+from playground.protocols.redis_server.views import RedisView, described
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip

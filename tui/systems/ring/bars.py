@@ -8,7 +8,7 @@ from math import ceil
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.status.servers import CUT_OFF
+from playground.health.servers import CUT_OFF
 from playground.systems.ring.movement import shares_of
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind

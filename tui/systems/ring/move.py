@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from itertools import islice, takewhile
 from typing import NamedTuple
 
-from playground.runs.narration.captions.commands import is_operation
-from playground.session.session import Session
-from playground.status.servers import CUT_OFF
+from playground.cluster.session import Session
+from playground.health.servers import CUT_OFF
+from playground.narration.captions.commands import is_operation
 from playground.systems.ring.narration.event_log import RingLog
 from playground.systems.ring.narration.eviction import Countdown
 from playground.systems.ring.state import RingState

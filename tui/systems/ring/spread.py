@@ -15,8 +15,8 @@ from algorithms.ring.load import COUNTERS
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, first_ring, placement, position_of
-from playground.session.spec import ServiceSpec
-from playground.status.timeline import Timeline
+from playground.health.timeline import Timeline
+from playground.model.spec import ServiceSpec
 from playground.systems.ring.lookup import deleted_keys, store_of
 from playground.systems.ring.movement import Change
 from playground.systems.ring.narration.member_change import NAMED, MembershipChange

@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
-from playground.status.words import they
+from playground.text.phrases import they
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Flight, Scene

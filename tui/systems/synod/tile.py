@@ -10,9 +10,9 @@ from algorithms.synod import rules
 from algorithms.synod.messages import AcceptorState
 from algorithms.synod.view import SynodView
 from playground.io.escaping import visible
-from playground.status.words import listed
 from playground.systems.synod.state import SynodState
 from playground.systems.synod.story import SynodLog
+from playground.text.phrases import listed
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip

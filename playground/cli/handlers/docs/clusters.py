@@ -6,14 +6,14 @@ from collections.abc import Iterator, Sequence
 from functools import cache
 
 from algorithms.machine import Record
-from playground.session.default_cluster import CLUSTERS, named_cluster
-from playground.session.plugin.catalogue import IMITATIONS
-from playground.session.plugin.faults import write_list
-from playground.session.plugin.registry import system_of
-from playground.session.plugin.spelling import CLIENT
-from playground.session.settings_in_force import real_default, written_value
-from playground.session.spec import Spec
-from playground.session.variation import varied
+from playground.config.default_cluster import CLUSTERS, named_cluster
+from playground.config.settings_in_force import real_default, written_value
+from playground.config.variation import varied
+from playground.model.catalogue import IMITATIONS
+from playground.model.spec import Spec
+from playground.system_api.faults import write_list
+from playground.system_api.registry import system_of
+from playground.system_api.spelling import CLIENT
 
 COLUMNS = ("setting", *(f"`{name}`" for name in CLUSTERS), "the real system")
 LONGEST_VALUE = 24

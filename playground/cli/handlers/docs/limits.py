@@ -7,25 +7,25 @@ from importlib import import_module
 
 from playground.checks.histories import edn
 from playground.cli import placement
-from playground.debug.travel import script_links
-from playground.extras.serving import experience, http_server
-from playground.extras.serving.ports import Limits
+from playground.cluster.origin import MOST_KEPT
+from playground.config.spec_tables import LONGEST_NAME
+from playground.debugger.sharing import script_links
 from playground.io import amounts, input_file, ranges, tables, unpacking
 from playground.io.limits import Limit, size
 from playground.io.ranges import MOST_JOBS
 from playground.io.release import PACKAGES
-from playground.runs.scenarios.script_comments import MOST_CAPTIONS
-from playground.session import untrusted
-from playground.session.language import grammar
-from playground.session.origin import MOST_KEPT
-from playground.session.spec_tables import LONGEST_NAME
+from playground.language import grammar
+from playground.model import untrusted
+from playground.scripts.files.script_comments import MOST_CAPTIONS
+from playground.serve import experience, http_server
+from playground.serve.ports import Limits
 from playground.teaching.lessons import grading, tasks
 
 
 def limits() -> Iterator[Limit]:
     """The limits of files, clusters, commands and real clients, then those of each system and protocol."""
     yield from (*_of_files(), *_of_clusters(), *_of_commands(), *_of_real_clients(Limits()))
-    for pattern in ("systems/*/limits.py", "extras/*/*/limits.py"):
+    for pattern in ("systems/*/limits.py", "usercode/hosts/*/limits.py", "protocols/*/limits.py"):
         for file in sorted((PACKAGES / "playground").glob(pattern), key=lambda file: file.parts):
             yield from import_module(".".join(file.relative_to(PACKAGES).with_suffix("").parts)).LIMITS
 

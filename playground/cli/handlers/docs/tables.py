@@ -35,19 +35,19 @@ from playground.cli.handlers.docs import clusters
 from playground.cli.handlers.docs.api import describe_exports
 from playground.cli.handlers.docs.command_line import command_line
 from playground.cli.handlers.docs.limits import limits
+from playground.config.default_cluster import PRODUCTION
+from playground.config.production import parts_of
 from playground.io.errors import BadInput, nearest
 from playground.io.ranges import COUNT, TIME, Ranges, range_of
 from playground.io.terminal import say
-from playground.runs.chaos.fault_kinds import KINDS, LISTED
-from playground.runs.chaos.profiles import PROFILES
-from playground.session.default_cluster import PRODUCTION
-from playground.session.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
-from playground.session.language.figures import BY_QUESTION
-from playground.session.language.keywords import RESERVED
-from playground.session.plugin.catalogue import BUILT_IN, PROGRAM, module_of
-from playground.session.plugin.registry import system_of
-from playground.session.production import parts_of
-from playground.session.spec import service_of
+from playground.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
+from playground.language.keywords import RESERVED
+from playground.model.catalogue import BUILT_IN, PROGRAM, module_of
+from playground.model.metrics import BY_QUESTION
+from playground.model.spec import service_of
+from playground.nemesis.fault_kinds import KINDS, LISTED
+from playground.nemesis.profiles import PROFILES
+from playground.system_api.registry import system_of
 from playground.teaching.lessons.glossary import general_terms
 
 BLOCK = re.compile(r"(<!-- generated: (.+?) -->\n).*?(<!-- end -->)", re.DOTALL)
@@ -364,8 +364,8 @@ def limits_table() -> str:
 
 
 def table_from_module(path: str) -> str:
-    """Return the table that a module defines with `COLUMNS` and `rows()`. `path` is relative to `playground.extras`."""
-    module = import_module(f"playground.extras.{path}")
+    """Return the table that a module defines with `COLUMNS` and `rows()`. `path` is relative to `playground`."""
+    module = import_module(f"playground.{path}")
     return table(module.COLUMNS, module.rows())
 
 
@@ -387,8 +387,8 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "Kafka requests": lambda: table_from_module("protocols.kafka.served"),
     "Kafka settings without effect": lambda: table_from_module("protocols.kafka.without_effect"),
     "Redis server's settings": lambda: table_from_module("protocols.redis_server.served"),
-    "differences from Linux": lambda: table_from_module("hosts.program.differences"),
-    "names of variables": lambda: table_from_module("hosts.variables.names"),
+    "differences from Linux": lambda: table_from_module("usercode.hosts.program.differences"),
+    "names of variables": lambda: table_from_module("usercode.hosts.variables.names"),
     "Redis commands": lambda: table_from_module("protocols.redis.served"),
     "ZooKeeper requests": lambda: table_from_module("protocols.zookeeper.served"),
     "stable API": lambda: describe_exports(STABLE),

@@ -53,7 +53,6 @@ from algorithms.broker.transactions.markers import write_markers
 from algorithms.machine import Send
 from nodes.observation import Turn
 from nodes.world import World
-from playground.io.wording import difference
 from playground.systems.broker.checks.consumer_groups import answers_heartbeat, is_committed, wrong_record
 from playground.systems.broker.checks.coordinator_logs import (
     Answering,
@@ -66,6 +65,7 @@ from playground.systems.broker.checks.coordinator_logs import (
 )
 from playground.systems.broker.checks.late_copies import spare_of
 from playground.systems.broker.checks.transaction_invariants import IN_DOUBT
+from playground.text.values import difference
 
 ANSWERS = (
     ConsumerGroupHeartbeatResponse,

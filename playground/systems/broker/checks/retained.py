@@ -24,10 +24,10 @@ from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Append, Note, Received, Started, TimerFired, Trim
 from nodes.observation import Turn
 from playground.checks.findings import Findings
-from playground.io.wording import format_value
-from playground.session.events.sentences import note_clause
+from playground.cluster.event_log.sentences import note_clause
 from playground.systems.broker.checks.power_losses import PowerLosses
 from playground.systems.broker.lookup import Log as Log
+from playground.text.values import format_value
 
 COMMITTED_STAYS = "committed-stays"
 GUARANTEES = {COMMITTED_STAYS: "no log dropped or changed a committed record, except by intentional deletion"}

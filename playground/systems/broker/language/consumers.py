@@ -10,14 +10,14 @@ from algorithms.broker.commands import Consume, StopConsuming
 from algorithms.machine import counted
 from nodes.world import World
 from playground.checks.calls import queued_commands
+from playground.health.timeline import Timeline
 from playground.io.errors import BadInput
 from playground.io.ranges import CLIENTS
-from playground.session.plugin.inspection import Consumer
-from playground.status.timeline import Timeline
+from playground.system_api.inspection import Consumer
 from playground.systems.broker import lookup
 
 if TYPE_CHECKING:
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
 
 USUAL_GROUP = "readers"
 """The group of the first consumer, if no setting names one."""

@@ -18,7 +18,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.broker.view import BrokerClientView
 from algorithms.units import MS
 from playground.io.amounts import read_duration
-from playground.runs.conditions.inquiry import Answer, Inquiry, Nodes, Value
+from playground.scripts.conditions.inquiry import Answer, Inquiry, Nodes, Value
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.state.service import BrokerState

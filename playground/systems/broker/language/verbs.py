@@ -14,11 +14,11 @@ from algorithms.machine import Record, counted
 from playground.io.amounts import whole_in, write_duration, write_size
 from playground.io.escaping import brief
 from playground.io.ranges import CLIENTS, COUNT, NODES, SIZE, TIME_OR_NONE, Range, range_of
-from playground.session.language.quoting import quote, write_key, write_place
-from playground.session.language.requests import Received, Request
-from playground.session.language.values import Ask, Group, Several
-from playground.session.language.words import GrammarError, Words, only_flags
-from playground.session.language.write import write_group
+from playground.language.quoting import quote, write_key, write_place
+from playground.language.words import GrammarError, Words, only_flags
+from playground.language.write import write_group
+from playground.model.requests import Received, Request
+from playground.model.values import Ask, Group, Several
 from playground.systems.broker.language import consumers
 from playground.systems.broker.settings import PARTITIONS, RANGES
 

@@ -19,12 +19,12 @@ from algorithms.machine import counted
 from algorithms.zoning import Zoning, zone_in
 from nodes.world import World
 from playground.checks.calls import queued_commands
-from playground.session.language.values import Ask, Named
-from playground.session.language.write import write
-from playground.session.plugin.inspection import Farewell, Welcome
-from playground.status.words import they
+from playground.language.write import write
+from playground.model.values import Ask, Named
+from playground.system_api.inspection import Farewell, Welcome
 from playground.systems.broker import lookup
 from playground.systems.broker.language.verbs import Reassign
+from playground.text.phrases import they
 
 WAIT = 5_000_000
 """How long a reassignment waits for the new broker to register (us)."""

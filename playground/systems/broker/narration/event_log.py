@@ -19,10 +19,10 @@ from algorithms.broker.messages.consumer_group import partitions_of
 from algorithms.broker.topics import TopicPartition
 from algorithms.raft import rules as raft
 from nodes.observation import Turn
-from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.common_sentences import GATEWAYS
-from playground.session.events.log_line import Sort
-from playground.session.events.service_log import EarlierNote, Reversal, ServiceNotes
+from playground.cluster.event_log.common_sentences import GATEWAYS
+from playground.model.chapter import Chapter, rules_in
+from playground.model.log_line import Sort
+from playground.system_api.service_log import EarlierNote, Reversal, ServiceNotes
 from playground.systems.replicated.narration.raft_chapter import raft_chapter
 
 MAX_ENTRIES = 2_000

@@ -14,7 +14,7 @@ from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Note, TimerFired
 from nodes.observation import Turn
-from playground.status.group_history import (
+from playground.health.group_history import (
     MOST_ENTRIES,
     Change,
     Coordinator,

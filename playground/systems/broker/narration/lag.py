@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from playground.status.cause_words import in_words, state_label
-from playground.status.causes import Cause
-from playground.status.faults import so, together
-from playground.status.servers import LinkGap, UnavailableNodes
-from playground.status.unavailability import Unavailability
-from playground.status.words import listed, they
+from playground.health.cause_words import in_words, state_label
+from playground.health.causes import Cause
+from playground.health.faults import so, together
+from playground.health.servers import LinkGap, UnavailableNodes
+from playground.health.unavailability import Unavailability
 from playground.systems.broker.state.lag_causes import LagCause, LagReason
+from playground.text.phrases import listed, they
 
 CLAUSES = {
     LagReason.NO_MEMBER: "the group has no members",

@@ -7,12 +7,12 @@ from math import inf
 
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import counted
-from playground.session.load import senders, usual_rate
-from playground.session.spec import ServiceSpec, Spec
-from playground.status.words import listed
+from playground.model.load import senders, usual_rate
+from playground.model.spec import ServiceSpec, Spec
 from playground.systems.broker.language.consumers import client_settings
 from playground.systems.broker.topic_settings import TopicSettings
 from playground.systems.broker.workload import BrokerWorkload, read_producers
+from playground.text.phrases import listed
 
 
 def describe_topics(service: ServiceSpec, spec: Spec) -> Iterator[str]:

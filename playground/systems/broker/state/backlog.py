@@ -26,12 +26,12 @@ from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Answer, Asked
 from nodes.observation import Turn
-from playground.status.backlog import LONG_UNREAD, Unread
-from playground.status.causes import Cause
-from playground.status.lag_history import LagHistory, LagRecorder
-from playground.status.phases import Phases
-from playground.status.slow_threshold import LONG
-from playground.status.state import Past
+from playground.health.backlog import LONG_UNREAD, Unread
+from playground.health.causes import Cause
+from playground.health.lag_history import LagHistory, LagRecorder
+from playground.health.phases import Phases
+from playground.health.slow_threshold import LONG
+from playground.health.state import Past
 from playground.systems.broker.lookup import client_of, leading_replica
 from playground.systems.broker.state.batches import Batch, polled_in
 from playground.systems.broker.state.held_back import HeldBack
@@ -128,7 +128,7 @@ class _Reader:
 
 
 class GroupBacklog:
-    """Follows the lag of a broker's consumer groups. It implements `status.backlog.Backlog`.
+    """Follows the lag of a broker's consumer groups. It implements `health.backlog.Backlog`.
 
     A group counts from when one of its members first subscribes.
     """

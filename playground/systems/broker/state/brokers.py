@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from algorithms.broker.machine import BrokerMachine
-from playground.status.causes import NO_SPACE
-from playground.status.servers import CUT_OFF, Servers
+from playground.health.causes import NO_SPACE
+from playground.health.servers import CUT_OFF, Servers
 
 
 class Brokers(Servers):

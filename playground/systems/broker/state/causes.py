@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from algorithms.broker.errors import Error
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import write_partition
-from playground.status.causes import FENCED, OUT_OF_SYNC, RESTARTED, Cause, Missing, Reason, missing_among
-from playground.status.state import WHOLE
+from playground.health.causes import FENCED, OUT_OF_SYNC, RESTARTED, Cause, Missing, Reason, missing_among
+from playground.health.state import WHOLE
 from playground.systems.broker.state.partitions import PartitionState
 
 

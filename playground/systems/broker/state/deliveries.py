@@ -21,14 +21,14 @@ from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition, write_partitio
 from algorithms.broker.view import ConsumedPartition
 from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unknown
 from nodes.observation import Observation, Turn, Watch
+from playground.health.backlog import BEFORE_START, NEVER_READ, READ_TWICE, REPLAYED, DeliveryAnomaly, Misread
 from playground.io.amounts import write_bytes
-from playground.status.backlog import BEFORE_START, NEVER_READ, READ_TWICE, REPLAYED, DeliveryAnomaly, Misread
-from playground.status.words import lasting
 from playground.systems.broker.lookup import brokers, client_of, leading_replica
 from playground.systems.broker.narration.ledger import AcknowledgedRecord, BrokerLedger
+from playground.text.phrases import lasting
 
 if TYPE_CHECKING:
-    from playground.session.session import Session
+    from playground.cluster.session import Session
 
 NOTED = frozenset((rules.EXPIRED_OFFSETS.id, rules.RETENTION.id, rules.DELETE_RECORDS.id))
 WRITTEN_TWICE = "a producer retry wrote them twice"
@@ -112,7 +112,7 @@ def _why_again(progress: Progress, reader: str) -> str:
 
 
 class GroupDeliveries:
-    """Implements `status.backlog.Deliveries`. With `most`, it forgets all but that many records of each partition."""
+    """Implements `health.backlog.Deliveries`. With `most`, it forgets all but that many records of each partition."""
 
     def __init__(self, session: Session, service: str, most: int | None = None) -> None:
         self._most = most

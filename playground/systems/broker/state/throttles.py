@@ -12,13 +12,13 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replication.throttling import UNTHROTTLED, rates_of
 from algorithms.broker.topics import TopicPartition
 from algorithms.units import SECOND
-from playground.session.language.values import Ask, Named
-from playground.session.language.write import write
+from playground.language.write import write
+from playground.model.values import Ask, Named
 from playground.systems.broker import lookup
 from playground.systems.broker.language.verbs import Reassign
 
 if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
+    from playground.system_api.running import Running
 
 RETRY_INTERVAL = 10 * SECOND
 """A request can fail while the cluster is still recovering, so it is repeated after this time."""

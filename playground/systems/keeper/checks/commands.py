@@ -32,9 +32,9 @@ from algorithms.keeper.txns import CloseSessionTxn, CreateSessionTxn, ErrorTxn, 
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Failed, Ok, Record
 from playground.checks.findings import Findings
-from playground.io.wording import format_value
 from playground.systems.keeper.checks.names import FAILURES, FIFO, ONCE, SYNCS
 from playground.systems.keeper.checks.sequence import Sequence
+from playground.text.values import format_value
 
 ERRORS = "ZooKeeper programmer's guide, error handling"
 AtMostOnce = Operation | EnqueueRecipe | DequeueRecipe

@@ -32,8 +32,8 @@ from algorithms.machine import Append, Effect, Save, Trim
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.invariants import Derived, ProtocolInvariants, sent, source_of
-from playground.io.wording import difference
 from playground.systems.keeper.checks import bookkeeping, general
+from playground.text.values import difference
 
 LOOK = 100_000
 """The minimum virtual time between two looks at the servers' memory (us)."""

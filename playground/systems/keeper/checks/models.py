@@ -39,9 +39,9 @@ from algorithms.keeper.settings import KeeperSettings
 from algorithms.keeper.tree.paths import name_of, number_of
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Answer, Effect, Event, Machine, Ok, Received, Record, Send, SetTimer, Started, TimerFired
-from playground.search.model_checking.fingerprint import fingerprint
-from playground.search.model_checking.model import Directions, Model, Situation
-from playground.session.spec import Spec, service_of
+from playground.experiments.model_checking.fingerprint import fingerprint
+from playground.experiments.model_checking.model import Directions, Model, Situation
+from playground.model.spec import Spec, service_of
 
 SERVER = "n1"
 LOCK = "/lock"

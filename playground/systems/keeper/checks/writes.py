@@ -13,10 +13,10 @@ from algorithms.keeper.tree.acl import Credentials
 from algorithms.keeper.txns import CloseSessionTxn, CreateSessionTxn, DeleteTxn, ErrorTxn, Txn
 from algorithms.keeper.zxid import zxid_of
 from playground.checks.findings import Findings
-from playground.io.wording import difference, format_value
 from playground.systems.keeper.checks.names import WRITES
 from playground.systems.keeper.checks.sequence import Sequence, ZnodeVersion
 from playground.systems.keeper.checks.specification import Draft, is_unused
+from playground.text.values import difference, format_value
 
 NOT_ABOUT_THE_TREE = (Error.SESSIONMOVED, Error.BADARGUMENTS, Error.INVALIDACL)
 """The refusals that do not depend on the state of the tree."""

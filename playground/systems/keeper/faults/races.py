@@ -18,17 +18,17 @@ from algorithms.keeper.zab.state import State
 from algorithms.machine import Received, Record
 from algorithms.units import MS
 from nodes.observation import Turn
-from playground.runs.chaos.injector import ECHO, Lines
-from playground.runs.chaos.picker import Names, minority_of
-from playground.runs.chaos.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
-from playground.runs.steps.line import Line
-from playground.session.language.values import Ask
+from playground.model.line import Line
+from playground.model.values import Ask
+from playground.nemesis.injector import ECHO, Lines
+from playground.nemesis.picker import Names, minority_of
+from playground.nemesis.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
 from playground.systems.keeper import lookup
 from playground.systems.keeper.lookup import carried
 from playground.systems.keeper.workload import KeeperWorkload
 
 if TYPE_CHECKING:
-    from playground.session.spec import ServiceSpec
+    from playground.model.spec import ServiceSpec
 
 LINKS = "the links between the voters"
 """The name under which the injector knows the cuts and holds of a race."""

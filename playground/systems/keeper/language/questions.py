@@ -15,7 +15,7 @@ from algorithms.keeper.tree.znode import Znode
 from algorithms.keeper.view import KeeperClientView
 from playground.io.amounts import whole_in
 from playground.io.errors import BadInput
-from playground.runs.conditions.inquiry import Answer, Inquiry, Nodes, Value
+from playground.scripts.conditions.inquiry import Answer, Inquiry, Nodes, Value
 from playground.systems.keeper import lookup
 from playground.systems.keeper.narration.report import KeeperLedger
 from playground.systems.keeper.validation import placed_client

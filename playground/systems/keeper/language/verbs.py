@@ -17,9 +17,9 @@ from algorithms.keeper.commands import LONGEST_TTL, OPEN_ACL, Acl, Mode, WatchMo
 from algorithms.keeper.tree.paths import why_not
 from algorithms.machine import Record
 from playground.io.amounts import write_duration
-from playground.session.language.quoting import quote, write_key
-from playground.session.language.requests import Request
-from playground.session.language.words import GrammarError, Words, only_flags
+from playground.language.quoting import quote, write_key
+from playground.language.words import GrammarError, Words, only_flags
+from playground.model.requests import Request
 
 Flags = dict[str, tuple[Token, Any]]
 PERMS = "cdrwa"

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import ClassVar
 
 from algorithms.keeper import rules
-from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.common_sentences import GATEWAYS
-from playground.session.events.log_line import Sort
-from playground.session.events.service_log import ServiceNotes
+from playground.cluster.event_log.common_sentences import GATEWAYS
+from playground.model.chapter import Chapter, rules_in
+from playground.model.log_line import Sort
+from playground.system_api.service_log import ServiceNotes
 
 KEEPER = Chapter(
     "keeper",

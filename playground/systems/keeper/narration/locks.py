@@ -13,11 +13,11 @@ from algorithms.keeper.client.state import Client
 from algorithms.keeper.recipes.lock import LockRecipe
 from algorithms.machine import counted
 from nodes.world import World
-from playground.figures.words.outages import instant
+from playground.health.summary_rows import SummaryValue
 from playground.io.escaping import visible
-from playground.status.summary_rows import SummaryValue
-from playground.status.words import lasting
+from playground.metrics.words.outages import instant
 from playground.systems.keeper.lookup import client_of
+from playground.text.phrases import lasting
 
 LABEL = "locks"
 MAX_TEXT = 24

@@ -11,7 +11,7 @@ from algorithms.keeper.status import Status, StatusRequest
 from algorithms.keeper.zab import messages as zab
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Record, counted
-from playground.session.plugin.speech import Saying, Sayings, few, literal, shown
+from playground.system_api.speech import Saying, Sayings, few, literal, shown
 from playground.systems.keeper.lookup import zxid_words
 from playground.systems.keeper.narration.abbreviations import session_words, short_name, short_path, txn_words
 from playground.systems.servers.speech import CONNECTIONS

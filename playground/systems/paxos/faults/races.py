@@ -15,12 +15,12 @@ from algorithms.paxos.settings import PaxosSettings
 from algorithms.paxos.state import State
 from algorithms.replicated.messages import ClientCommand
 from algorithms.units import MS
-from playground.runs.chaos.injector import Lines
-from playground.runs.chaos.picker import Names, minority_of
-from playground.runs.chaos.stage import GLANCE, MOMENT, ROUND_TRIP, STEP_TIMEOUT, Race, Sides, Stage
-from playground.runs.steps.line import Line
-from playground.session.language.values import Ask, Named
-from playground.session.spec import ServiceSpec
+from playground.model.line import Line
+from playground.model.spec import ServiceSpec
+from playground.model.values import Ask, Named
+from playground.nemesis.injector import Lines
+from playground.nemesis.picker import Names, minority_of
+from playground.nemesis.stage import GLANCE, MOMENT, ROUND_TRIP, STEP_TIMEOUT, Race, Sides, Stage
 from playground.systems.replicated.language.verbs import Members
 from playground.systems.replicated.lookup import log_state
 

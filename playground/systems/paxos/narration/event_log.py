@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import ClassVar
 
 from algorithms.paxos import rules
-from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.log_line import Sort
+from playground.model.chapter import Chapter, rules_in
+from playground.model.log_line import Sort
 from playground.systems.replicated.narration.event_log import ReplicatedLog
 
 PAXOS = Chapter(

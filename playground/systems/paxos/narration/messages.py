@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.machine import counted
 from algorithms.paxos import messages as paxos
-from playground.session.plugin.speech import Saying, Sayings, numbered
+from playground.system_api.speech import Saying, Sayings, numbered
 from playground.systems.replicated.narration.messages import REPLICATED
 
 

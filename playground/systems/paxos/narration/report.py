@@ -10,8 +10,8 @@ from algorithms.replicated.messages import NoOp
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.session.plugin.system import Section
-from playground.status.timeline import Timeline
+from playground.health.timeline import Timeline
+from playground.system_api.system import Section
 from playground.systems.replicated.lookup import log_views
 from playground.systems.replicated.narration.report import vacancy_section
 

@@ -13,9 +13,9 @@ from algorithms.primary_backup.machine import PrimaryBackupMachine
 from algorithms.primary_backup.settings import PrimaryBackupSettings
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse
-from playground.search.model_checking.fingerprint import fingerprint
-from playground.search.model_checking.model import Envelope, Model, Situation
-from playground.session.spec import ClientSpec, Spec, service_of
+from playground.experiments.model_checking.fingerprint import fingerprint
+from playground.experiments.model_checking.model import Envelope, Model, Situation
+from playground.model.spec import ClientSpec, Spec, service_of
 
 SERVERS = ("n1", "n2")
 CLIENTS = {"c1": "n1", "c2": "n2"}

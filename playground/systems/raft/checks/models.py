@@ -23,9 +23,9 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ChangeConfiguration, NoOp
 from algorithms.replicated.server import NEVER
-from playground.search.model_checking.fingerprint import fingerprint
-from playground.search.model_checking.model import Envelope, Model, Situation
-from playground.session.spec import ClientSpec, PresetSpec, Spec, service_of
+from playground.experiments.model_checking.fingerprint import fingerprint
+from playground.experiments.model_checking.model import Envelope, Model, Situation
+from playground.model.spec import ClientSpec, PresetSpec, Spec, service_of
 
 SERVERS = ("n1", "n2", "n3")
 

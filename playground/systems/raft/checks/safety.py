@@ -31,10 +31,10 @@ from algorithms.replicated.messages import ClientRequest, ClientResponse
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.io.wording import format_value
 from playground.systems.raft.checks.durability import holders, lacking, votes_for
 from playground.systems.raft.checks.removals import is_being_removed
 from playground.systems.raft.checks.results import Rule, Violation
+from playground.text.values import format_value
 
 MOST_VIOLATIONS = 100
 """The maximum number of recorded violations, because one violation causes many others."""

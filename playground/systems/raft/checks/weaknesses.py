@@ -7,9 +7,9 @@ from typing import Any
 
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import LINEARIZABLE
-from playground.session.language.values import Command
-from playground.session.plugin.checking import Weakness, erases_disks
-from playground.session.spec import ServiceSpec
+from playground.model.spec import ServiceSpec
+from playground.model.values import Command
+from playground.system_api.checking import Weakness, erases_disks
 from playground.systems.raft.checks.checker import CHECKS
 
 

@@ -13,11 +13,11 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.raft.state import State
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ClientCommand
-from playground.runs.chaos.injector import Lines, Outcome
-from playground.runs.chaos.picker import Names, minority_of
-from playground.runs.chaos.stage import MOMENT, ROUND_TRIP, Race, Sides, Stage
-from playground.session.language.values import Named
-from playground.session.spec import ServiceSpec
+from playground.model.spec import ServiceSpec
+from playground.model.values import Named
+from playground.nemesis.injector import Lines, Outcome
+from playground.nemesis.picker import Names, minority_of
+from playground.nemesis.stage import MOMENT, ROUND_TRIP, Race, Sides, Stage
 from playground.systems.raft.faults.staging import RIVALS, RaftStage
 from playground.systems.replicated.language.verbs import Transfer
 

@@ -10,10 +10,10 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.raft.state import State
 from algorithms.replicated.client_view import LogClientView
 from nodes.observation import Turn
-from playground.runs.chaos.injector import Lines, Outcome
-from playground.runs.chaos.picker import Names, minority_of
-from playground.runs.chaos.stage import ROUND_TRIP, Sides, Stage
-from playground.session.language.values import Ask, Named
+from playground.model.values import Ask, Named
+from playground.nemesis.injector import Lines, Outcome
+from playground.nemesis.picker import Names, minority_of
+from playground.nemesis.stage import ROUND_TRIP, Sides, Stage
 from playground.systems.replicated.language.verbs import Members
 from playground.systems.replicated.lookup import log_state
 

@@ -8,8 +8,8 @@ from algorithms.machine import Record
 from algorithms.raft import rules
 from algorithms.raft.messages import RequestVote
 from nodes.observation import Turn
-from playground.session.events.log_line import Sort
-from playground.status.story import cites
+from playground.health.story import cites
+from playground.model.log_line import Sort
 from playground.systems.replicated.narration.event_log import ReplicatedLog
 from playground.systems.replicated.narration.raft_chapter import raft_chapter
 

@@ -10,7 +10,7 @@ from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
 from algorithms.replicated.client_view import words
 from algorithms.replicated.messages import ClientCommand, NoOp, Publish
 from playground.io.escaping import brief
-from playground.session.plugin.speech import Saying, Sayings, numbered
+from playground.system_api.speech import Saying, Sayings, numbered
 from playground.systems.replicated.narration.messages import REPLICATED
 from playground.systems.servers.speech import CONNECTIONS
 

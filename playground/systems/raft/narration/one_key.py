@@ -10,7 +10,7 @@ from algorithms.raft.messages import AppendEntries
 from algorithms.raft.state import State
 from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.session.plugin.replicas import Fact, KeyObserver, unquoted_value
+from playground.system_api.replicas import Fact, KeyObserver, unquoted_value
 from playground.systems.replicated.lookup import log_state, log_states
 
 

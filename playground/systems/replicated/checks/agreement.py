@@ -10,8 +10,8 @@ from algorithms import kv
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
-from playground.io.wording import disagreement
 from playground.systems.replicated.lookup import log_states
+from playground.text.values import disagreement
 
 SAME_STORE = "same-store"
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from lark import Token
 
 from algorithms.machine import Ok, Record
-from playground.session.language.requests import Request
-from playground.session.language.resolve import Resolution
-from playground.session.language.values import Group, Who
-from playground.session.language.words import Words
-from playground.session.language.write import write_group, write_who
+from playground.language.resolve import Resolution
+from playground.language.words import Words
+from playground.language.write import write_group, write_who
+from playground.model.requests import Request
+from playground.model.values import Group, Who
 
 
 class Transfer(Record, frozen=True):

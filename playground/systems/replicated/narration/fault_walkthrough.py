@@ -6,9 +6,9 @@ from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
 
 from algorithms.machine import Note, Send
 from nodes.observation import Turn
-from playground.session.plugin.followed import Tone
-from playground.session.plugin.following import WRITES, Reaction, Trail, said
-from playground.status.words import are_needed
+from playground.system_api.followed import Tone
+from playground.system_api.following import WRITES, Reaction, Trail, said
+from playground.text.phrases import are_needed
 
 
 class QuorumReaction(Reaction):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.replicated import messages as log
-from playground.session.plugin.speech import Saying, Sayings, few
+from playground.system_api.speech import Saying, Sayings, few
 from playground.systems.store.speech import LISTING, command_phrase, result_phrase
 
 

@@ -11,9 +11,9 @@ from collections.abc import Sequence
 
 from algorithms.machine import Append, Record, Saved, Send, Started, Trim
 from nodes.observation import Turn
-from playground.session.plugin.followed import Remark, Tone
-from playground.session.plugin.following import Trail
-from playground.status.words import listed, they
+from playground.system_api.followed import Remark, Tone
+from playground.system_api.following import Trail
+from playground.text.phrases import listed, they
 
 
 class Logs(ABC):

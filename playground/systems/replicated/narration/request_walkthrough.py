@@ -12,11 +12,11 @@ from algorithms.replicated import rules
 from algorithms.replicated.client_request import Identity
 from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.session.plugin.followed import Remark, Tone
-from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
-from playground.status.story import cites
-from playground.status.words import lasting
+from playground.health.story import cites
+from playground.system_api.followed import Remark, Tone
+from playground.system_api.following import Following, Tracer, Trail, sends, shown
 from playground.systems.replicated.narration.quorum_write import Logs, QuorumWrite
+from playground.text.phrases import lasting
 
 
 def label_of(command: kv.Command) -> str:

@@ -11,7 +11,7 @@ from algorithms.ring.machine import RingMachine
 from nodes.observation import Observation
 from nodes.world import World
 from playground.checks.harm import Harm
-from playground.session.workload import Workload
+from playground.model.workload import Workload
 from playground.systems.ring.checks.checker import RingChecker
 
 

@@ -10,9 +10,9 @@ from typing import Any
 
 from algorithms.ring.settings import RingSettings
 from algorithms.units import SECOND
-from playground.session.language.values import Ask, Command
-from playground.session.plugin.checking import Checker, Weakness, erases_disks, injects
-from playground.session.spec import ServiceSpec
+from playground.model.spec import ServiceSpec
+from playground.model.values import Ask, Command
+from playground.system_api.checking import Checker, Weakness, erases_disks, injects
 from playground.systems.ring.checks.acknowledged import (
     ACKNOWLEDGED_WRITES,
     SMALL_QUORUM,

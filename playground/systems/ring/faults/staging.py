@@ -11,12 +11,12 @@ from algorithms.placement.ring import Member
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, placement
-from playground.runs.chaos.injector import Lines, Outcome
-from playground.runs.chaos.picker import Names
-from playground.runs.chaos.stage import GLANCE, MOMENT, STEP_TIMEOUT, Stage
-from playground.runs.steps.line import Line
-from playground.session.language.steps import At, StepAction
-from playground.session.language.values import Ask, Named, Reach
+from playground.model.line import Line
+from playground.model.steps import At, StepAction
+from playground.model.values import Ask, Named, Reach
+from playground.nemesis.injector import Lines, Outcome
+from playground.nemesis.picker import Names
+from playground.nemesis.stage import GLANCE, MOMENT, STEP_TIMEOUT, Stage
 from playground.systems.ring import lookup
 from playground.systems.ring.language.verbs import AddNode, RemoveNode
 

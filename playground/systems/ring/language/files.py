@@ -21,7 +21,7 @@ from playground.io.escaping import visible
 from playground.systems.ring.language.spool import Spool, spool_of
 
 if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
+    from playground.system_api.running import Running
 
 MADE = "input"
 """The name of the generated file."""

@@ -19,7 +19,7 @@ from playground.io.amounts import write_bytes
 from playground.io.errors import BadInput
 
 if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
+    from playground.system_api.running import Running
 
 MOST_BYTES = 1 << 30
 """The maximum size of a file."""

@@ -9,16 +9,16 @@ from lark import Token
 from algorithms.machine import Record
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES, Range
-from playground.session.language.quoting import quote, write_key, write_number
-from playground.session.language.requests import Request
-from playground.session.language.resolve import Resolution
-from playground.session.language.values import Choice, Group, Named, Reach, Several, Some, Who
-from playground.session.language.words import GrammarError, Words
-from playground.session.language.write import write_group, write_who
+from playground.language.quoting import quote, write_key, write_number
+from playground.language.resolve import Resolution
+from playground.language.words import GrammarError, Words
+from playground.language.write import write_group, write_who
+from playground.model.requests import Request
+from playground.model.values import Choice, Group, Named, Reach, Several, Some, Who
 from playground.systems.store.language.verbs import Flags, read_reach
 
 if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
+    from playground.system_api.running import Running
 
 INPUT = "input"
 """This word, unless quoted, means the run's input file."""

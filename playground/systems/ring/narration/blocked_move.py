@@ -10,9 +10,9 @@ from algorithms.ring.ranges import gains
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, names_of
-from playground.status.servers import Servers
-from playground.status.values import SENTENCE
-from playground.status.words import listed
+from playground.health.servers import Servers
+from playground.health.values import SENTENCE
+from playground.text.phrases import listed
 
 ROOM = SENTENCE - 4
 """The most characters in the sentence. Wrapping wastes a few, and a command must not lose its end."""

@@ -25,10 +25,10 @@ from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Versions
 from nodes.observation import Turn
-from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.common_sentences import GATEWAYS
-from playground.session.events.log_line import Sort
-from playground.session.events.service_log import ServiceNotes
+from playground.cluster.event_log.common_sentences import GATEWAYS
+from playground.model.chapter import Chapter, rules_in
+from playground.model.log_line import Sort
+from playground.system_api.service_log import ServiceNotes
 
 RING = Chapter(
     "ring",

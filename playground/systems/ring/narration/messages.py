@@ -9,7 +9,7 @@ from algorithms.ring import messages as ring
 from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
 from algorithms.ring.table import Ring, names_of
 from algorithms.ring.versions import Chunk, Manifest, Version, Versions
-from playground.session.plugin.speech import Saying, Sayings, few, literal, shown
+from playground.system_api.speech import Saying, Sayings, few, literal, shown
 from playground.systems.servers.speech import CONNECTIONS
 from playground.systems.store.speech import LISTING, NO_VALUE
 

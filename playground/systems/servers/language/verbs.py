@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from algorithms.machine import Record, Terminate
-from playground.session.language.requests import Request
-from playground.session.language.values import Who
-from playground.session.language.words import Words
-from playground.session.language.write import write_who
-from playground.session.plugin.system import AtServer
+from playground.language.words import Words
+from playground.language.write import write_who
+from playground.model.requests import Request
+from playground.model.values import Who
+from playground.system_api.system import AtServer
 
 
 class ShutDown(Record, frozen=True):

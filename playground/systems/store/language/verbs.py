@@ -8,10 +8,10 @@ from lark import Token
 
 from algorithms import kv
 from playground.io.ranges import SOME
-from playground.session.language import values
-from playground.session.language.quoting import quote, write_key, write_value
-from playground.session.language.requests import Request, its_value
-from playground.session.language.words import GrammarError, Words
+from playground.language.quoting import quote, write_key, write_value
+from playground.language.words import GrammarError, Words
+from playground.model import values
+from playground.model.requests import Request, its_value
 
 Flags = tuple[tuple[Token, Token], ...]
 Reaching = tuple[kv.Command, values.Reach]

@@ -13,9 +13,9 @@ from algorithms.machine import Machine
 from algorithms.synod.machine import SynodMachine
 from algorithms.synod.messages import Accepted, ProposeRequest
 from algorithms.synod.settings import SynodSettings
-from playground.search.model_checking.fingerprint import fingerprint
-from playground.search.model_checking.model import Envelope, Model, Situation
-from playground.session.spec import Spec, service_of
+from playground.experiments.model_checking.fingerprint import fingerprint
+from playground.experiments.model_checking.model import Envelope, Model, Situation
+from playground.model.spec import Spec, service_of
 from playground.systems.synod.checks.stateright import REGISTER
 
 ACCEPTORS = ("n1", "n2", "n3")

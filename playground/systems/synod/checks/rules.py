@@ -14,8 +14,8 @@ from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
-from playground.io.wording import join_with_and
 from playground.systems.synod.checks.evidence import Choice, Evidence
+from playground.text.values import join_with_and
 
 AGREEMENT = "agreement"
 VALIDITY = "validity"

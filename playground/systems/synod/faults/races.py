@@ -13,11 +13,11 @@ from algorithms.synod.commands import Learn, Propose
 from algorithms.synod.settings import SynodSettings
 from algorithms.synod.view import SynodView
 from nodes.observation import Turn
-from playground.runs.chaos.injector import Lines
-from playground.runs.chaos.picker import Names, minority_of
-from playground.runs.chaos.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
-from playground.session.language.values import Ask
-from playground.session.spec import ServiceSpec
+from playground.model.spec import ServiceSpec
+from playground.model.values import Ask
+from playground.nemesis.injector import Lines
+from playground.nemesis.picker import Names, minority_of
+from playground.nemesis.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
 from playground.systems.synod.lookup import views
 
 

@@ -6,9 +6,9 @@ from lark import Token
 
 from algorithms import kv
 from algorithms.synod.commands import Learn, Propose
-from playground.session.language.quoting import quote
-from playground.session.language.requests import Request, its_value
-from playground.session.language.words import Words
+from playground.language.quoting import quote
+from playground.language.words import Words
+from playground.model.requests import Request, its_value
 
 
 class Verbs(Words):

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
+from playground.cluster.session import Session
+from playground.experiments.hunt import Method, hunt
 from playground.io.errors import BadInput
-from playground.runs.conditions.inquiry import Inquiry
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import load, script_scenario
-from playground.search.hunt import Method, hunt
-from playground.session.planted_bugs.catalogue import planted_bug
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
+from playground.model.spec import Spec, service_of
+from playground.runner.run import Run
+from playground.scripts.conditions.inquiry import Inquiry
+from playground.scripts.files.scenario import load, script_scenario
+from playground.system_api.planted_bugs.catalogue import planted_bug
 from playground.systems.balancer.checks.checker import BalancerChecker
 from playground.systems.balancer.holders import _pool
 

@@ -10,12 +10,12 @@ from msgspec.structs import replace
 
 from algorithms.broker import rules
 from algorithms.units import SECOND
-from playground.runs.chaos.drawing import draw
-from playground.runs.chaos.picker import Picker
-from playground.runs.scenarios.scenario import load
-from playground.session.language.steps import StepAction
-from playground.session.language.values import Named, OnNodes
-from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.model.steps import StepAction
+from playground.model.values import Named, OnNodes
+from playground.nemesis.drawing import draw
+from playground.nemesis.picker import Picker
+from playground.scripts.files.scenario import load
+from playground.system_api.planted_bugs.mutation import Mutation, planted
 from playground.systems.broker.faults.kinds import BrokerFaults
 from playground.systems.broker.faults.sequences import (
     SEQUENCE_KINDS,

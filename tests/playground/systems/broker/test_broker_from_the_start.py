@@ -5,8 +5,8 @@ from collections import deque
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
 
 pytestmark = pytest.mark.slow
 

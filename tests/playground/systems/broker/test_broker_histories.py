@@ -25,8 +25,8 @@ from algorithms.broker.commands import (
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.checks.histories.history import Compound
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.scripts.files.scenario import read_scenario
 from playground.systems.broker.checks.translator import BrokerTranslator
 from playground.systems.broker.system import SYSTEM
 from playground.systems.broker.workload import BrokerOperations, BrokerWorkload

@@ -13,7 +13,7 @@ from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.transactions.transaction import COMPLETE_COMMIT
 from algorithms.machine import Rule
-from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.system_api.planted_bugs.mutation import Mutation, planted
 from playground.systems.broker import lookup
 from playground.systems.broker.state.settling import unrest
 

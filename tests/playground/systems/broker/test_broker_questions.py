@@ -7,11 +7,11 @@ import pytest
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.settings import BrokerSettings
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import evaluate, explain
-from playground.session.language import parse_condition
-from playground.session.session import Session
-from playground.session.spec import ServiceSpec, Spec
+from playground.language import parse_condition
+from playground.model.spec import ServiceSpec, Spec
+from playground.scripts.conditions.evaluation import evaluate, explain
 from playground.systems.broker.narration.ledger import BrokerLedger
 
 pytestmark = pytest.mark.slow

@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 from helpers.races import FIXED, after_a_rest, choose, failed, setting_of
 
-from playground.runs.chaos.picker import Picker
-from playground.runs.chaos.rounds import Rounds
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.planted_bugs.catalogue import with_bug
+from playground.nemesis.picker import Picker
+from playground.nemesis.rounds import Rounds
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.catalogue import with_bug
 from playground.systems.broker.faults import races
 
 pytestmark = pytest.mark.slow

@@ -8,10 +8,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from algorithms.broker.commands import Consume, CreateTopic
-from playground.runs.steps.line import Line
-from playground.session.language import write
-from playground.session.language.steps import At
-from playground.session.language.values import Ask, OnNodes
+from playground.language import write
+from playground.model.line import Line
+from playground.model.steps import At
+from playground.model.values import Ask, OnNodes
 from playground.systems.broker.faults.kinds import BrokerFaults
 from playground.systems.broker.language.verbs import Reassign
 from playground.systems.servers.language.verbs import ShutDown

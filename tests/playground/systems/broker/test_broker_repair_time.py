@@ -7,8 +7,8 @@ import pytest
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.settings import BrokerSettings
 from algorithms.units import SECOND
-from playground.session.session import Session
-from playground.session.spec import ServiceSpec, Spec
+from playground.cluster.session import Session
+from playground.model.spec import ServiceSpec, Spec
 from playground.systems.broker.state.settling import repair_time
 
 

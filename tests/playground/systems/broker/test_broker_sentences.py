@@ -10,8 +10,8 @@ from algorithms.broker import commands
 from algorithms.broker.topics import TopicConfig, TopicPartition
 from algorithms.machine import Record
 from playground.io.errors import BadInput
-from playground.session.language import parse, write
-from playground.session.language.values import Ask, Named, OnNodes, PlaceSelector
+from playground.language import parse, write
+from playground.model.values import Ask, Named, OnNodes, PlaceSelector
 from playground.systems.broker.language.verbs import LeaveGroup, Reassign
 from playground.systems.servers.language.verbs import ShutDown
 

@@ -6,8 +6,8 @@ import pytest
 from helpers.measured import scenario_of
 
 from playground.io.errors import BadInput
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.spec import Spec
+from playground.model.spec import Spec
+from playground.scripts.files.scenario import read_scenario
 
 HEAD = 'title = "a"\nstory = "b"\nsteps = "wait 1ms"\n[cluster]\nservices = ["broker"]\n'
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.session.plugin.system import Section
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.system_api.system import Section
 from playground.systems.broker.lookup import groups
 from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.narration.report import BrokerFacts, section_of

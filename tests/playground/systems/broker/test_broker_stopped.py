@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from playground.session.session import Session
+from playground.cluster.session import Session
 from playground.systems.broker.narration.ledger import BrokerLedger
 
 pytestmark = pytest.mark.slow

@@ -8,12 +8,12 @@ from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Failed, Ok
+from playground.cluster.digest import Digest
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import evaluate
-from playground.session.digest import Digest
-from playground.session.language import parse_condition
-from playground.session.session import Session
-from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
+from playground.language import parse_condition
+from playground.model.spec import ClientSpec, ServiceSpec, Spec, service_of
+from playground.scripts.conditions.evaluation import evaluate
 from playground.systems.broker.lookup import client_of, controllers, leading_replica
 
 pytestmark = pytest.mark.slow

@@ -9,9 +9,9 @@ from algorithms.broker.commands import Polled, Produced
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Failed, Ok, Record
+from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
-from playground.session.session import Session, replay
-from playground.session.spec import ServiceSpec, Spec
+from playground.model.spec import ServiceSpec, Spec
 from playground.systems.broker.narration.ledger import BrokerLedger
 
 SECOND = 1_000_000

@@ -9,8 +9,8 @@ from algorithms.broker.commands import Polled
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Failed, Record
-from playground.session.session import Session
-from playground.session.spec import ServiceSpec, Spec
+from playground.cluster.session import Session
+from playground.model.spec import ServiceSpec, Spec
 from playground.systems.broker.lookup import brokers, client_of, leading_replica, record_of
 
 pytestmark = pytest.mark.slow

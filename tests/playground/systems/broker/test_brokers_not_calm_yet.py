@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.session.session import Session
+from playground.cluster.session import Session
 from playground.systems.broker.lookup import leading_replicas, newest_image
 from playground.systems.broker.state.settling import unrest
 

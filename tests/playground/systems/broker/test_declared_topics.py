@@ -6,15 +6,15 @@ import pytest
 from helpers.measured import SECOND, flowing, scenario_of, script
 from helpers.tiers import cases
 
-from playground.debug.travel.as_script import header_of
+from playground.config.variation import varied
+from playground.debugger.sharing.as_script import header_of
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run
-from playground.runs.reports.headline import headline
-from playground.runs.reports.results import results_of
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.load import busy_clients, usual_rate
-from playground.session.plugin.cures import Exposure
-from playground.session.variation import varied
+from playground.model.load import busy_clients, usual_rate
+from playground.report.headline import headline
+from playground.report.results import results_of
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.cures import Exposure
 from playground.systems.broker.lookup import newest_image
 from playground.systems.broker.safer_settings import cure
 

@@ -1,7 +1,7 @@
 """Of two coordinators of a transactional id, the checks believe the newer one."""
 
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import read_scenario
 
 SCENARIO = '''
 title = "A paused coordinator does not know of the transaction that its successor has begun"

@@ -6,8 +6,8 @@ import pytest
 
 from algorithms.broker.messages import JoinGroupRequest
 from algorithms.units import MS
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
 from playground.systems.broker import lookup
 
 pytestmark = pytest.mark.slow

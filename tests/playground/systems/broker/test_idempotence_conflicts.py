@@ -2,9 +2,9 @@
 
 import pytest
 
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_file
-from playground.runs.scenarios.what_if import edited
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_file
+from playground.scripts.files.what_if import edited
 
 STATED = "enable.idempotence=true"
 MANY = "max.in.flight.requests.per.connection=6"

@@ -4,7 +4,7 @@ import pytest
 from helpers.measured import SECOND, scenario_of, script
 
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run
+from playground.runner.run import Run
 from playground.systems.broker import lookup
 
 

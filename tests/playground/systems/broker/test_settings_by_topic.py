@@ -4,8 +4,8 @@ import pytest
 from helpers.measured import scenario_of
 
 from algorithms.units import SECOND
-from playground.runs.playing.run import played
-from playground.status.unavailability import Work
+from playground.health.unavailability import Work
+from playground.runner.run import played
 
 CLICKS = """set services=["broker"]
 set nodes=4

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from nodes.disk import Disk
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import read_scenario
 
 SCENARIO = '''title = "t"
 steps = """

@@ -5,17 +5,17 @@ from __future__ import annotations
 import pytest
 
 from algorithms.units import MS, SECOND
-from playground.figures.measure.moves import expired_sessions
-from playground.runs.playing.run import Run
-from playground.runs.reports.headline import headline
-from playground.runs.scenarios.scenario import read_scenario, script_scenario
-from playground.session.default_cluster import named_cluster
-from playground.session.production import longest_reaction
-from playground.session.session import Session
-from playground.session.timings import cluster_line
-from playground.session.variation import varied
-from playground.status.causes import Reason
-from playground.status.holdings import Belongings
+from playground.cluster.session import Session
+from playground.config.default_cluster import named_cluster
+from playground.config.production import longest_reaction
+from playground.config.timings import cluster_line
+from playground.config.variation import varied
+from playground.health.causes import Reason
+from playground.health.holdings import Belongings
+from playground.metrics.measure.moves import expired_sessions
+from playground.report.headline import headline
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario, script_scenario
 from playground.systems.keeper.checks.watcher import KeeperWatcher
 
 ZOOKEEPER = """use production

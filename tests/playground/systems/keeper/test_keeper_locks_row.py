@@ -7,7 +7,7 @@ import pytest
 from helpers.measured import MS, scenario_of
 from helpers.tiers import cases
 
-from playground.runs.playing.run import Run
+from playground.runner.run import Run
 from playground.systems.keeper import lookup
 
 CONTENDED = ("lock /a on app1", "lock /a on app2")

@@ -6,10 +6,10 @@ import pytest
 from helpers.races import FIXED, after_a_rest, choose, failed, keep_on_power_loss
 from helpers.tiers import cases
 
-from playground.runs.chaos.rounds import Rounds
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.planted_bugs.catalogue import with_bug
+from playground.nemesis.rounds import Rounds
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.catalogue import with_bug
 from playground.systems.keeper import lookup
 from playground.systems.keeper.faults.races import KeeperRaces
 
@@ -67,7 +67,7 @@ def only_own_races(monkeypatch):
         rounds._staging = 1
         yield from rounds._stage_races()
 
-    monkeypatch.setattr("playground.runs.chaos.rounds.general_races", lambda _: [])
+    monkeypatch.setattr("playground.nemesis.rounds.general_races", lambda _: [])
     monkeypatch.setattr(Rounds, "play", play)
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from helpers.fault_schedules import cluster, drawn, must_be_one_fault_kind, must_be_sentences
 
-from playground.runs.chaos.schedule import kinds_for
-from playground.session.language import write_step
+from playground.language import write_step
+from playground.nemesis.schedule import kinds_for
 from playground.systems.keeper.faults.kinds import KeeperFaults
 
 KEEPER = cluster("keeper")

@@ -13,10 +13,10 @@ from algorithms.keeper import commands
 from algorithms.keeper.commands import OPEN_ACL, Acl, Mode, WatchMode
 from algorithms.machine import Record
 from playground.io.errors import BadInput
-from playground.session.language import parse, write
-from playground.session.language.complete import complete
-from playground.session.language.values import Ask, Named, OnNodes, PlaceSelector
-from playground.session.spec import Spec, service_of
+from playground.language import parse, write
+from playground.language.complete import complete
+from playground.model.spec import Spec, service_of
+from playground.model.values import Ask, Named, OnNodes, PlaceSelector
 from playground.systems.keeper.language.verbs import REQUESTS
 from playground.systems.ring.language.verbs import Delete, PutFile
 

@@ -8,10 +8,10 @@ from helpers.small_clusters import working
 from algorithms.keeper import commands
 from algorithms.keeper.commands import Mode
 from algorithms.machine import Failed, Ok
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
+from playground.model.spec import Spec, service_of
+from playground.scripts.files.scenario import read_scenario
 from playground.systems.keeper.lookup import clients
 from playground.systems.keeper.workload import LOCK, KeeperOperations, KeeperWorkload
 

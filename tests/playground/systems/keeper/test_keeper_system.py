@@ -9,11 +9,11 @@ from algorithms.keeper import commands
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.machine import Failed, Ok, Unknown
 from nodes.world import World
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import evaluate, look_up
-from playground.session.language import parse_condition
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
+from playground.language import parse_condition
+from playground.model.spec import Spec, service_of
+from playground.scripts.conditions.evaluation import evaluate, look_up
 from playground.systems.keeper.checks.translator import KeeperTranslator
 from playground.systems.keeper.checks.watcher import KeeperWatcher
 from playground.systems.keeper.lookup import servers

@@ -19,10 +19,10 @@ from algorithms.paxos.state import LeaderState, Preparation, Progress, State
 from algorithms.replicated import requests
 from algorithms.replicated.messages import ClientCommand
 from playground.checks.verdict import CheckResult
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
+from playground.cluster.session import Session
+from playground.model.spec import Spec, service_of
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import read_scenario
 from playground.systems.paxos.checks import NAMES
 from playground.systems.paxos.checks.watcher import PaxosWatcher
 

@@ -6,8 +6,8 @@ import pytest
 from helpers.tiers import cases
 
 from algorithms.paxos import election
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import read_scenario
 
 UNTOLD = '''
 title = "The new acceptors miss the slots that make them count"

@@ -6,9 +6,9 @@ import pytest
 from helpers.races import FIXED, after_a_rest, choose, failed, if_listed, keep_on_power_loss
 from helpers.tiers import cases
 
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.planted_bugs.catalogue import with_bug
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.catalogue import with_bug
 from playground.systems.paxos.faults import races
 from playground.systems.replicated.lookup import log_views
 

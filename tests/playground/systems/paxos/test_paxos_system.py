@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 
 from algorithms.paxos.settings import PaxosSettings
+from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import Nodes, evaluate, look_up
-from playground.runs.scenarios.scenario import Scenario, read_scenario
-from playground.session.language import parse_condition
-from playground.session.plugin.registry import system_of
-from playground.session.session import Session, replay
-from playground.session.spec import Spec, service_of
+from playground.language import parse_condition
+from playground.model.spec import Spec, service_of
+from playground.scripts.conditions.evaluation import Nodes, evaluate, look_up
+from playground.scripts.files.scenario import Scenario, read_scenario
+from playground.system_api.registry import system_of
 from playground.systems.paxos.narration.report import PaxosFacts, PaxosLedger
 
 SPEC = Spec(services=(service_of("paxos"),))

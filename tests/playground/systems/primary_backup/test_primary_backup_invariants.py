@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from algorithms.machine import Rule
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.mutation import Mutation, planted
 
 SCENARIO = '''
 title = "A backup is given up and returns with a slow disk, and then the primary dies"

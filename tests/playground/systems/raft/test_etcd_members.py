@@ -10,9 +10,9 @@ from algorithms.raft.messages import Configuration
 from algorithms.raft.reconfiguration import NOT_ENOUGH_STARTED, TOO_MANY_LEARNERS, UNHEALTHY
 from algorithms.units import SECOND
 from nodes.observation import Turn
-from playground.runs.playing.run import Run, played
-from playground.runs.scenarios.scenario import script_scenario
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.runner.run import Run, played
+from playground.scripts.files.scenario import script_scenario
 from playground.systems.replicated.lookup import log_states
 from tui.input.actions import add_machine
 

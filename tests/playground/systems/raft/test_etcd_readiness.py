@@ -4,7 +4,7 @@ import pytest
 from helpers.measured import SECOND, scenario_of, script
 
 from algorithms.replicated.messages import Publish
-from playground.runs.playing.run import Run
+from playground.runner.run import Run
 from playground.systems.replicated.lookup import log_state
 
 HEADER = 'use production\nset services=["etcd"]\nset nodes=3'

@@ -7,10 +7,10 @@ import re
 import pytest
 
 from algorithms.units import MS, SECOND
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario, script_scenario
-from playground.session.default_cluster import named_cluster
-from playground.session.variation import varied
+from playground.config.default_cluster import named_cluster
+from playground.config.variation import varied
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario, script_scenario
 
 ETCD = """use production
 set services=["raft"]

@@ -6,9 +6,9 @@ import pytest
 from helpers.races import FIXED, failed, play_only, setting_of
 from helpers.tiers import cases
 
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.planted_bugs.catalogue import with_bug
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.catalogue import with_bug
 from playground.systems.raft.faults.races import races
 
 pytestmark = pytest.mark.slow

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from algorithms.machine import Rule
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.mutation import Mutation, planted
 
 READ = "put a 1\nwait 100ms\nget a\nwait 100ms"
 TWO_READS = "put a 1\nwait 100ms\nget a\nwait 1ms\nget a\nwait 100ms"

@@ -13,13 +13,13 @@ from algorithms.ring.messages import FetchKeys
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import covers
 from algorithms.units import SECOND
-from playground.debug.travel.as_script import as_script
-from playground.runs.advice.situation import Situation
-from playground.runs.commands.step_warnings import WAITED
-from playground.runs.narration.console import carry_out
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import script_scenario
-from playground.session.session import Session
+from playground.cluster.commands.step_warnings import WAITED
+from playground.cluster.session import Session
+from playground.debugger.sharing.as_script import as_script
+from playground.narration.console import carry_out
+from playground.runner.run import Run
+from playground.scripts.files.scenario import script_scenario
+from playground.scripts.hints.situation import Situation
 from playground.systems.ring.lookup import servers, table
 
 HEAD = 'use production; set services=["ring"]; set workload.rate=4; set ring.preloaded_keys=60'

@@ -13,12 +13,12 @@ from algorithms.machine import Save
 from algorithms.ring import commit_log
 from algorithms.ring.state import State
 from algorithms.units import MS, SECOND
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import script_scenario
-from playground.session.language import parse
-from playground.session.language.requests import as_node_shutdown
-from playground.session.session import Session
+from playground.language import parse
+from playground.model.requests import as_node_shutdown
+from playground.runner.run import Run
+from playground.scripts.files.scenario import script_scenario
 from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.unsynced import UNSYNCED
 

@@ -4,9 +4,9 @@ import pytest
 
 from algorithms.ring.table import placement
 from algorithms.units import SECOND
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import script_scenario
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.runner.run import Run
+from playground.scripts.files.scenario import script_scenario
 from playground.systems.ring.fair_share import ENOUGH
 from playground.systems.ring.lookup import table
 from playground.systems.ring.movement import shares_of

@@ -11,10 +11,10 @@ import pytest
 from algorithms.machine import Failed, Unknown
 from algorithms.ring.commands import FileFound
 from algorithms.ring.versions import Chunk, Manifest
+from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import evaluate
-from playground.session.language import parse_condition
-from playground.session.session import Session, replay
+from playground.language import parse_condition
+from playground.scripts.conditions.evaluation import evaluate
 from playground.systems.ring.language.files import SIZE, made_file, verify
 from playground.systems.ring.language.spool import Spool
 

@@ -8,8 +8,8 @@ from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
 
 from algorithms.ring import eviction
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
 
 pytestmark = pytest.mark.slow
 

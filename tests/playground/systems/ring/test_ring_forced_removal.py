@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from algorithms.ring import expulsion
 from algorithms.ring.table import placement
 from playground.io.errors import BadInput
-from playground.session.language import parse, write
+from playground.language import parse, write
 
 pytestmark = pytest.mark.slow
 

@@ -15,8 +15,8 @@ from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import AddNode, Delete, FileFound, Found, GetFile, PutFile, Quorum, Read, Write
 from algorithms.ring.versions import Chunk, Manifest
 from playground.checks.histories.history import Compound, HistoryRecorder
-from playground.session.session import Session
-from playground.session.workload import LOOP_TIMER, Workload
+from playground.cluster.session import Session
+from playground.model.workload import LOOP_TIMER, Workload
 from playground.systems.ring.checks.translator import RingTranslator
 from playground.systems.ring.system import SYSTEM
 from playground.systems.ring.workload import RingOperations, RingWorkload

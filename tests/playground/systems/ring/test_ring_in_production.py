@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import script_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import script_scenario
 
 RING = 'use production\nset services=["ring"]\nset nodes=3\nset workload.ring.keys=2\nset ring.preloaded_keys=9\n'
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from helpers.races import FIXED, choose, failed, if_listed, play_only, setting_of
 
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
 from playground.systems.ring.faults import races
 from playground.systems.ring.faults.staging import RingStage
 

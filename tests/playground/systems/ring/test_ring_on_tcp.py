@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from algorithms.units import SECOND
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import script_scenario
-from playground.session.session import Session
+from playground.cluster.session import Session
+from playground.runner.run import Run
+from playground.scripts.files.scenario import script_scenario
 
 RING = 'use production\nset services=["ring"]\nset nodes=3\nset workload.ring.rate=2\nset ring.preloaded_keys=0\n'
 

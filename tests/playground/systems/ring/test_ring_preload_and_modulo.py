@@ -10,8 +10,8 @@ from algorithms.placement.ring import Member
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import placement
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
 from playground.systems.ring import lookup
 from playground.systems.ring.movement import movement
 

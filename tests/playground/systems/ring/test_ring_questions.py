@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from algorithms.ring.machine import RingMachine
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import evaluate, explain
-from playground.session.language import parse_condition
-from playground.session.session import Session
+from playground.language import parse_condition
+from playground.scripts.conditions.evaluation import evaluate, explain
 
 SECOND = 1_000_000
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from helpers.races import FIXED, choose, failed, play_only
 
-from playground.runs.chaos.picker import Picker
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.planted_bugs.catalogue import with_bug
+from playground.nemesis.picker import Picker
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.catalogue import with_bug
 
 pytestmark = pytest.mark.slow
 

@@ -16,10 +16,10 @@ from helpers.few_examples import few_examples
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from playground.runs.scenarios.scenario import read_scenario
-from playground.runs.steps.line import Line
-from playground.session.language import write_step
-from playground.session.language.values import Ask, Named
+from playground.language import write_step
+from playground.model.line import Line
+from playground.model.values import Ask, Named
+from playground.scripts.files.scenario import read_scenario
 from playground.systems.ring.faults.kinds import NEWCOMERS, RingFaults
 from playground.systems.ring.language.verbs import AddNode, RemoveNode, SetWeight
 

@@ -7,7 +7,7 @@ import pytest
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.state import State
 from algorithms.ring.versions import Versions
-from playground.session.session import Session
+from playground.cluster.session import Session
 from playground.systems.ring.recovery import RingSettling, why_not_calm
 
 SECOND = 1_000_000

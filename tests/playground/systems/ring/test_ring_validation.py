@@ -15,10 +15,10 @@ from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.view import RingView
 from nodes.agenda import Question
+from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
-from playground.session.language import parse, resolve
-from playground.session.session import Session, replay
-from playground.session.spec import ServiceSpec, Spec
+from playground.language import parse, resolve
+from playground.model.spec import ServiceSpec, Spec
 
 SECOND = 1_000_000
 

@@ -9,7 +9,7 @@ from algorithms.machine import Send
 from algorithms.ring.messages import Fetch
 from nodes.observation import Turn
 from playground.io.errors import BadInput
-from playground.runs.playing.run import Run
+from playground.runner.run import Run
 
 HEADER = 'use production\nset services=["cassandra"]\nset workload.put=0'
 

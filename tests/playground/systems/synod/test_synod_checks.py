@@ -11,8 +11,8 @@ from algorithms.synod.machine import SynodMachine
 from algorithms.synod.messages import Accept, Accepted, AcceptorState, Nack, Prepare
 from algorithms.synod.settings import SynodClientSettings, SynodSettings
 from nodes.faults import Constant
-from playground.session.session import Session
-from playground.session.spec import NetworkSpec, ServiceSpec, Spec
+from playground.cluster.session import Session
+from playground.model.spec import NetworkSpec, ServiceSpec, Spec
 from playground.systems.synod.checks import NAMES, SynodChecker
 from playground.systems.synod.checks.watcher import SynodWatcher
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from helpers.races import FIXED, choose, failed, if_listed, keep_on_power_loss, play_only, setting_of
 
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import read_scenario
-from playground.session.planted_bugs.catalogue import with_bug
+from playground.runner.run import Run
+from playground.scripts.files.scenario import read_scenario
+from playground.system_api.planted_bugs.catalogue import with_bug
 from playground.systems.synod.faults import races
 
 BUGS = {

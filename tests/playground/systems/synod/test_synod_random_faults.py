@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from algorithms.synod.agents import Proposer
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.playing.run import RunResult
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.evidence import run_scenario as run
+from playground.runner.run import RunResult
+from playground.scripts.files.scenario import read_scenario
 
 pytestmark = pytest.mark.slow
 

@@ -6,12 +6,12 @@ import pytest
 
 from algorithms.synod.commands import Learn, Propose
 from algorithms.synod.settings import SynodClientSettings, SynodSettings
+from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.session.language import complete, parse, write
-from playground.session.language.names import Names
-from playground.session.language.values import Ask
-from playground.session.session import Session
-from playground.session.spec import ServiceSpec, Spec
+from playground.language import complete, parse, write
+from playground.language.names import Names
+from playground.model.spec import ServiceSpec, Spec
+from playground.model.values import Ask
 
 SYNOD = ServiceSpec("synod", "synod", SynodSettings(), SynodClientSettings())
 SPEC = Spec(("n1", "n2", "n3"), ("c1", "c2"), (SYNOD,))

@@ -9,13 +9,13 @@ from algorithms.synod.commands import Propose
 from algorithms.synod.settings import SynodClientSettings, SynodSettings
 from nodes.faults import Constant
 from playground.checks.histories.history import Operation
+from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import Nodes, look_up
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.playing.run import Run, RunResult
-from playground.runs.scenarios.scenario import Scenario, read_scenario
-from playground.session.session import Session, replay
-from playground.session.spec import NetworkSpec, ServiceSpec, Spec, service_of
+from playground.model.spec import NetworkSpec, ServiceSpec, Spec, service_of
+from playground.runner.evidence import run_scenario as run
+from playground.runner.run import Run, RunResult
+from playground.scripts.conditions.evaluation import Nodes, look_up
+from playground.scripts.files.scenario import Scenario, read_scenario
 from playground.systems.synod.checks.translator import SynodTranslator
 from playground.systems.synod.report import SynodFacts, SynodLedger
 from playground.teaching.lessons import names as lessons
@@ -113,7 +113,7 @@ def test_the_answer_is_what_was_chosen() -> None:
 
 
 def ask(made: Session, text: str) -> object:
-    from playground.session.language import parse_condition
+    from playground.language import parse_condition
 
     return look_up(parse_condition(text), made)  # type: ignore[arg-type]
 

@@ -9,7 +9,7 @@ from helpers.screen.hunting import spec_of
 from helpers.screen.pictures import drawn, played
 from helpers.screen.piloting import answer, let_pass, newcomer
 
-from playground.runs.scenarios.scenario import read_scenario
+from playground.scripts.files.scenario import read_scenario
 
 MS = 1_000
 pytestmark = pytest.mark.slow

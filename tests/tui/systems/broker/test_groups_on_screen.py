@@ -8,13 +8,13 @@ from helpers.screen.boards import Watched, alone
 from helpers.screen.pictures import SMALL_TILE, SMALL_ZOOM, TILE, ZOOM, text_of
 from helpers.tiers import cases
 
-from playground.runs.incidents.group_record import GroupIncidentKind, unread_times
-from playground.runs.reports.groups_so_far import groups_so_far
-from playground.runs.reports.lanes import BARS, Sign
-from playground.session.session import play_again
-from playground.session.variation import varied
-from playground.status.words import lasting
+from playground.cluster.session import play_again
+from playground.config.variation import varied
+from playground.metrics.incidents.group_record import GroupIncidentKind, unread_times
+from playground.report.groups_so_far import groups_so_far
+from playground.report.lanes import BARS, Sign
 from playground.systems.broker.rebalance_protocol import KEY, PROTOCOLS
+from playground.text.phrases import lasting
 from tui.dashboard.what_if import WIDTH, draw_answer, lane_panels
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import in_ascii

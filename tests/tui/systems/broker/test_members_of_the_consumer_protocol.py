@@ -7,8 +7,8 @@ import re
 import pytest
 from helpers.screen.pictures import LESSON, SMALL_TILE, SMALL_ZOOM, TILE, ZOOM, played, step_until, text_of
 
-from playground.runs.conditions.evaluation import look_up
-from playground.session.language import parse_step
+from playground.language import parse_step
+from playground.scripts.conditions.evaluation import look_up
 from playground.systems.broker import lookup
 
 

@@ -16,8 +16,8 @@ from helpers.screen.pictures import drawn, played, text_of
 from helpers.tiers import cases
 from msgspec.structs import replace
 
+from playground.health.state import WHOLE
 from playground.io.errors import BadInput
-from playground.status.state import WHOLE
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.glyphs import ASCII, in_ascii

@@ -6,7 +6,7 @@ from itertools import product
 
 import pytest
 
-from playground.runs.commands.topology import arrange
+from playground.cluster.commands.topology import arrange
 from tui.tiles.cards import layout
 from tui.tiles.cards.layout import lay_out
 

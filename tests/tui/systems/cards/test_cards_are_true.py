@@ -12,8 +12,8 @@ from helpers.screen.hunting import MS, spec_of
 from helpers.screen.pictures import drawn, step_until
 from helpers.tiers import cases
 
+from playground.config.variation import varied
 from playground.io.errors import BadInput
-from playground.session.variation import varied
 from tui.dashboard.board import Board
 from tui.drawing.canvas import Canvas
 from tui.drawing.style import Look

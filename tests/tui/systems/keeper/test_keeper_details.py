@@ -9,7 +9,7 @@ import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import Hunt
 
-from playground.runs.scenarios.scenario import load
+from playground.scripts.files.scenario import load
 from playground.systems.keeper.narration.abbreviations import short_name
 from tui.systems.keeper.tile import _words
 

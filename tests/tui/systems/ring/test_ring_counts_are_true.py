@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from algorithms.placement.ring import Member
 from algorithms.ring import rules
 from algorithms.ring.table import differences
-from playground.runs.narration.following.follower import Follower
-from playground.session.variation import varied
+from playground.config.variation import varied
+from playground.narration.follow.follower import Follower
 from playground.systems.ring.narration.report import holdings, section_of
 
 QUICK = {"preloaded_keys": 20, "transfer_rate": 0}

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.table import differences
-from playground.session.spec import Spec, service_of
+from playground.model.spec import Spec, service_of
 from tui.drawing.blocks import BLOCKS
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import ASCII, in_ascii

@@ -12,8 +12,8 @@ from helpers.screen.boards import LOOK, alone
 from helpers.tiers import cases
 
 from algorithms.ring.table import placement
+from playground.health.response import Stage
 from playground.io.errors import BadInput
-from playground.status.response import Stage
 from playground.systems.ring.lookup import store_of
 from playground.systems.ring.movement import shares_of
 from playground.systems.ring.narration import tile_line

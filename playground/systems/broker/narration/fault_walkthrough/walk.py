@@ -11,11 +11,10 @@ from algorithms.broker.messages import MetadataQuorum
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Record, counted
 from nodes.observation import Turn
-from playground.session.plugin.followed import Remark
-from playground.session.plugin.following import NO_LOST_WRITE, Trail
-from playground.session.plugin.sparing import SparingReaction
-from playground.status.timeline import Timeline
-from playground.status.words import they
+from playground.health.timeline import Timeline
+from playground.system_api.followed import Remark
+from playground.system_api.following import NO_LOST_WRITE, Trail
+from playground.system_api.sparing import SparingReaction
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough import waiting
 from playground.systems.broker.narration.fault_walkthrough.controller import ControllerSteps
@@ -23,6 +22,7 @@ from playground.systems.broker.narration.fault_walkthrough.rebalance import Reba
 from playground.systems.broker.narration.fault_walkthrough.replicas import ReplicaSteps
 from playground.systems.broker.narration.fault_walkthrough.wording import several
 from playground.systems.broker.state.service import BrokerState
+from playground.text.phrases import they
 
 
 class BrokerReaction(SparingReaction):

@@ -9,8 +9,8 @@ from algorithms.broker import metadata
 from algorithms.machine import counted
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse
 from algorithms.replicated.messages import Carried
-from playground.session.plugin.registry import load_system
-from playground.session.plugin.speech import Saying, Sayings, few, numbered, worded
+from playground.system_api.registry import load_system
+from playground.system_api.speech import Saying, Sayings, few, numbered, worded
 from playground.systems.broker.narration.messages.exchange import places, request, response
 from playground.systems.broker.narration.record_copies import format_partition
 from playground.systems.servers.speech import ENDS

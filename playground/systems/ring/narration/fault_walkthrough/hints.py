@@ -10,10 +10,10 @@ from algorithms.ring.hints import PREFIX
 from algorithms.ring.messages import Store
 from algorithms.ring.state import State
 from nodes.observation import Turn
-from playground.session.plugin.following import notes, said, sends, shown, values
-from playground.session.plugin.sparing import SparingReaction
-from playground.status.words import listed, they
+from playground.system_api.following import notes, said, sends, shown, values
+from playground.system_api.sparing import SparingReaction
 from playground.systems.ring.lookup import servers
+from playground.text.phrases import listed, they
 
 
 class HintSteps:

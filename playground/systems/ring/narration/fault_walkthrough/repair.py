@@ -10,9 +10,9 @@ from algorithms.ring.anti_entropy import Repair
 from algorithms.ring.messages import Differ, FetchKeys
 from algorithms.ring.state import State
 from nodes.observation import Turn
-from playground.session.plugin.following import sends
-from playground.session.plugin.sparing import SparingReaction
-from playground.status.words import listed
+from playground.system_api.following import sends
+from playground.system_api.sparing import SparingReaction
+from playground.text.phrases import listed
 
 
 class RepairSteps:

@@ -10,12 +10,11 @@ from algorithms.ring.membership import SUSPECTED
 from algorithms.ring.state import State
 from algorithms.ring.table import names_of
 from nodes.observation import Turn
-from playground.session.plugin.followed import Remark
-from playground.session.plugin.following import NO_LOST_WRITE, Trail
-from playground.session.plugin.sparing import SparingReaction
-from playground.status.servers import Servers
-from playground.status.timeline import Timeline
-from playground.status.words import lasting, listed, they
+from playground.health.servers import Servers
+from playground.health.timeline import Timeline
+from playground.system_api.followed import Remark
+from playground.system_api.following import NO_LOST_WRITE, Trail
+from playground.system_api.sparing import SparingReaction
 from playground.systems.ring import lookup
 from playground.systems.ring.narration.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.narration.fault_walkthrough.hints import HintSteps
@@ -23,6 +22,7 @@ from playground.systems.ring.narration.fault_walkthrough.moves import MoveSteps
 from playground.systems.ring.narration.fault_walkthrough.repair import RepairSteps
 from playground.systems.ring.narration.fault_walkthrough.suspicion import SuspicionSteps
 from playground.systems.ring.state import RingState
+from playground.text.phrases import lasting, listed, they
 
 
 class RingReaction(SparingReaction):

@@ -24,8 +24,8 @@ from playground.checks.log_anomalies import (
     Send,
     find,
 )
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import load
+from playground.runner.run import Run
+from playground.scripts.files.scenario import load
 
 P = "orders-0"
 LOG = [(0, "a"), (1, "b"), (2, "c")]

@@ -20,8 +20,8 @@ from algorithms.machine import Answer, Effect, Note, Received, Send, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.log_anomalies import NAMES as OF_HISTORIES
-from playground.session.session import Session
-from playground.session.spec import ServiceSpec, Spec
+from playground.cluster.session import Session
+from playground.model.spec import ServiceSpec, Spec
 from playground.systems.broker.checks import NAMES, BrokerChecker
 from playground.systems.broker.lookup import brokers, client_of, group_and_coordinator
 

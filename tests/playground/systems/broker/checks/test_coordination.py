@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from algorithms.broker.commands import BeginTransaction, CommitTransaction, ProduceRecord, Transact
 from algorithms.machine import Ok
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import Scenario, read_scenario
-from playground.session.planted_bugs.catalogue import planted_bug
-from playground.session.planted_bugs.mutation import planted
+from playground.runner.run import Run
+from playground.scripts.files.scenario import Scenario, read_scenario
+from playground.system_api.planted_bugs.catalogue import planted_bug
+from playground.system_api.planted_bugs.mutation import planted
 from playground.systems.broker.workload import BrokerOperations, BrokerWorkload
 
 pytestmark = pytest.mark.slow

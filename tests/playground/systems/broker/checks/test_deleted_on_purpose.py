@@ -7,8 +7,8 @@ from helpers.broker.checked_brokers import USUAL, CheckedBrokers
 from msgspec.structs import replace
 
 from algorithms.broker.topics import TopicPartition
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import read_scenario
 from playground.systems.broker.lookup import leading_replica, record_of
 
 CLUSTER = """

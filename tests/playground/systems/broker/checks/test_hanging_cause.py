@@ -2,9 +2,9 @@
 
 import pytest
 
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.built_in import source_of
-from playground.runs.scenarios.scenario import read_scenario
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.built_in import source_of
+from playground.scripts.files.scenario import read_scenario
 
 
 @pytest.mark.slow

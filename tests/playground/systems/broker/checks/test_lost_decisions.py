@@ -7,7 +7,7 @@ from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.topics import TRANSACTIONS_TOPIC, TopicPartition
 from algorithms.broker.transactions.transaction import TransactionState
 from playground.checks.findings import Excuse
-from playground.runs.reports.headline import headline
+from playground.report.headline import headline
 from playground.systems.broker.checks import final_read
 from playground.systems.broker.checks.lost_decisions import lost_decision, lost_epoch, transactions_in
 from playground.systems.broker.checks.power_losses import LostBatch, PowerLosses

@@ -6,7 +6,7 @@ import pytest
 from helpers.broker.checked_brokers import CheckedBrokers
 
 from algorithms.broker import rules
-from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.system_api.planted_bugs.mutation import Mutation, planted
 
 pytestmark = pytest.mark.slow
 

@@ -35,9 +35,9 @@ from algorithms.broker.messages import (
 from algorithms.broker.topics import TopicPartition
 from algorithms.raft import rules as raft
 from nodes.observation import Turn
-from playground.session.default_cluster import showcase
-from playground.session.digest import Digest
-from playground.session.session import Session
+from playground.cluster.digest import Digest
+from playground.cluster.session import Session
+from playground.config.default_cluster import showcase
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough.controller import ControllerSteps
 

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.scenarios.scenario import load
-from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.runner.evidence import run_scenario as run
+from playground.scripts.files.scenario import load
+from playground.system_api.planted_bugs.mutation import Mutation, planted
 
 pytestmark = pytest.mark.slow
 

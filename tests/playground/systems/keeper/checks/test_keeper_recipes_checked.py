@@ -17,8 +17,8 @@ from algorithms.keeper.recipes.queue import DequeueRecipe
 from algorithms.keeper.zab import history
 from algorithms.machine import Append, Failed, Ok, Record, TimerFired
 from nodes.observation import Turn
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
+from playground.cluster.session import Session
+from playground.model.spec import Spec, service_of
 from playground.systems.keeper.checks.checker import KeeperChecker
 from playground.systems.keeper.checks.names import BARRIERS, ELECTIONS, FAILURES, KEPT, MOVES_ON, QUEUES
 from playground.systems.keeper.lookup import client_of, servers

@@ -18,8 +18,8 @@ from algorithms.machine import Append, Effect, Received, Save, Send, TimerFired
 from nodes.faults import Restart
 from nodes.observation import Turn
 from nodes.world import World
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
+from playground.cluster.session import Session
+from playground.model.spec import Spec, service_of
 from playground.systems.keeper.checks import NAMES
 from playground.systems.keeper.checks.checker import KeeperChecker
 from playground.systems.keeper.checks.names import (

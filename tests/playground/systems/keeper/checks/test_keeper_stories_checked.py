@@ -6,8 +6,8 @@ from collections.abc import Callable
 
 import pytest
 
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import load
+from playground.runner.run import Run
+from playground.scripts.files.scenario import load
 from playground.systems.keeper.checks.names import ACCESS
 
 

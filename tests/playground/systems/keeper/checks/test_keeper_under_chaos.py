@@ -19,8 +19,8 @@ from algorithms.keeper.zab.broadcast import _announce
 from algorithms.keeper.zab.history import deliver_up_to
 from algorithms.keeper.zab.state import LeaderState, State
 from algorithms.keeper.zxid import ZERO
-from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import Scenario, load
+from playground.runner.run import Run
+from playground.scripts.files.scenario import Scenario, load
 from playground.systems.keeper.checks.names import DURABLE, EPHEMERALS, PRIMARY_ORDER, TOTAL_ORDER, WATCHES
 
 SECOND = 1_000_000

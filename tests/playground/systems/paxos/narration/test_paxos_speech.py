@@ -8,7 +8,7 @@ from algorithms.ballots import Ballot
 from algorithms.machine import Record
 from algorithms.paxos.messages import Accept, Prepare, Promise, Proposal
 from algorithms.replicated.messages import NoOp
-from playground.session.plugin.speech import Speech
+from playground.system_api.speech import Speech
 
 BALLOT = Ballot(2, "n3")
 

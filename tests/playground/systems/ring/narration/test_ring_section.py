@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from algorithms.ring.view import RingView
-from playground.session.session import Session
+from playground.cluster.session import Session
 from playground.systems.ring.narration.report import RingFacts, peak, section_of
 
 SECOND = 1_000_000

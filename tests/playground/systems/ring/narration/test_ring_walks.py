@@ -25,8 +25,8 @@ from algorithms.ring.messages import (
 )
 from algorithms.ring.ranges import gains
 from algorithms.ring.table import names_of, placement
-from playground.runs.narration.following.follower import Follower
-from playground.session.digest import Digest
+from playground.cluster.digest import Digest
+from playground.narration.follow.follower import Follower
 from playground.systems.ring import lookup
 from playground.systems.ring.narration.fault_walkthrough.hints import HintSteps
 

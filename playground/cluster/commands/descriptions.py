@@ -1,0 +1,192 @@
+"""Describes a command as a short phrase for reports, such as "20% packet loss on all links of n4".
+
+The captions of `narration` are full instructions, which are too long for a label.
+"""
+
+from __future__ import annotations
+
+from nodes.faults import Latency
+from nodes.work import NO_LIMIT
+from playground.cluster.event_log.faults import latency_words
+from playground.io.amounts import duration, write_bytes, write_share
+from playground.language import Command, write, write_who
+from playground.model.values import (
+    ZONE,
+    Calm,
+    Choice,
+    Group,
+    InZone,
+    OnLinks,
+    OnNodes,
+    OnPoint,
+    Partition,
+    SetLoad,
+    Some,
+    names_in,
+    with_zones,
+)
+from playground.text.phrases import listed
+
+_EVERYONE = (Some(Choice.EVERYONE),)
+_ON_NODES = {
+    "power-loss": "power loss on {}",
+    "mute": "cut the outbound links of {}",
+    "deafen": "cut the inbound links of {}",
+    "disk fail": "disk write failure on {}",
+    "disk lie": "fake disk syncs on {}",
+    "disk honest": "durable disk syncs on {}",
+    "disk corrupt": "disk corruption on {}",
+    "disk unreadable": "unreadable disk on {}",
+    "disk full": "full disk on {}",
+    "disk wipe": "disk wipe on {}",
+    "disk ok": "disk repair on {}",
+}
+"""The descriptions of the node faults that have no amount."""
+
+
+def describe(command: Command, typed: Command | None = None, is_short: bool = False) -> str:
+    """Describe a resolved command without its duration. Return "" if the command is self-explanatory.
+
+    `typed` is the command before it was resolved, which may name zones. `is_short` abbreviates the links.
+    """
+    zoned = _restore_zones(command, typed)
+    match zoned:
+        case OnNodes():
+            description = _on_nodes(zoned)
+        case OnLinks():
+            description = _on_links(zoned, is_short)
+        case Partition((side, others)) if others == _EVERYONE:
+            description = f"partition {_listed(side)} from all other nodes"
+        case OnPoint(who, trigger, what, fault, always):
+            effect = describe(fault, is_short=is_short)
+            description = f"{effect} {'whenever' if always else 'when'} {write_who(who)} {trigger} {what}"
+            return description if effect else ""
+        case SetLoad(0):
+            return "no client load"
+        case SetLoad(factor):
+            return "normal load" if factor == 1 else f"{factor:g}x load"
+        case Calm():
+            return "clear all faults"
+        case _:
+            description = ""
+    if not description and zoned != command:
+        return write(zoned).removesuffix(" --whole")
+    return description
+
+
+def _restore_zones(command: Command, typed: Command | None) -> Command:
+    """Put the zones that the user typed back in place of their nodes."""
+    match command, typed:
+        case OnNodes(fault, nodes, arguments), OnNodes():
+            return OnNodes(fault, _as_zones(nodes, typed.nodes), arguments)
+        case OnLinks(fault, sources, targets, both, arguments, message), OnLinks():
+            sources = _as_zones(sources, typed.sources)
+            targets = _as_zones(targets, typed.targets)
+            return OnLinks(fault, sources, targets, both, arguments, message)
+        case OnLinks(fault, sources, targets, both), OnNodes("heal"):
+            return OnLinks(fault, _as_zones(sources, typed.nodes), targets, both)
+        case Partition(sides), Partition(typed_sides) if len(sides) == len(typed_sides):
+            return Partition(tuple(map(_as_zones, sides, typed_sides, strict=False)))
+    return command
+
+
+def _as_zones(resolved: Group, typed: Group) -> Group:
+    """Return the zones in `typed` if it has nothing else, and `resolved` otherwise."""
+    if ZONE in names_in(resolved):  # If a node is called "zone", then `zone a` names two nodes.
+        return resolved
+    zones = with_zones(typed)
+    return zones if all(isinstance(who, InZone) for who in zones) else resolved
+
+
+def _listed(group: Group) -> str:
+    """List every node or zone of a group, as in "n1, n2 and n3"."""
+    if group == _EVERYONE:
+        return "all nodes"
+    return listed([write_who(who) for who in group], most=len(group))
+
+
+def _on_nodes(command: OnNodes) -> str:
+    nodes = _listed(command.nodes)
+    match command.fault, command.arguments:
+        case "disk slow", (int(latency),):
+            return f"{duration(latency)} disk latency on {nodes}"
+        case "slow-node", (int(time),):
+            return f"{duration(time)} per event on {nodes}"
+        case "slow-node", _:
+            return f"normal speed on {nodes}"
+        case "capacity", (None,):
+            return f"normal capacity on {nodes}"
+        case "capacity", (capacity,):
+            amount = "unlimited capacity" if capacity == NO_LIMIT else f"capacity of {capacity} ops/s"
+            return f"{amount} on {nodes}"
+        case "skew", (int(offset), *monotonic):
+            clocks = "wall and monotonic clocks" if any(monotonic) else "clock"
+            if not offset:
+                return f"{clocks} reset on {nodes}"
+            return f"{clocks} {duration(abs(offset))} {'ahead' if offset > 0 else 'behind'} on {nodes}"
+        case "drift", (int(ppm),):
+            return f"{ppm:+} ppm clock drift on {nodes}" if ppm else f"no clock drift on {nodes}"
+    return _ON_NODES.get(command.fault, "").format(nodes)
+
+
+def _on_links(command: OnLinks, is_short: bool) -> str:
+    effect = _link_effect(command)
+    if not effect:
+        return ""
+    description = f"{effect} {_links(command, is_short)}"
+    if command.message:
+        description += f" ({command.message} only)"
+    return description
+
+
+def _link_effect(command: OnLinks) -> str:
+    match command.fault, command.arguments:
+        case "cut", _:
+            return "network cut"
+        case "heal", _:
+            return "network healed"
+        case "hold", _:
+            return "packets held"
+        case "release", _:
+            return "packets released"
+        case "slow", (int(extra),):
+            return f"{duration(extra) if extra else 'no'} extra latency"
+        case "delay", (latency,):
+            return f"{latency_words(latency) if isinstance(latency, Latency) else 'normal'} latency"
+        case "lose", (float(fraction) | int(fraction),):
+            return f"{_percentage(fraction)} packet loss"
+        case "duplicate", (float(fraction) | int(fraction),):
+            return f"{_percentage(fraction)} packet duplication"
+        case "reorder", (float(fraction) | int(fraction), _):
+            return f"{_percentage(fraction)} packet reordering"
+        case "limit", (int(rate), _):
+            return f"{write_bytes(rate)}/s bandwidth limit" if rate else "no bandwidth limit"
+    return ""
+
+
+def _percentage(fraction: float) -> str:
+    return write_share(fraction) if fraction else "no"
+
+
+def _links(command: OnLinks, is_short: bool) -> str:
+    """Name the links of a command, as in "between n1 and n2"."""
+    sources = _listed(command.sources)
+    targets = _listed(command.targets)
+    if command.sources == command.targets == _EVERYONE:
+        return "on all links"
+    if not command.both:
+        return f"from {sources} to {targets}"
+    if _EVERYONE in (command.sources, command.targets):
+        nodes = sources if command.targets == _EVERYONE else targets
+        return f"on {nodes}" if is_short else f"on all links of {nodes}"
+    if command.sources == command.targets:
+        return f"among {sources}"
+    if len(command.sources) > 1 or len(command.targets) > 1:
+        # "Between n1 and n2 and n3" would not show which side n2 is on.
+        return f"between {_side(command.sources)} and {_side(command.targets)}"
+    return f"({sources}, {targets})" if is_short else f"between {sources} and {targets}"
+
+
+def _side(group: Group) -> str:
+    names = ", ".join(map(write_who, group))
+    return f"({names})" if len(group) > 1 else names

@@ -1,6 +1,0 @@
-"""Moving in a run's time, comparing two runs, and passing one on.
-
-The simulation cannot run backwards. Start with `keyframes`, which reaches an earlier moment by playing forward from a
-saved state. `branches` keeps the old future when a command is given in the past, and `comparison` finds where two runs
-part. Nothing here knows the screen; its keys for time are in `tui.control.travel`.
-"""

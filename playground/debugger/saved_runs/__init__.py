@@ -1,0 +1,11 @@
+"""Whether a stored run still replays as it was saved, and what to tell the user if it does not.
+
+Start with `saving`, which creates the record of a run. `comparing` compares a replay with that record, and `telling`
+describes a run from its record alone.
+
+The format of the file is not here, but in `playground.cluster.recording`.
+
+A recording has up to 64 digests along the run, a share line up to 8, and a lesson's record one for each action. The
+first two also have hashes of programs' files, and the versions of their libraries. The dashboard and a served
+cluster write the recipe immediately, and then replay the run to add its record.
+"""

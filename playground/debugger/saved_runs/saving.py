@@ -1,0 +1,226 @@
+"""Creates the record of a run, its `Origin`, for the file that stores it."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from nodes.observation import Observation, Observer
+from playground.checks.histories.history import NotDone
+from playground.checks.histories.lines import write_histories
+from playground.checks.verdict import CheckResult
+from playground.cluster.digest import Digest
+from playground.cluster.event_log.lines import json_lines
+from playground.cluster.event_log.run_log import RunLog, together, violations
+from playground.cluster.failure import EXCEPTION, Crash, how_to_see
+from playground.cluster.origin import (
+    MOST_CHECKPOINTS,
+    PREFIX,
+    Checkpoint,
+    Origin,
+    PackedLines,
+    SavedCheck,
+    SavedNote,
+    Verdict,
+)
+from playground.cluster.recording import Recording, StoredRun
+from playground.cluster.saved_files import has_events, keep_recording, replace_record
+from playground.cluster.session import Session
+from playground.io.errors import BadInput, RunFailed
+from playground.io.escaping import brief
+from playground.io.release import this_release
+from playground.model.spec import Spec
+from playground.report.json_report import as_json
+from playground.report.junit import complaint_of
+from playground.runner.result import LIVENESS, STEPS, RunResult, outcome_of
+from playground.runner.run import Run, played
+from playground.scripts.files.scenario import Scenario
+from playground.system_api.planted_bugs.catalogue import with_bug
+from playground.system_api.registry import system_of
+
+LONGEST_DETAIL = 500
+MOST_NAMED = 5
+
+
+class Checkpoints:
+    """Takes digests at equal distances. The distance doubles as the run grows, so their number has a limit."""
+
+    def __init__(self) -> None:
+        self._digest = Digest()
+        self._taken: list[Checkpoint] = []
+        self._count = 0
+        self._distance = 4
+
+    def observe(self, observation: Observation) -> None:
+        self._digest.observe(observation)
+        self._count += 1
+        if self._count % self._distance == 0:
+            self._taken.append(Checkpoint(self._count, observation.at, self._digest.hexdigest()[:PREFIX]))
+            if len(self._taken) == MOST_CHECKPOINTS:
+                self._taken = self._taken[1::2]
+                self._distance = self._distance * 2
+
+    def up_to(self, end: int) -> tuple[Checkpoint, ...]:
+        """All of them, for a run that has ended at the instant `end`."""
+        earlier = (checkpoint for checkpoint in self._taken if checkpoint.count < self._count)
+        return *earlier, Checkpoint(self._count, end, self._digest.hexdigest())
+
+
+class OriginRecorder:
+    """The collector of a run's record. Give the run its `observers`, and then `follow` the run's session.
+
+    Unless `whole`, the history, the event log and the report are omitted, as they are in a share line.
+    """
+
+    def __init__(self, spec: Spec, whole: bool = True) -> None:
+        self._checkpoints = Checkpoints()
+        self._log = RunLog(spec.services) if whole else None
+        self.observers: tuple[Observer, ...] = (self._checkpoints.observe, *([self._log] if self._log else []))
+
+    def follow(self, session: Session) -> None:
+        """Let the event log name the commands of this session."""
+        if self._log is not None:
+            self._log.commands = session.interventions
+            self._log.world = session.world
+
+    def origin(self, running: Run, result: RunResult, checks: Sequence[CheckResult] | None = None) -> Origin:
+        """The origin of the run, which has ended. `checks` replace those of the result."""
+        checks = result.checks if checks is None else checks
+        end = running.session.world.now
+        running.session.run_until(end)  # A replay finishes the last instant, which Ctrl-C may have cut short.
+        files, libraries = fingerprint_of(running.session.spec)
+        checkpoints = self._checkpoints.up_to(end)
+        origin = Origin(this_release(), *verdict_of(checks), checkpoints, files=files, libraries=libraries)
+        if self._log is not None:
+            history = _packed_history(running, result.not_done)
+            events = _packed_events(self._log, checks, end)
+            report = PackedLines.of([report_line(replace(result, checks=tuple(checks)))])
+            origin = replace(origin, history=history, events=events, report=report)
+        given = len(result.faults) + len(result.requests)
+        has_settled = result.digest == running.digest and given < len(running.session.interventions)
+        return replace(origin, settles_from=given) if has_settled else origin
+
+    def origin_after_error(self, running: Run, error: Exception) -> Origin:
+        """Return the record up to an exception. It has no digests, because the run's last instant is incomplete."""
+        if isinstance(error, BadInput | RunFailed) and not isinstance(error, Crash):
+            checks = [CheckResult(EXCEPTION, "unknown", f"the run could not continue: {error}")]
+        else:
+            crash = error if isinstance(error, Crash) else Crash(error, running.recording)
+            checks = [crash.as_check()]
+        origin = Origin(this_release(), *verdict_of(checks))
+        if self._log is not None:
+            # The exception may have come from the event log or the history, and the run must be saved all the same.
+            with suppress(Exception):
+                origin = replace(origin, events=_packed_events(self._log, checks, running.session.world.now))
+            with suppress(Exception):
+                origin = replace(origin, history=_packed_history(running, ()))
+        return origin
+
+
+def report_line(result: RunResult) -> bytes:
+    """Encode a result like `playground run --json`, with a wall time of 0, so that equal runs give equal files."""
+    return as_json(result, wall_seconds=0) + b"\n"
+
+
+def _packed_history(running: Run, not_done: Iterable[NotDone]) -> PackedLines:
+    return PackedLines.of([f"{line}\n".encode() for line in write_histories(running.histories, not_done)])
+
+
+def _packed_events(log: RunLog, checks: Sequence[CheckResult], end: int) -> PackedLines:
+    """Pack the events with the violations. A log that is too long keeps those around the first violation."""
+    violated = violations(checks, end)
+    lines = together(log.lines, violated)
+    wanted = bisect_left(lines, violated[0].at, key=lambda line: line.at) if violated else len(lines)
+    return PackedLines.of([json_lines([line]) for line in lines], wanted)
+
+
+def origin_of(recording: Recording, result: RunResult | None = None, whole: bool = True) -> Origin:
+    """Replay a run of this release for its origin. The verdict is that of `result`, or else of the systems' checks.
+
+    A run that ends in an exception must still be saved. Its verdict is "fail", unless it did not even start.
+    """
+    recorder = OriginRecorder(recording.spec, whole)
+    running: Run | None = None
+    try:
+        with with_bug(recording.plant), Run.guarded(recording, observers=recorder.observers) as running:
+            recorder.follow(running.session)
+            running.play()
+            if result is not None:
+                return recorder.origin(running, result)
+            result = running.with_overview(running.result()) if whole else running.result()
+            return recorder.origin(running, result, of_the_systems(result.checks))
+    except (BadInput, RunFailed) as error:
+        return Origin(this_release()) if running is None else recorder.origin_after_error(running, error)
+
+
+def keep_with_record(recording: Recording, result: RunResult | None = None, notes: tuple[SavedNote, ...] = ()) -> Path:
+    """Save a run among the user's files, and return its path. `result` is as in `origin_of`. Raises BadInput.
+
+    The recipe and the notes are written first, because the replay for the record may be interrupted. A file that
+    already has the run keeps its record, which may be that of an earlier release.
+    """
+    path = keep_recording(recording, Origin(this_release(), notes=notes))
+    if not has_events(path):
+        replace_record(path, recording, replace(origin_of(recording, result), notes=notes))
+    return path
+
+
+def how_to_replay(recording: Recording, result: RunResult | None = None) -> str:
+    """Save a run with its record, and return the command that replays it, or why it could not be saved."""
+    with suppress(BadInput):  # `how_to_see` reports it.
+        keep_with_record(recording, result)
+    return how_to_see(recording)
+
+
+def stored_run_of(scenario: Scenario) -> StoredRun:
+    """Play the scenario, for its recording and what a share line says about it. Raises BadInput."""
+    recorder = OriginRecorder(scenario.spec, whole=False)
+    running = played(scenario, recorder.observers)
+    return StoredRun(running.recording, recorder.origin(running, running.result()))
+
+
+def of_the_systems(checks: Sequence[CheckResult]) -> list[CheckResult]:
+    """The checks that apply to a recording, which ends where it was saved and has no steps."""
+    return [check for check in checks if check.name not in (LIVENESS, STEPS)]
+
+
+def verdict_of(checks: Sequence[CheckResult]) -> tuple[Verdict, tuple[SavedCheck, ...]]:
+    """The verdict of a run with these checks, and those among them that have something to report."""
+    telling = tuple(_saved(check) for check in checks if not check.holds or check.verdict != "pass")
+    return outcome_of(checks), telling
+
+
+def _saved(check: CheckResult) -> SavedCheck:
+    detail = brief(complaint_of(check).removeprefix(f"{check.name}: "), LONGEST_DETAIL)
+    at = check.findings[0].at if check.findings else None
+    return SavedCheck(check.name, check.verdict, check.holds, check.expected, detail, at)
+
+
+def fingerprint_of(spec: Spec) -> tuple[dict[str, str], dict[str, str]]:
+    """The `files` and the `libraries` of an origin."""
+    files: dict[str, str] = {}
+    libraries: dict[str, str] = {}
+    for service in spec.services:
+        hashes, versions = system_of(service.kind).user_code.fingerprint(service)
+        files |= hashes
+        libraries |= versions
+    return files, libraries
+
+
+def changes_since(stored: StoredRun) -> str:
+    """A clause that names the files and libraries that have changed; empty if none has."""
+    origin = stored.origin
+    if not origin.files and not origin.libraries:
+        return ""
+    files, libraries = fingerprint_of(stored.recording.spec)
+    changes = [f"{brief(path)} has changed" for path, saved in origin.files.items() if files.get(path) != saved]
+    for name, saved in origin.libraries.items():
+        if libraries.get(name) != saved:
+            now = f"is {libraries[name]} now" if name in libraries else "is not used or not installed now"
+            changes.append(f"{brief(name)} was {brief(saved)} and {now}")
+    more = f", and {len(changes) - MOST_NAMED} more" if len(changes) > MOST_NAMED else ""
+    return ", and ".join(changes[:MOST_NAMED]) + more

@@ -1,0 +1,245 @@
+"""Writes a run of the dashboard's cluster as a chaos script, with about one line for each action."""
+
+from __future__ import annotations
+
+import json
+from bisect import bisect_left
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
+
+import tomli_w
+from msgspec.structs import replace
+
+from playground.cluster.commands.add_and_remove_nodes import adds_node, carry_out
+from playground.cluster.commands.one_move_at_a_time import would_wait
+from playground.cluster.recording import Intervention, Recording
+from playground.cluster.session import Session, play_again
+from playground.config.default_cluster import CLUSTERS, TILES, named_cluster
+from playground.config.table_conversion import differences
+from playground.config.variation import varied
+from playground.debugger.sharing.final_outcomes import final_outcomes
+from playground.debugger.sharing.sharing import as_scenario, timed_step, timed_steps
+from playground.debugger.time_travel.branches import Caption
+from playground.io.errors import BadInput
+from playground.io.release import SIGNATURE, VERSION
+from playground.language import Ask, Command, Who, parse, write, write_duration
+from playground.model.requests import nodes_of, request_of
+from playground.model.spec import Spec
+from playground.model.steps import Wait
+from playground.model.values import Choice, Group, Named, OnLinks, Partition, Some
+from playground.scripts.files.scenario import Scenario, read_scenario, script_scenario
+from playground.scripts.files.script_comments import as_comment, tiles_comment
+from playground.scripts.files.script_header import may_fail_line
+
+TITLE = "A session on the screen"
+ADD_NODE = "add node"
+MARKER = f"{SIGNATURE} {VERSION}"
+"""Tells a reader that the steps repeat a recording (see `saved_steps`)."""
+
+
+def as_script(run: Recording, seen: Collection[str] = (), captions: Sequence[Caption] = ()) -> str | None:
+    """A script with the same history up to the run's end; None if `use` and `set` cannot describe its cluster.
+
+    Its report has at least the services that the user has `seen`. Its walkthrough shows their tiles, and stops at the
+    `captions`, which must lie within the run and be in its order.
+    """
+    header = header_of(run)
+    if not header:
+        return None
+    steps, may_fail = _steps(run, header, captions)
+    header = accepting(header, may_fail)
+    if seen and not _has_usual_tiles(run, seen):
+        header = header.removesuffix("\n") + tiles_comment(tuple(seen)) + "\n"
+    return header + steps
+
+
+def accepting(header: str, checks: Sequence[str]) -> str:
+    """Add the line that lets these checks fail to the result of `header_of`."""
+    return header.removesuffix("\n") + may_fail_line(checks) + "\n\n" if checks else header
+
+
+def _has_usual_tiles(run: Recording, seen: Collection[str]) -> bool:
+    """Return whether a walkthrough would choose these tiles by itself: the first ones, if no other gets a request."""
+    first_services = tuple(service.name for service in run.spec.services[:TILES])
+    commands = (parse(recorded.text) for recorded in run.interventions if recorded.is_request)
+    addressed = {command.service for command in commands if isinstance(command, Ask)}
+    return tuple(seen) == first_services and addressed <= set(first_services)
+
+
+def header_of(run: Recording) -> str:
+    """The lines above a script's steps; empty if `use` and `set` cannot describe the run's cluster."""
+    if (found := _cluster_of(run)) is None:
+        return ""
+    name, settings = found
+    lines = (MARKER, f"use {name}", *(f"set {setting}" for setting in settings), f"seed {run.seed}")
+    return "".join(f"{line}\n" for line in lines) + "\n"
+
+
+def as_file(run: Recording, path: str, seen: Collection[str] = (), captions: Sequence[Caption] = ()) -> str:
+    """A script, unless the path ends in .toml or the cluster needs TOML. Only a script gets the `captions`."""
+    if not path.lower().endswith(".toml"):
+        return as_script(run, seen, captions) or _as_full_scenario(run)
+    if any(service.name in seen for service in run.spec.services[TILES:]):
+        return _as_full_scenario(run)  # With a preset, the brief report would omit that service.
+    match _cluster_of(run):
+        case (name, []):
+            steps, may_fail = _steps(run, header_of(run))
+            tables: dict[str, object] = {"title": TITLE, "use": name, "seed": run.seed, "steps": steps}
+            if may_fail:
+                tables["expect"] = {"may_fail": may_fail}
+            return f"{MARKER}\n" + tomli_w.dumps(tables, multiline_strings=True)
+    return _as_full_scenario(run)
+
+
+def _as_full_scenario(run: Recording) -> str:
+    def read(draft: Recording) -> Scenario:
+        return read_scenario(as_scenario(draft, TITLE), TITLE, "save")
+
+    outcomes = final_outcomes(run, read)
+    return as_scenario(outcomes.run, TITLE, may_fail=outcomes.may_fail)
+
+
+def _cluster_of(run: Recording) -> tuple[str, list[str]] | None:
+    """The name for `use` that needs the fewest settings, and those settings."""
+    if run.plant or not isinstance(run.seed, int):
+        return None
+    spec = replace(run.spec, script_rules=True)
+    ways = {name: _settings_for(spec, named_cluster(name, "save")) for name in CLUSTERS}
+    found = [(name, settings) for name, settings in ways.items() if settings is not None]
+    return min(found, key=lambda way: len(way[1]), default=None)
+
+
+def _settings_for(spec: Spec, base: Spec) -> list[str] | None:
+    """The settings that make `spec` of `base`; None if there are none."""
+    services = [service.name for service in spec.services]
+    offered = [service.name for service in base.services]
+    is_fewer = set(base.clients) <= set(spec.clients) and set(services) < set(offered)
+    if services != offered and not is_fewer:
+        return None
+    # Other settings follow these three, and then need no line.
+    settings = [f"services={json.dumps(services)}"] if is_fewer else []
+    if len(spec.nodes) != len(base.nodes):
+        settings.append(f"nodes={len(spec.nodes)}")
+    if base.load.capacity and not spec.load.capacity:
+        settings.append("capacity=0")
+    with suppress(BadInput):
+        for _ in range(2):  # A setting may bring others along, which the second round sets back.
+            differing = differences(spec, varied(base, settings))
+            settings += (f"{key}={json.dumps(value)}" for key, value in differing.items())
+            if varied(base, settings) == spec:
+                return settings
+    return None
+
+
+def _steps(run: Recording, header: str, captions: Sequence[Caption] = ()) -> tuple[str, tuple[str, ...]]:
+    """Return the lines of the steps, and the checks that the script must accept as failing."""
+
+    def read(draft: Recording) -> Scenario:
+        return script_scenario(header + timed_steps(draft), TITLE, "save")
+
+    by_place = dict(_actions(run))
+    actions, may_fail = final_outcomes(replace(run, interventions=tuple(by_place.values())), read)
+    if not captions:
+        return timed_steps(actions), may_fail
+
+    last_command = actions.interventions[-1:]
+    if last_command and captions[-1].commands > max(by_place) and last_command[0].at == run.until:
+        # A caption below the last step would stop after the wait that a script adds there, so write that wait out.
+        aftermath = read(actions).lines[-1].step
+        assert isinstance(aftermath, Wait), "A script that ends with a command gets a final wait."
+        actions = replace(actions, until=run.until + aftermath.duration)
+    places = list(by_place)
+    renumbered = [caption._replace(commands=bisect_left(places, caption.commands)) for caption in captions]
+    return "".join(_captioned_steps(actions, renumbered)).lstrip("\n"), may_fail
+
+
+def _captioned_steps(run: Recording, captions: Sequence[Caption]) -> Iterator[str]:
+    """Yield the lines of `timed_steps` and the captions, with the waits that make each caption stop at its instant.
+
+    A caption stops where the step below it starts. A `wait` starts immediately, but an `at` only at its time.
+    """
+    now = 0
+    for place, command in enumerate((*run.interventions, None)):
+        end = run.until if command is None else command.at
+        own_captions = [caption for caption in captions if caption.commands == place]
+        for caption in own_captions:
+            if command is None or caption.at < end:
+                yield _wait(caption.at - now)
+                now = caption.at
+            elif own_captions[0].at < end:
+                yield _wait(end - now)
+                now = end
+            yield as_comment(caption.text)
+
+        if command is None or (own_captions and own_captions[-1].at < end):
+            yield _wait(end - now)
+        if command is not None:
+            yield f"{timed_step(command)}\n"
+        now = end
+
+
+def _wait(duration: int) -> str:
+    return f"wait {write_duration(duration)}\n" if duration else ""
+
+
+def _actions(run: Recording) -> Iterator[tuple[int, Intervention]]:
+    """Yield the recorded commands with their places, in the user's own terms where those are certain to do the same."""
+    session = Session(replace(run.spec, script_rules=True), run.seed)
+    place = 0
+    machines: list[Who] = [Named(name) for name in (*run.spec.nodes, *run.spec.clients)]
+    while place < len(run.interventions):
+        recorded = run.interventions[place]
+        covered = _covered_by_add_node(session, run, place)
+        command = parse(recorded.text)
+        if isinstance(command, Ask) and adds_node(command):
+            machines += (who for who in nodes_of(command.request) if who not in machines)
+        if isinstance(command, Partition | OnLinks):
+            yield place, replace(recorded, text=write(_with_star(command, tuple(machines), run.spec.clients)))
+        else:
+            yield place, replace(recorded, text=ADD_NODE if covered else _as_typed(recorded))
+        place += covered or 1
+
+
+def _with_star(command: Partition | OnLinks, machines: Group, clients: Sequence[str]) -> Command:
+    """The command with `*` for all other `machines`. The last clients are spare ones, which the screen hides."""
+    star = (Some(Choice.EVERYONE),)
+    if isinstance(command, OnLinks):
+        sources, targets = (star if end == machines else end for end in (command.sources, command.targets))
+        return replace(command, sources=sources, targets=targets)
+    sides = list(command.groups)
+    servers_first = sorted(machines, key=lambda who: who in [Named(name) for name in clients])
+    for place, side in enumerate(command.groups):
+        elsewhere = {who for other in (*sides[:place], *sides[place + 1 :]) for who in other}
+        if Named(clients[-1]) in side and side == tuple(who for who in servers_first if who not in elsewhere):
+            sides[place] = star
+    return Partition(tuple(sides))
+
+
+def _covered_by_add_node(session: Session, run: Recording, place: int) -> int:
+    """How many commands from `place` on are just what `add node` does; 0 if it would do anything else.
+
+    That depends on the state of the cluster, so `session` replays the run up to there, and a copy tries the line.
+    """
+    first = run.interventions[place]
+    command = parse(first.text)
+    if not (isinstance(command, Ask) and adds_node(command)):
+        return 0
+    play_again(session, replace(run, interventions=run.interventions[:place]), first.at)
+    trial = session.fork()
+    if would_wait(trial, parse(ADD_NODE)):
+        return 0
+    with suppress(BadInput):
+        carry_out(trial, parse(ADD_NODE), "save", {})
+    tried = trial.interventions[place:]
+    recorded = [replace(intervention, reason="") for intervention in run.interventions[place : place + len(tried)]]
+    return len(tried) if tried == recorded else 0
+
+
+def _as_typed(recorded: Intervention) -> str:
+    """A request such as `add consumer` stays as it was typed, unless it depends on chosen nodes or on a file."""
+    with suppress(BadInput):
+        if isinstance(typed := parse(recorded.typed or recorded.text), Ask) and not nodes_of(typed.request):
+            row = request_of(type(typed.request))
+            if row is not None and row.read_in is None and row.resolve is None:
+                return write(typed)
+    return recorded.text

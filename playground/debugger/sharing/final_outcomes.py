@@ -1,0 +1,68 @@
+"""Makes the steps of a saved session expect what happens to its commands after the recording has ended.
+
+A recording just stops, but a scenario must resolve every step. A pending request may still be rejected, and a
+membership change may be blocked or rolled back. An acknowledged write may turn out to be lost. Only running the steps
+shows which.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from playground.cluster.recording import Intervention, Recording
+from playground.config.own_code import is_hosted, programs_of
+from playground.io.errors import BadInput, RunFailed
+from playground.language import Ask, parse
+from playground.model.steps import At
+from playground.runner.run import Run
+from playground.runner.shortcuts import may_lose_writes
+from playground.scripts.files.scenario import Scenario
+from playground.scripts.steps.claims import should_say_refused
+from playground.scripts.steps.script import Script
+
+LATER_REJECTION = "it did not succeed in the saved scenario"
+
+
+class FinalOutcomes(NamedTuple):
+    """What a saved scenario needs in order to pass."""
+
+    run: Recording
+    """The recording, with commands whose steps pass."""
+    may_fail: tuple[str, ...] = ()
+    """The checks that fail because of a documented weakness, and that the scenario must therefore accept."""
+
+
+def final_outcomes(run: Recording, read: Callable[[Recording], Scenario]) -> FinalOutcomes:
+    """Run a recording to its end as a scenario. `read` gives the scenario that a recording is saved as.
+
+    A run with a planted bug or a user's code is returned unchanged, because it cannot be repeated in a second thread.
+    """
+    if run.plant or is_hosted(run.spec) or programs_of(run.spec):
+        return FinalOutcomes(run)
+
+    has_requests = any(isinstance(parse(command.text), Ask) for command in run.interventions)
+    try:
+        scenario = read(run)
+        if not has_requests and not may_lose_writes(scenario):
+            return FinalOutcomes(run)
+        with Run.guarded(replace(scenario, is_lean=True)) as trial:
+            findings = trial.play().result().by_design
+    except BadInput, RunFailed:  # The session must be saved all the same.
+        return FinalOutcomes(run)
+
+    numbers = [line.number for line in trial.scenario.lines if isinstance(line.step, At)]
+    steps = zip(run.interventions, numbers, strict=True)
+    commands = tuple(_as_it_ended(command, number, trial.script) for command, number in steps)
+    may_fail = tuple(name for finding in findings for name in finding.unaccepted)
+    return FinalOutcomes(replace(run, interventions=commands), may_fail)
+
+
+def _as_it_ended(recorded: Intervention, line: int, script: Script) -> Intervention:
+    request = next((request for request in script.asked if request.line == line), None)
+    if request is None:
+        return recorded
+    reason = LATER_REJECTION if should_say_refused(script, request) else ""
+    return replace(recorded, reason=reason, is_unknown=False)

@@ -1,0 +1,86 @@
+"""Carries the comments of a chaos script through the dashboard, so that a script saved from its run has them too.
+
+A caption becomes a note once the step below it has started. Its instant is not known earlier, because the user's
+commands can change how long the steps above it take.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import NamedTuple
+
+from playground.model.spec import Spec
+from playground.model.steps import At
+from playground.scripts.files.scenario import Scenario
+from playground.scripts.files.script_comments import as_comment, commentary_of, tiles_comment, tiles_in
+from playground.scripts.steps.script import Script
+
+
+class UpcomingCaption(NamedTuple):
+    """A script's caption, with the index of the step below it. That is None below the last step."""
+
+    step: int | None
+    text: str
+
+    def position_in(self, script: Script, typed: Collection[int]) -> tuple[int, int] | None:
+        """Return its instant (us) and the number of commands before it, or None if the script has not reached it.
+
+        `typed` has the indexes of the commands that the user gave.
+        """
+        if self.step is None:
+            return _end_of(script, typed)
+        start = script.starts.get(self.step)
+        # A step with `at` starts a second time when its time has come.
+        awaits_its_time = self.step == len(script.ended_at) and isinstance(script.left[0].step, At)
+        if start is None or awaits_its_time:
+            return None
+        return start.at, start.commands
+
+
+def _end_of(script: Script, typed: Collection[int]) -> tuple[int, int] | None:
+    """Return the position after the script's last step and last command, or None if it is still running."""
+    if script.next_at() is not None:
+        return None
+    end = max(script.ended_at, default=0)
+    commands = 0
+    for index, command in enumerate(script.session.interventions):
+        if index not in typed or command.at < end:
+            end = max(end, command.at)
+            commands = index + 1
+    return end, commands
+
+
+def upcoming_captions(scenario: Scenario) -> list[UpcomingCaption]:
+    """Return the captions of a scenario that has not started. Only a chaos script has any."""
+    captions = []
+    for comment in commentary_of(scenario.script_text).captions:
+        steps_below = (index for index, line in enumerate(scenario.lines) if line.number > comment.line)
+        captions.append(UpcomingCaption(next(steps_below, None), comment.text))
+    return captions
+
+
+class Preface(NamedTuple):
+    """The comments that apply to a whole script: its title, the paragraphs of its introduction, and its tiles."""
+
+    title: str = ""
+    introduction: tuple[str, ...] = ()
+    tiles: tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, scenario: Scenario) -> Preface:
+        """Read the preface of a scenario. It is empty unless that is a chaos script."""
+        text = scenario.script_text
+        return cls(scenario.question, tuple(commentary_of(text).introduction), _services(tiles_in(text), scenario.spec))
+
+    def added_to(self, script: str, tiles: tuple[str, ...]) -> str:
+        """Return a saved script with this preface. `tiles` replace the preface's own, if it has any."""
+        title = f"# {self.title}\n" if self.title else ""
+        paragraphs = (as_comment(paragraph).lstrip("\n") for paragraph in self.introduction)
+        choice = tiles_comment(tiles) if self.tiles and not tiles_in(script) else ""
+        return title + "#\n".join(paragraphs) + choice + script
+
+
+def _services(names: tuple[str, ...], spec: Spec) -> tuple[str, ...]:
+    """Return those of the names that are services of the cluster."""
+    services = [service.name for service in spec.services]
+    return tuple(name for name in names if name in services)

@@ -1,0 +1,93 @@
+"""Finds the violation that a person wants explained or shrunk: the one that failed the run."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from msgspec.structs import replace
+
+from playground.checks.verdict import CheckResult
+from playground.cluster.origin import Origin
+from playground.cluster.recording import Recording
+from playground.io.errors import BadInput, NothingFails
+from playground.io.escaping import brief
+from playground.runner.result import STEPS
+from playground.runner.run import Run, allowed_to_fail, played
+from playground.scripts.files.scenario import Expectations, Scenario
+from playground.text.values import join_with_and
+
+VIOLATION = "violation"
+"""Stands for the first violation where the name of a check is expected."""
+
+NO_EXPECTATIONS = Expectations()
+
+
+def expectations_of(run: Recording | Scenario, origin: Origin | None = None) -> Expectations:
+    """What the run's checks may do without failing it. A recording has that from the `origin` in its file."""
+    if isinstance(run, Scenario):
+        return replace(run.expect, may_fail=allowed_to_fail(run))
+    saved = origin.checks if origin is not None else ()
+    fails, may_fail = (tuple(check.name for check in saved if check.expected == kind) for kind in ("fail", "either"))
+    return Expectations(fails=fails, may_fail=may_fail)
+
+
+def checked(run: Recording | Scenario) -> Run:
+    """The run at its end. A scenario's expectations are left out, so a check that is meant to fail does."""
+    if isinstance(run, Scenario):
+        run = replace(run, expect=Expectations(run.expect.settle))
+    return played(run)
+
+
+def violation(running: Run, name: str = "", expect: Expectations = NO_EXPECTATIONS) -> CheckResult:
+    """The check that `choose` takes among those of a run from `checked`. Raises BadInput if there is none."""
+    result = running.result()
+    failed = [check for check in result.checks if check.verdict == "fail" or check.name in result.excused]
+    return choose(failed, name, replace(expect, may_fail=(*expect.may_fail, *result.excused)))
+
+
+def choose(failed: Sequence[CheckResult], name: str, expect: Expectations, anyway: Collection[str] = ()) -> CheckResult:
+    """The failed check of this name, or else the earliest that failed the run. Raises BadInput.
+
+    In a run that has passed, it is one that the scenario demonstrates. One in `may_fail` is taken only by its name, and
+    those that fail `anyway`, without a planted bug, come last.
+    """
+    steps = next(
+        (check for check in failed if check.name == STEPS and STEPS not in (*expect.fails, *expect.may_fail)), None
+    )
+    checks = [check for check in failed if check.name != STEPS]
+    if name and checks:
+        wanted = [check for check in checks if check.name == name]
+        if not wanted:
+            names = ", ".join(check.name for check in checks)
+            raise BadInput(f'the check "{brief(name)}" did not fail in this run; failed checks: {names}')
+        return wanted[0]
+    wanted = [check for check in checks if check.name not in (*expect.fails, *expect.may_fail)]
+    if not wanted and steps is None:
+        wanted = [check for check in checks if check.name in expect.fails]
+    if not wanted:
+        raise NothingFails(_why_none(checks, steps), allowed=[check.name for check in checks])
+    return min(
+        wanted, key=lambda check: (check.name in anyway, check.violations[0].at is None, check.violations[0].at or 0)
+    )
+
+
+def _why_none(allowed: Sequence[CheckResult], steps: CheckResult | None) -> str:
+    """Explain why none of a run's failures is chosen."""
+    message = "no check failed in this run"
+    if allowed:
+        names = join_with_and([f'"{check.name}"' for check in allowed])
+        message = f"no check failed unexpectedly; the scenario allows {names} to fail"
+    if steps:
+        message += f". Failed steps do not count as checks ({brief(steps.violations[0].sentence, 200)})"
+    return message
+
+
+def fatal_moment(
+    run: Recording | Scenario, name: str = "", expect: Expectations | None = None
+) -> tuple[Recording, CheckResult]:
+    """The run up to its `violation`, and that; the whole run if the violation has no single moment."""
+    running = checked(run)
+    check = violation(running, name, expect or expectations_of(run))
+    whole = running.recording
+    first = check.violations[0]
+    return whole if first.at is None or first.lasting else whole.up_to(first.at), check

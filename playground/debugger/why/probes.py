@@ -1,0 +1,113 @@
+"""Build *probes*, the functions with which `why.py` reads one value from a session after every turn of a replay.
+
+The *subject* is the text that names the value. It is either a question or condition in the script language, such as
+`role(n1)`, or a path into the view (the inspectable state) of a machine, such as `n3.term`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+
+from msgspec.structs import astuple
+
+from algorithms.kv import Pairs
+from algorithms.machine import Record
+from playground.cluster.session import Session
+from playground.debugger.why.implied_service import with_implied_services
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.language import parse_condition
+from playground.language.names import no_such
+from playground.language.write import write_condition
+from playground.model.conditions import Call, Sum
+from playground.scripts.conditions.evaluation import calls_in, evaluate, format_answer, look_up
+from playground.scripts.conditions.impossible import impossible
+
+Probe = Callable[[Session], object]
+"""A function that reads the value to be explained from the current state of a session."""
+
+
+def question_probe(subject: str, session: Session, service: str) -> tuple[str, Probe]:
+    """Parse a question or condition, and return its text with implied services filled in, and a probe for it.
+
+    Raises BadInput if the subject is malformed, refers to nothing in the run, or is an impossible condition.
+    """
+    subject = _fill_in_role_services(subject, session, service)
+    parsed = parse_condition(subject, "why")
+    if not any(calls_in(parsed)):
+        raise BadInput(f'{brief(subject)} does not refer to anything in this run; try "role(n1)", n1.term or "#48"')
+    expression = with_implied_services(parsed, session, service)
+    if not isinstance(expression, Call | Sum) and (error := impossible(expression, session)):
+        raise BadInput(error)
+
+    def probe(state: Session) -> str | None:
+        value = look_up(expression, state) if isinstance(expression, Call | Sum) else evaluate(expression, state)
+        if value is None:
+            return None
+        text = format_answer(value)
+        return text.replace("_", "-") if subject.startswith("role(") else text
+
+    full_subject = subject if expression == parsed else write_condition(expression)
+    return full_subject, probe
+
+
+def _fill_in_role_services(subject: str, session: Session, preferred_service: str) -> str:
+    """Expand calls such as `leader()` to `leader(raft)`, using the preferred service if it has that role."""
+    # False sorts first, and the first service that has a role claims all calls of it.
+    preferred_first = sorted(session.spec.services, key=lambda service: service.name != preferred_service)
+    for service in preferred_first:
+        inspection = session.system(service.name).inspection
+        for role in (*inspection.roles, *inspection.stand_ins):
+            subject = re.sub(rf"(?<![\w-]){re.escape(role)}\(\s*\)", f"{role}({service.name})", subject)
+    return subject
+
+
+def field_probe(subject: str, default_service: str) -> Probe:
+    """Return a probe for a path such as `n3.term` or `n3.raft.term`. The probe raises BadInput for unknown names."""
+    node, *path = subject.split(".")
+
+    def probe(session: Session) -> object:
+        world = session.world
+        if node not in world.names:
+            raise BadInput(no_such("node", node, world.names, world.names))
+        starts_with_service = path[0] in world.node(node).factories
+        if starts_with_service:
+            service, *names = path
+        else:
+            service = default_service
+            names = path
+
+        value: object = world.view(node, service)
+        for name in names:
+            value = _find_member(value, name)
+        return value
+
+    return probe
+
+
+def _find_member(value: object, name: str) -> object:
+    """Return a record's field, a key's value or a tuple's item. A missing key or item gives None, as does None itself.
+
+    Raises BadInput for any other unknown name.
+    """
+    fields: tuple[str, ...] = getattr(value, "__struct_fields__", ())
+    if name in fields:
+        return getattr(value, name)
+    if isinstance(value, Pairs):
+        return next((pair.value for pair in value.pairs if str(pair.key) == name), None)
+    if isinstance(value, tuple):
+        return _find_item(value, name)
+    if value is None:
+        return None
+    raise BadInput(no_such("field", name, fields, fields))
+
+
+def _find_item(items: tuple[object, ...], name: str) -> object:
+    """Return the item whose index is `name`, or else the record whose first field is, such as a peer's name."""
+    by_name: dict[str, object] = {}
+    for item in items:
+        if isinstance(item, Record) and (fields := astuple(item)):
+            by_name[str(fields[0])] = item
+    by_index = {str(index): item for index, item in enumerate(items)}
+    return (by_name | by_index).get(name)

@@ -1,0 +1,288 @@
+"""What `--each-fault` prints below its answer: the table, the causes, and the cure that was tried."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator, Sequence
+from functools import cached_property
+from itertools import islice
+from typing import Any, NamedTuple
+
+from playground.cluster.commands.step_warnings import StepWarning
+from playground.config.production import parts_of
+from playground.experiments.each_fault.answer import NOUNS, Survey, what_fails, with_same_targets
+from playground.experiments.each_fault.by_topic import topic_sentences
+from playground.experiments.each_fault.effects import Effect
+from playground.experiments.each_fault.table import (
+    Detail,
+    FaultRow,
+    either,
+    faults_in_words,
+    grouped,
+    lines_of,
+    outages_in_words,
+    row_of,
+    rows_of,
+    worst_of,
+)
+from playground.experiments.sweeps.batch import SeedResult
+from playground.health.cause_words import in_words
+from playground.health.unavailability import MissingResource, Unavailability, Work
+from playground.io.escaping import visible
+from playground.language import write_step
+from playground.metrics.words.sentences import of_requests, of_unread
+from playground.model.line import Line
+from playground.report.layout import assumption_lines, wrapped
+from playground.runner.assumptions import CLIENT_LINKS, first_of_each_topic
+from playground.runner.weaknesses import LOST
+from playground.scripts.files.single_fault import (
+    ISOLATE,
+    KILL,
+    NO_FAULT,
+    fault_duration,
+)
+from playground.system_api.registry import system_of
+from playground.text.phrases import lasting
+from playground.text.values import join_with_and
+
+MOST_SHARDS = 2
+"""So many shards are named in a cause."""
+MOST_CAUSES = MOST_ROWS = 3
+"""In a brief report."""
+
+
+class TriedCure(NamedTuple):
+    """Other settings and steps, and what each fault has done with them."""
+
+    settings: Sequence[str]
+    lines: Sequence[Line]
+    remark: str
+    survey: Survey
+
+    def in_words(self, with_outages: bool = True) -> str:
+        changes = join_with_and(
+            [*self.settings, *(f'"{write_step(line.step)}" in line {line.number}' for line in self.lines)]
+        )
+        if not self.survey.survives:
+            return f"No mitigation was found. In a rerun with {changes}, {self.survey.answer()}."
+        outages = list(self._outages()) if with_outages else []
+        impact = f", with {join_with_and(outages)}" if outages else ""
+        survives = f"In a rerun with {changes}, the cluster survives every fault{impact}."
+        harm = self.survey.failure() if self.survey.failed else self.survey.reservations()
+        still = f"However, {harm}." if harm else ""
+        return " ".join(filter(None, (survives, still, self.remark)))
+
+    def _outages(self) -> Iterator[str]:
+        measured = (effect for effect in self.survey.effects if effect.figures.requests)
+        kinds = grouped(grouped(measured, lambda effect: effect.fault.kind), outages_in_words)
+        has_named_outage = False
+        for alike in kinds:
+            time = outages_in_words(alike[0])
+            outage = f"an outage of {time}" if time and not has_named_outage else time or "no outage"
+            has_named_outage = has_named_outage or bool(time)
+            yield f"{outage} for {either([NOUNS[own[0].fault.kind] for own in alike])}" if kinds[1:] else outage
+
+    def facts(self) -> dict[str, Any]:
+        """For JSON."""
+        lines = [{"line": line.number, "step": write_step(line.step)} for line in self.lines]
+        return {"settings": self.settings, "lines": lines, "survives": self.survey.survives, "text": self.in_words()}
+
+
+class FaultReport:
+    """All that follows the answer."""
+
+    def __init__(self, survey: Survey, cure: TriedCure | None, detail: Detail) -> None:
+        self._survey = survey
+        self._cure = cure
+        self._detail = detail
+
+    @cached_property
+    def rows(self) -> list[FaultRow]:
+        survey = self._survey
+        failures = [
+            FaultRow("", faults_in_words(faults, survey.tried), what_fails(survey.failed[faults[0]]), "")
+            for alike in grouped(survey.failed, lambda fault: what_fails(survey.failed[fault]))
+            for faults in with_same_targets(alike)
+        ]
+        seeds = grouped(survey.effects, lambda effect: (effect.service, effect.fault))
+        worst = list(map(worst_of, seeds))
+        grave = rows_of([effect for effect in worst if not effect.has_recovered], survey.tried, self._detail)
+        harmless = [effect for effect in worst if effect.has_recovered]
+        if self._detail is Detail.BRIEF and len(grave) > MOST_ROWS + 1:
+            return [
+                *grave[:MOST_ROWS],
+                FaultRow("", "...", f"{len(grave) - MOST_ROWS} more failing rows", ""),
+            ]
+        if self._detail is Detail.BRIEF and grave and harmless:
+            return [*grave, *failures, row_of(harmless, "any other fault")]
+        return [*grave, *failures, *rows_of(harmless, survey.tried, self._detail)]
+
+    def grid(self) -> list[tuple[str, ...]]:
+        """The headings and the rows as text."""
+        survey = self._survey
+        seeds = len(survey.results[NO_FAULT])
+        effect = f"effect (worst of {seeds:,} seeds)" if seeds > 1 else "effect"
+        if self._detail is Detail.BRIEF:
+            effect += "; -v shows more"
+        headings = FaultRow("", f"fault (for {lasting(fault_duration(survey.spec))})", effect, "lost writes")
+        rows = [row._replace(service=survey.name_of(row.service)) for row in (headings, *self.rows)]
+        return [row if survey.has_several else row[1:] for row in rows]
+
+    def findings(self, width: int) -> Iterator[str]:
+        """The table and its causes within this width."""
+        yield from lines_of(self.grid(), width)
+        yield from assumption_lines(self.assumptions(), width)
+        for sentence in self.explanations():
+            yield from wrapped(sentence, width)
+
+    def advice(self, width: int) -> Iterator[str]:
+        """The other notes within this width, and then the command, which is never broken."""
+        for sentence in self._remarks():
+            yield from wrapped(sentence, width)
+        yield f"To watch a run: {self.watch}"
+
+    def assumptions(self) -> list[StepWarning]:
+        """What any run has assumed. The notes explain an isolation themselves."""
+        found = (
+            warning
+            for runs in self._survey.results.values()
+            for run in runs
+            for warning in run.details.run.step_warnings
+        )
+        return first_of_each_topic(
+            warning for warning in found if warning.is_assumption and warning.topic != CLIENT_LINKS.topic
+        )
+
+    def notes(self) -> list[str]:
+        """All sentences below the table."""
+        return [*self.explanations(), *self._remarks()]
+
+    def explanations(self) -> Iterator[str]:
+        """Yield the causes of what the table shows."""
+        survey = self._survey
+        is_brief = self._detail is Detail.BRIEF
+        yield from map(visible, islice(self._causes(), MOST_CAUSES if is_brief else None))
+        yield from topic_sentences(survey.effects)
+        if survey.failed:
+            fault, run = next(iter(survey.failed.items()))
+            yield visible(f"{faults_in_words([fault], survey.tried)}: {run.details.run.complaints[0]}")
+        if spared := survey.spared(Work.WRITES) or survey.spared(Work.READS):
+            places = list(dict.fromkeys(fault.place for fault in spared))
+            yield f"Losing {either(places)} is tolerated only because of the replica placement."
+
+    def _remarks(self) -> Iterator[str]:
+        """The cure, and what the table does not cover."""
+        yield from self.mitigation()
+        yield from self.limits(with_advice=True)
+
+    def mitigation(self) -> Iterator[str]:
+        """Yield the result of the rerun with a mitigation, if the cluster needs one."""
+        if self._cure:
+            yield visible(self._cure.in_words(with_outages=self._detail is not Detail.BRIEF))
+        elif self._survey.harmful:
+            yield "No mitigation was tested."
+
+    def limits(self, with_advice: bool) -> Iterator[str]:
+        """Yield what the table does not cover. `with_advice` adds the commands that would correct a step."""
+        survey = self._survey
+        yield from self._caveats()
+        yield from self._isolation()
+        for warning in survey.results[NO_FAULT][0].details.run.step_warnings:
+            if not warning.is_assumption:
+                yield visible(str(warning) if with_advice else f"{warning.place}{warning.text}.")
+        services = [service.name for service, _ in parts_of(survey.spec)]
+        if idle := [name for name in services if survey.spec.work(name) is None]:
+            idle_names = join_with_and(idle)
+            yield f"Without a workload for {idle_names}, only existing data is checked and outages are not measured."
+        if others := [service.name for service in survey.spec.services if service.name not in services]:
+            yield f"Not shown: {join_with_and(others)}."
+
+    def _caveats(self) -> Iterator[str]:
+        """What a reader would wrongly conclude from the table alone."""
+        spec = self._survey.spec
+        for service, _ in parts_of(spec):
+            stopped = {
+                work for effect in self._survey.harmful if effect.service == service.name for work in effect.stopped
+            }
+            yield from system_of(service.kind).fault_model.caveats(service, spec.members(service.name), stopped)
+
+    def _isolation(self) -> Iterator[str]:
+        """Which links of clients it cuts. That decides the row of a zone, so even a brief report says it."""
+        isolations = [fault for fault in self._survey.tried if fault.kind == ISOLATE]
+        if not any(fault.is_zone for fault in isolations):
+            if isolations and self._detail is not Detail.BRIEF:
+                yield "An isolated server cannot reach other servers, but clients can still reach it."
+        elif self._survey.spec.client_zones:
+            yield "Isolating a zone also isolates the clients that client_zones places in it."
+        else:
+            yield "Clients can still reach an isolated zone; set client_zones to change this."
+
+    def _causes(self) -> Iterator[str]:
+        """One example of each cause. That of a kill is preferred, since it is the easiest to follow.
+
+        If nothing fails, it is that of the worst run's main trouble.
+        """
+        survey = self._survey
+        harmful = sorted(survey.harmful, key=lambda effect: (effect.fault != NO_FAULT, effect.fault.kind != KILL))
+        for own in grouped(harmful, lambda effect: effect.service):
+            service = own[0].service
+            place = f" in {survey.name_of(service)}" if survey.has_several else ""
+            findings = (finding for effect in own for finding in effect.run.by_design if finding.service == service)
+            if loss := next((finding for finding in findings if LOST in finding.harm), None):
+                yield f"Lost writes{place}: {loss.explanation}."
+            unavailabilities = (
+                unavailability
+                for work in Work
+                for effect in own
+                for unavailability in effect.unavailabilities
+                if unavailability.work is work
+            )
+            for alike in grouped(unavailabilities, _root):
+                yield f"{_subject(alike)}{place} are unavailable: {alike[0].cause}."
+            if failing := [effect for effect in own if effect.keeps_failing]:
+                yield self._why_failing(worst_of(failing), place)
+        if not harmful and not survey.failed:
+            worst = survey.worst
+            fault = faults_in_words([worst.fault], survey.tried)
+            outages = worst.run.outages_of(worst.service)
+            subject = f"Worst case for {survey.name_of(worst.service)} ({fault})"
+            yield from islice(of_requests(subject, worst.figures, outages), 1)
+            if worst.strands_consumers and (unread := worst.figures.unread):
+                yield of_unread(survey.name_of(worst.service), unread, worst.figures)
+
+    def _why_failing(self, effect: Effect, place: str) -> str:
+        """Describe one run in which requests keep failing, with the cause if it is known."""
+        fault = faults_in_words([effect.fault], self._survey.tried)
+        fact = f"Requests{place} keep failing although enough servers are available ({fault})"
+        cause = effect.run.incidents[effect.service].last_cause
+        return f"{fact}: {in_words(cause)}." if cause else f"{fact}."
+
+    @property
+    def watch(self) -> str:
+        """The command that shows the worst run on the dashboard."""
+        return f"playground play {self.worst_run.scenario} --seed {self.worst_run.seed}"
+
+    @property
+    def worst_run(self) -> SeedResult:
+        """The run with the most severe effect, or else the first that has failed a check."""
+        survey = self._survey
+        if survey.failed and not survey.harmful:
+            return next(iter(survey.failed.values()))
+        worst = survey.worst
+        return next(result for result in survey.results[worst.fault] if result.seed == worst.run.seed)
+
+
+def _root(unavailability: Unavailability) -> Hashable:
+    """Return what unavailabilities with one cause share. Commits and transactions have replicas of their own."""
+    is_apart = (
+        unavailability.work in (Work.COMMITS, Work.TRANSACTIONS) and unavailability.lack is not MissingResource.MAJORITY
+    )
+    return unavailability.lack, unavailability.replicas, unavailability.needed, is_apart and unavailability.work
+
+
+def _subject(unavailabilities: Sequence[Unavailability]) -> str:
+    """The work that one cause stops. If its example has few shards, they tell which topic is meant."""
+    works = join_with_and(
+        [work for work in Work if any(unavailability.work is work for unavailability in unavailabilities)]
+    ).capitalize()
+    shards = () if unavailabilities[0].lack is MissingResource.MAJORITY else unavailabilities[0].shards
+    return f"{works} ({join_with_and(shards)})" if 0 < len(shards) <= MOST_SHARDS else works

@@ -1,6 +1,0 @@
-"""Redis' protocol in front of any key-value store.
-
-Start with `gateway`. It reads requests with `resp`, and `commands` turns each into one of the `plans`, whose steps the
-store's own client carries out. Only `on_ring` and `on_log` know which store that is. A whole Redis, with lists and
-scripts, is `playground.extras.protocols.redis_server`.
-"""

@@ -1,9 +1,0 @@
-"""The rows of Redis' protocol in the table of limits."""
-
-from playground.extras.protocols.redis.resp import LONGEST_REQUEST, LONGEST_VALUE
-from playground.io.limits import Limit, size
-
-LIMITS = (
-    Limit("a value from a Redis client", size(LONGEST_VALUE), "The connection ends."),
-    Limit("a request of a Redis client", size(LONGEST_REQUEST), "The connection ends."),
-)

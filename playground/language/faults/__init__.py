@@ -1,0 +1,129 @@
+"""Every kind of fault, described once: its command, its help, and the sentences about it.
+
+Read `description` first; `processes`, `disks`, `network` and `moments` hold the descriptions. The grammar, help,
+completion, captions, the event log, the story and the badges of links are made from them. What a fault does is in
+`nodes`.
+
+All faults of a command happen at one instant, in the order of its words.
+"""
+
+from __future__ import annotations
+
+from typing import Any, assert_never
+
+from msgspec.structs import replace
+
+from nodes import faults
+from nodes.faults import Fault
+from nodes.touches import Harm
+from playground.language.faults.description import Description, Wording
+from playground.language.faults.disks import DISKS
+from playground.language.faults.moments import MOMENTS
+from playground.language.faults.network import NETWORK
+from playground.language.faults.processes import PROCESSES
+from playground.model.values import (
+    Ask,
+    Calm,
+    Choice,
+    Command,
+    Group,
+    HealAll,
+    OnLinks,
+    OnMessage,
+    OnNodes,
+    OnPoint,
+    Partition,
+    SetLoad,
+    Some,
+    name_of,
+)
+
+DESCRIPTIONS = (*PROCESSES, *DISKS, *NETWORK, *MOMENTS)
+"""In the order in which help shows them."""
+BY_RULE = {
+    f"{description.name}_{description.subject}".lower().replace("-", "_").replace(" ", "_"): description
+    for description in DESCRIPTIONS
+    if description.grammar
+}
+"""The descriptions that have a grammar, by the alias that it gets in the parser."""
+_BY_NAME = {(description.subject, description.name): description for description in BY_RULE.values()}
+_WORDINGS = {type(description.samples[0]): description.wording for description in DESCRIPTIONS if description.wording}
+_ON_LINKS = {
+    description.name: description.touch
+    for description in DESCRIPTIONS
+    if description.subject == "links" and description.touch
+}
+LOSSY = tuple(name for name, touch in _ON_LINKS.items() if touch.harm is Harm.LOSES)
+"""The commands that make links lose a share of their packets."""
+CHANCES = tuple(name for name, touch in _ON_LINKS.items() if touch.is_by_chance)
+"""The commands on links whose first argument is a probability."""
+
+
+def description_of(command: OnNodes | OnLinks | OnMessage) -> Description:
+    """Commands on nodes, on links and on a message may share a name, as with `heal` and `hold`."""
+    if isinstance(command, OnMessage):
+        return _BY_NAME["MESSAGE", command.fault]
+    return _BY_NAME["nodes" if isinstance(command, OnNodes) else "links", command.fault]
+
+
+def wording_of(fault: Fault) -> Wording:
+    """Not for `Partition`, `When` and `OfKind`, whose words are put together where they are told."""
+    assert type(fault) in _WORDINGS, f"No description in {__name__} has a wording for {type(fault).__name__}."
+    found = _WORDINGS[type(fault)]
+    return found if isinstance(found, Wording) else found(fault)
+
+
+def faults_of(command: Command) -> tuple[Fault, ...]:
+    """The faults of a resolved command; empty for a client request."""
+    match command:
+        case OnNodes(_, nodes, arguments):
+            return tuple(_made(command, name, *arguments) for name in _names(nodes))
+        case OnLinks(_, sources, targets, both, arguments, message):
+            found = (_made(command, *link, *arguments) for link in _links(sources, targets, both))
+            return tuple(faults.OfKind(message, fault) if message else fault for fault in found)
+        case OnMessage(_, number, times):
+            return (_made(command, number, *times),)
+        case OnPoint(who, trigger, what, fault, always):
+            return (faults.When(name_of(who), trigger, what, faults_of(fault), always),)
+        case Partition(groups):
+            return (faults.Partition(tuple(_names(group) for group in groups)),)
+        case HealAll():
+            return (faults.Heal(),)
+        case Calm():
+            return (faults.Calm(),)
+        case Ask() | SetLoad():
+            return ()
+        case _:
+            assert_never(command)
+
+
+def undoing(command: Command) -> Command | None:
+    """The command that ends this fault; None if it is none that lasts. Resolve it first, or selectors choose anew."""
+    match command:
+        case Partition():
+            return HealAll()
+        case OnNodes("isolate" | "mute" | "deafen" as fault, nodes):
+            everyone = (Some(Choice.EVERYONE),)
+            sources, targets = (everyone, nodes) if fault == "deafen" else (nodes, everyone)
+            return OnLinks("heal", sources, targets, both=fault == "isolate")
+        case OnNodes() | OnLinks() if undo := description_of(command).undo:
+            name, arguments = undo(*command.arguments)
+            return replace(command, fault=name, arguments=arguments)
+    return None
+
+
+def _made(command: OnNodes | OnLinks | OnMessage, *arguments: object) -> Any:
+    make = description_of(command).fault
+    assert make, f"{command.fault} becomes a fault of links when it is resolved."
+    return make(*arguments)
+
+
+def _names(group: Group) -> tuple[str, ...]:
+    return tuple(map(name_of, group))
+
+
+def _links(sources: Group, targets: Group, both: bool) -> tuple[tuple[str, str], ...]:
+    """Each link once, without links from a node to itself."""
+    there = [(a, b) for a in _names(sources) for b in _names(targets) if a != b]
+    back = [(b, a) for a, b in there] if both else []
+    return tuple(dict.fromkeys(there + back))

@@ -1,0 +1,44 @@
+"""Converts what earlier releases have stored into today's form. No other code names a retired setting.
+
+A migration works on plain data, before validation, so neither the readers nor the simulator depend on a release. It
+drops retired keys, renames others, and fills in the former defaults of settings that still exist. If that can change
+the run, it returns a *note*: one sentence, without a full stop, for the caller to show.
+
+    retired         the tables: what was retired, and which defaults have changed
+    settings        `KEY=VALUE` texts, from `--set`, scripts, links, lessons and sweep stores
+    scenarios       the tables of a TOML scenario, and its steps
+    recordings      the JSON of a recording or a share line, and the recipe of a saved failure
+    workloads       workloads that have the fields of other systems
+    pickles         a pickled `RunResult`
+
+To retire a setting or to change a default, add a row to `retired`.
+"""
+
+from playground.migrations.pickles import read_pickled_result
+from playground.migrations.recordings import migrate_failure_recipe, migrate_origin, migrate_recording
+from playground.migrations.scenarios import migrate_scenario, migrate_step, was_saved_by_a_release
+from playground.migrations.settings import (
+    is_retired,
+    migrate_arguments,
+    migrate_link,
+    migrate_preset,
+    migrate_settings,
+)
+from playground.migrations.workloads import foreign_operation, without_foreign_fields
+
+__all__ = [
+    "foreign_operation",
+    "is_retired",
+    "migrate_arguments",
+    "migrate_failure_recipe",
+    "migrate_link",
+    "migrate_origin",
+    "migrate_preset",
+    "migrate_recording",
+    "migrate_scenario",
+    "migrate_settings",
+    "migrate_step",
+    "read_pickled_result",
+    "was_saved_by_a_release",
+    "without_foreign_fields",
+]

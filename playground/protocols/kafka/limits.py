@@ -1,0 +1,21 @@
+"""The brokers' rows in the table of limits. This module needs the extra `serve`."""
+
+from algorithms.broker.controller.topics import MOST_PARTITIONS
+from playground.io.limits import Limit, size
+from playground.protocols.kafka.adapter import LARGEST_REQUEST, LARGEST_WITHOUT_RECORDS
+from playground.protocols.kafka.batches import MOST_INFLATED, MOST_RECORDS
+from playground.systems.broker.settings import PARTITIONS
+from playground.systems.broker.topic_keys import MOST_TOPICS
+
+LIMITS = (
+    Limit("topics that a script declares", f"{MOST_TOPICS}"),
+    Limit("partitions of a topic", f"{PARTITIONS.most:,}"),
+    Limit("partitions of a cluster", f"{MOST_PARTITIONS:,}", "The controller refuses the topic."),
+    Limit("a request of a Kafka client", size(LARGEST_REQUEST), "The connection ends."),
+    Limit("a Kafka request without records", size(LARGEST_WITHOUT_RECORDS), "The connection ends."),
+    Limit(
+        "the records of a Kafka request",
+        f"{MOST_RECORDS:,}, and {size(MOST_INFLATED)} uncompressed",
+        "They are refused.",
+    ),
+)

@@ -1,0 +1,9 @@
+"""The rows of Redis' protocol in the table of limits."""
+
+from playground.io.limits import Limit, size
+from playground.protocols.redis.resp import LONGEST_REQUEST, LONGEST_VALUE
+
+LIMITS = (
+    Limit("a value from a Redis client", size(LONGEST_VALUE), "The connection ends."),
+    Limit("a request of a Redis client", size(LONGEST_REQUEST), "The connection ends."),
+)

@@ -1,0 +1,14 @@
+"""The rows of the Redis server's scripts in the table of limits."""
+
+from playground.io.limits import Limit, size
+from playground.protocols.redis_server.process import CPU_TIME_LIMIT
+from playground.protocols.redis_server.script_limits import DEEPEST, MOST_SCRIPT_MEMORY, MOST_STEPS
+
+STOPPED = "Its client gets an error, and its writes so far remain."
+
+LIMITS = (
+    Limit("steps of a Lua script in Redis", f"{MOST_STEPS:,}", STOPPED),
+    Limit("memory of the Lua scripts of a Redis server", size(MOST_SCRIPT_MEMORY), STOPPED),
+    Limit("nesting of a value that enters or leaves a script", f"{DEEPEST} levels", STOPPED),
+    Limit("processor time of one Redis command or script", f"{CPU_TIME_LIMIT:g} s", "The run ends, with exit code 2."),
+)

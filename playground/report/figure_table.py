@@ -1,0 +1,395 @@
+"""Builds a report's table of figures, with a column for each service and a row for each figure.
+
+A *figure* is one measured value of a service, such as its availability or its longest outage. There are three parts:
+
+    run_rows                the rows for one run
+    table_lines, as_texts   lay out rows, for a terminal of a given width or for an HTML page
+    Spread, sweep_rows      the rows for a sweep over many seeds, with each figure's median and worst value
+
+A row is left out if, for every service, it would only repeat what the other rows say.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import zip_longest
+from textwrap import wrap
+from typing import Any, NamedTuple
+
+from algorithms.machine import counted
+from playground.health.holdings import Held
+from playground.metrics.record import ServiceFigures
+from playground.metrics.words.cost import are_only_late
+from playground.metrics.words.labels import (
+    MEASURES,
+    adds_nothing,
+    has_load_row,
+    measure_of,
+    numbers_of,
+    value_of,
+    written,
+)
+from playground.model.metrics import OF_LOAD
+from playground.runner.overview import Overview
+
+Cell = tuple[str, ...]
+"""A figure's value, followed by its details. A narrow table puts the details on further lines."""
+Row = Sequence[str | Cell]
+"""A label, followed by a cell for each service."""
+
+TOLD_ELSEWHERE = ("total_outage", "latency_p99", "peak_lag", "stayed_down_for")
+"""The figures without a row of their own: they share another's cell, or the timeline has them."""
+LABELS = {"latency_p50": "latency p50/p99"}
+"""The labels of rows that show more than their own figure."""
+COPIED_KEYS = "copied-keys"
+"""A count of recovery work that is hidden beside moved copies. It includes repairs and lacks the copies that new writes
+have brought, so the two numbers would confuse."""
+MOST_CLIENTS = 2
+"""How many cut-off clients the cell of the longest outage names."""
+
+GLUE = "\N{NO-BREAK SPACE}"
+"""Stands in for a space at which a cell must not be wrapped."""
+NARROW_LABEL = 15
+"""The width at which labels are wrapped, if that keeps all services in one table."""
+LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 25), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
+"""The layouts to try, from roomy to tight: what separates two cells, and the width at which a cell is wrapped."""
+
+_UNBREAKABLE_SPACE = re.compile(r"(?<=≥) | (?=m?s\b|req/s|~|of \d+\b|failed|pending)|(?<=\d of) ")
+"""A space within a phrase such as `≥ 2 s`, `30 ms`, `3 of 5` or `4 failed`, or before a `~`."""
+
+
+# ---------------------------------------------------------------- the rows of one run
+
+
+def run_rows(overview: Overview, with_busiest: bool = False) -> list[Row]:
+    """Return the table of one run: the headings, a row for each figure that adds something, and the recovery work."""
+    services = list(overview.figures.values())
+    columns = [_cells(overview, service) for service in overview.figures]
+
+    rows: list[Row] = [("", *overview.figures)]
+    if any(figures.shows_load for figures in services):
+        for name in OF_LOAD:
+            if has_load_row(name, services):
+                rows.append((measure_of(name).label, *(value_of(figures, name) for figures in services)))
+    for name, measure in MEASURES.items():
+        if name in TOLD_ELSEWHERE:
+            continue
+        if any(_needs_row(figures, name) for figures in services):
+            label = LABELS.get(name, measure.label)
+            cells = [column[name] for column in columns]
+            rows.append((label, *cells))
+
+    if with_busiest:
+        busiest_nodes = [_busiest_cell(figures) for figures in services]
+        rows.append(("busiest node", *busiest_nodes))
+
+    # Recovery takes a row for each kind of work, and only the first of them has a label.
+    recovery_columns = [_recovery_column(figures) for figures in services]
+    rows += zip_longest(["recovery"], *recovery_columns, fillvalue="")
+    return rows
+
+
+def _needs_row(figures: ServiceFigures, name: str) -> bool:
+    """Return whether this service's value of a figure is a reason to show the figure's row."""
+    if name == "unread_for":
+        return figures.unread_for is not None
+    return not adds_nothing(numbers_of(figures), name)
+
+
+def _cells(overview: Overview, service: str) -> dict[str, Cell]:
+    """Return a service's cells, by figure. Most have only the figure's value, and a few add details."""
+    figures = overview.figures[service]
+    cells: dict[str, Cell] = {name: (value_of(figures, name),) for name in MEASURES}
+    cells["availability"] = _availability_cell(figures)
+    cells["longest_outage"] = _longest_outage_cell(overview, service)
+    cells["outage_count"] = _outage_count_cell(figures)
+    cells["latency_p50"] = _latency_cell(figures)
+    cells["unread_for"] = _consumer_lag_cell(figures)
+    if figures.lost_writes is None and figures.requests:
+        cells["lost_writes"] = ("unknown",)
+    return cells
+
+
+def _availability_cell(figures: ServiceFigures) -> Cell:
+    if not figures.requests:
+        return ("no requests",)
+
+    parts = [f"{value_of(figures, 'availability')} of {figures.requests:,}"]
+    if figures.failed:
+        parts.append(f"{figures.failed:,} failed")
+    if figures.waiting:
+        parts.append(f"{figures.waiting:,} pending")
+    if are_only_late(figures) and figures.slow:
+        parts.append(f"{figures.slow:,} slow")
+    return tuple(parts)
+
+
+def _longest_outage_cell(overview: Overview, service: str) -> Cell:
+    figures = overview.figures[service]
+    if figures.longest_outage is None:
+        return ("no traffic",)
+
+    length = value_of(figures, "longest_outage")
+    outage = figures.peak
+    if outage and overview.is_down_at_start(service):
+        length += " at start"
+
+    parts = [length]
+    if outage and (outage.shards or outage.only):
+        parts.append("partial")  # The timeline says what was down.
+
+    longest_first = sorted(figures.cut_off.items(), key=lambda item: item[1].length, reverse=True)
+    for client, client_outage in longest_first[:MOST_CLIENTS]:
+        client_length = written("longest_outage", client_outage.length, is_lower_bound=client_outage.is_open)
+        parts.append(f"{client}: {client_length}")
+    return tuple(parts)
+
+
+def _outage_count_cell(figures: ServiceFigures) -> Cell:
+    text = value_of(figures, "outage_count")
+    if figures.outage_count:
+        text += f" ({value_of(figures, 'total_outage')} total)"
+    return (text,)
+
+
+def _latency_cell(figures: ServiceFigures) -> Cell:
+    if figures.latency_p50 is None:
+        return ("-",)
+    return (f"{value_of(figures, 'latency_p50')}/{value_of(figures, 'latency_p99')}",)
+
+
+def _consumer_lag_cell(figures: ServiceFigures) -> Cell:
+    if not figures.groups:
+        return ("-",)
+    peak_lag = 0 if figures.peak_lag is None else figures.peak_lag
+    return (value_of(figures, "unread_for"), counted(peak_lag, "record"))
+
+
+def _busiest_cell(figures: ServiceFigures) -> Cell:
+    if not figures.busiest:
+        return ("-",)
+    return (figures.busiest, f"in {value_of(figures, 'busiest_share')} of requests")
+
+
+def _recovery_column(figures: ServiceFigures) -> list[str]:
+    """Return a text for each kind of work that the service did to recover, such as `2 elections`."""
+    moved_copies = sum(move.moved for move in figures.moves if move.kind is Held.COPIES)
+
+    texts = []
+    for kind, count in figures.recovery.items():
+        is_hidden = kind == COPIED_KEYS and moved_copies
+        if count and not is_hidden:
+            singular = kind.replace("-", " ").removesuffix("s")
+            texts.append(counted(count, singular))
+    if moved_copies:
+        texts.append(counted(moved_copies, "moved replica"))
+
+    if texts:
+        return texts
+    return ["none"] if figures.recovery else ["-"]
+
+
+# ---------------------------------------------------------------- layout
+
+
+def as_texts(rows: Sequence[Row]) -> list[tuple[str, ...]]:
+    """Return the rows with each cell as one text, for an HTML page, which wraps its cells by itself."""
+    texts = []
+    for row in rows:
+        texts.append(tuple(", ".join(_as_cell(cell)) for cell in row))
+    return texts
+
+
+def table_lines(rows: Sequence[Row], width: int) -> list[str]:
+    """Lay out the rows in `width` columns, as roomily as fits. If nothing fits, half of the services continue below."""
+    column_count = len(rows[0])
+    can_be_split = column_count > 2  # The labels, and more than one service.
+    for separator, cell_width in LAYOUTS:
+        lines = _lay_out(rows, separator, cell_width)
+        if max(map(len, lines)) <= width or not can_be_split:
+            return lines
+
+    narrow_rows = [(_wrap_label(label), *cells) for label, *cells in rows]
+    lines = _lay_out(narrow_rows, *LAYOUTS[-1])
+    if max(map(len, lines)) <= width:
+        return lines
+
+    split_at = column_count // 2 + 1
+    upper_table = [row[:split_at] for row in rows]
+    lower_table = [(row[0], *row[split_at:]) for row in rows]
+    return table_lines(upper_table, width) + table_lines(lower_table, width)
+
+
+def _lay_out(rows: Sequence[Row], separator: str, cell_width: int) -> list[str]:
+    """Wrap each cell at `cell_width`, and pad the columns to equal width."""
+    grid: list[tuple[str, ...]] = []
+    for row in rows:
+        grid += _wrap_row(row, cell_width)
+    column_widths = [max(map(len, column)) for column in zip(*grid, strict=True)]
+
+    lines = []
+    for texts in grid:
+        if any(texts):
+            padded = map(str.ljust, texts, column_widths, strict=False)
+            lines.append(separator.join(padded).rstrip())
+    return lines
+
+
+def _as_cell(cell: str | Cell) -> Cell:
+    return (cell,) if isinstance(cell, str) else cell
+
+
+def _wrap_label(label: str | Cell) -> Cell:
+    return tuple(line for part in _as_cell(label) for line in wrap(part, NARROW_LABEL, break_long_words=False) or [""])
+
+
+def _wrap_row(row: Row, cell_width: int) -> Iterator[tuple[str, ...]]:
+    """Turn one row into as many lines as its tallest cell needs. The label is not wrapped."""
+    label, *cells = row
+    wrapped_cells = [_wrap_cell(_as_cell(cell), cell_width) for cell in cells]
+    return zip_longest(_as_cell(label), *wrapped_cells, fillvalue="")
+
+
+def _wrap_cell(cell: Cell, width: int) -> list[str]:
+    """Break a cell between its parts, and within a part only if that is not enough."""
+    lines: list[str] = []
+    for part in cell:
+        if lines and len(f"{lines[-1]}, {part}") <= width:
+            lines[-1] += f", {part}"
+        else:
+            lines += _wrap_part(part, width)
+    return lines
+
+
+def _wrap_part(part: str, width: int) -> Iterator[str]:
+    """Break a text after its slashes, then between words, then within a name. A number stays with its unit."""
+    glued = _UNBREAKABLE_SPACE.sub(GLUE, part)
+    pieces = [glued]
+    if len(glued) > width:
+        pieces = re.split(r"(?<=/)(?!s\b)", glued)
+
+    for piece in pieces:
+        for line in wrap(piece, width, break_long_words=False):
+            for short_line in _wrap_name(line, width):
+                yield short_line.replace(GLUE, " ")
+
+
+def _wrap_name(word: str, width: int) -> list[str]:
+    """Break a word that is too long for a cell, such as a setting with its value, after `_` or `=`."""
+    lines = [""]
+    for piece in re.split(r"(?<=[_=])", word):
+        if lines[-1] and len(lines[-1] + piece) > width:
+            lines.append("")
+        lines[-1] += piece
+    return lines
+
+
+# ---------------------------------------------------------------- the rows of a sweep
+
+
+class _RankedRun(NamedTuple):
+    """One run's value of a figure. The worst run compares lowest, and of equally bad ones that with the lowest seed."""
+
+    rank: float
+    seed: int
+    value: float
+    repeat: str
+    """The command that repeats the run."""
+
+
+class Spread:
+    """Collects the values that each figure has had in the runs of a sweep, to find the median and the worst."""
+
+    def __init__(self) -> None:
+        self._values: dict[str, dict[str, Counter[float]]] = {}
+        """By service, then by figure: how many runs had each value."""
+        self._worst: dict[tuple[str, str], _RankedRun] = {}
+        """By service and figure: the worst run so far."""
+        self._lower_bounds: dict[tuple[str, str], set[float]] = defaultdict(set)
+        """By service and figure: the values that were only lower bounds."""
+
+    def add(self, services: Mapping[str, ServiceFigures], seed: int, repeat: str) -> None:
+        """Add the figures of one run, which has this `seed`, and which the command `repeat` plays again."""
+        for service, figures in services.items():
+            counts = self._values.setdefault(service, defaultdict(Counter))
+            for figure, value in numbers_of(figures).items():
+                counts[figure][value] += 1
+
+                rank = value if measure_of(figure).is_more_better else -value
+                run = _RankedRun(rank, seed, value, repeat)
+                worst_so_far = self._worst.get((service, figure), run)
+                self._worst[service, figure] = min(run, worst_so_far)
+
+                if figures.is_lower_bound(figure):
+                    self._lower_bounds[service, figure].add(value)
+
+    def facts(self) -> dict[str, dict[str, dict[str, Any]]]:
+        """Return the median and the worst run for JSON, by service and then by figure."""
+        facts: dict[str, dict[str, dict[str, Any]]] = {service: {} for service in self._values}
+        for (service, figure), worst in self._worst.items():
+            median = self._median(service, figure)
+
+            lower_bounds = self._lower_bounds[service, figure]
+            at_least = []
+            if median in lower_bounds:
+                at_least.append("median")
+            if worst.value in lower_bounds:
+                at_least.append("worst")
+
+            facts[service][figure] = {
+                "median": median,
+                "worst": worst.value,
+                "worst_seed": worst.seed,
+                "repeat": worst.repeat,
+                "at_least": at_least,
+            }
+        return facts
+
+    def _median(self, service: str, figure: str) -> float:
+        """Return the middle value. Of two values in the middle, that is the worse one."""
+        values = self._values[service][figure].elements()
+        best_first = sorted(values, reverse=measure_of(figure).is_more_better)
+        return best_first[len(best_first) // 2]
+
+
+def sweep_rows(facts: Mapping[str, Mapping[str, Mapping[str, Any]]]) -> list[tuple[str, ...]]:
+    """Return the table of a sweep from `Spread.facts`, without the rows that would add nothing."""
+    headings = [""]
+    figure_names = list(MEASURES)
+    for service, spreads in facts.items():
+        is_idle = "longest_outage" not in spreads
+        headings.append(f"{service} (idle)" if is_idle else service)
+        figure_names += [name for name in spreads if name not in figure_names]
+
+    rows = [tuple(headings)]
+    for figure in figure_names:
+        if any(_needs_sweep_row(figure, spreads) for spreads in facts.values()):
+            cells = [_spread_cell(figure, spreads.get(figure)) for spreads in facts.values()]
+            rows.append((measure_of(figure).label, *cells))
+    return rows
+
+
+def _needs_sweep_row(figure: str, spreads: Mapping[str, Mapping[str, Any]]) -> bool:
+    """Return whether one service's worst values are a reason to show the figure's row."""
+    worst = {name: spread["worst"] for name, spread in spreads.items()}
+    if figure in ("unread_for", "peak_lag"):
+        return figure in worst
+    if figure in MEASURES:
+        return not adds_nothing(worst, figure)
+    return bool(worst.get(figure))  # A kind of recovery work.
+
+
+def _spread_cell(figure: str, spread: Mapping[str, Any] | None) -> str:
+    """Write a figure as `median/worst #seed`, or as the median alone if even the worst run was flawless."""
+    if spread is None:
+        return "-"
+
+    median = written(figure, spread["median"], is_lower_bound="median" in spread["at_least"])
+    flawless_value = 100 if figure == "availability" else 0
+    if spread["worst"] == flawless_value:
+        return median
+
+    worst = written(figure, spread["worst"], is_lower_bound="worst" in spread["at_least"])
+    return f"{median}/{worst} #{spread['worst_seed']}"

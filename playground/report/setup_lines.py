@@ -1,0 +1,56 @@
+"""Formats the setup of a run: its cluster, its zones and its script."""
+
+from __future__ import annotations
+
+from algorithms.machine import counted
+from playground.io.escaping import visible
+from playground.runner.setup import RunSetup
+from playground.text.markdown import Document
+from playground.text.phrases import lasting, listed
+
+MAX_NODES_PER_ZONE = 8
+"""A zone with more nodes is described by their number."""
+
+
+def zone_line(setup: RunSetup | None) -> str:
+    """List the nodes in each zone; empty if the cluster has no zones."""
+    if setup is None or not setup.zones:
+        return ""
+    zones = []
+    for zone, nodes in setup.zones.items():
+        members = " ".join(nodes) if len(nodes) <= MAX_NODES_PER_ZONE else counted(len(nodes), "node")
+        zones.append(f"{zone} ({members})")
+    return visible(f"zones: {', '.join(zones)}")
+
+
+def topic_lines(setup: RunSetup | None) -> list[str]:
+    """Describe each topic of a script that declares any."""
+    return [visible(f"topic: {topic}") for topic in setup.topics] if setup else []
+
+
+def add_setup(document: Document, setup: RunSetup) -> None:
+    """Add the body of the section "Setup" to a Markdown report."""
+    network = f"network: {lasting(setup.latency)} one-way latency"
+    if setup.latency_between_zones is not None:
+        network += f" within a zone, and {lasting(setup.latency_between_zones)} between zones"
+
+    facts = [
+        f"simulation of {counted(len(setup.servers), 'server')}",
+        setup.cluster,
+        zone_line(setup),
+        *topic_lines(setup),
+        network,
+        _workload(setup),
+    ]
+    document.bullets(fact[0].upper() + fact[1:] for fact in facts if fact)
+    if setup.script:
+        document.code(setup.script.strip())
+
+
+def _workload(setup: RunSetup) -> str:
+    """Describe the clients' normal request rate; empty unless it is the same for all services."""
+    rates = set(setup.rates.values())
+    if len(rates) != 1:
+        return ""
+    target = " to each system" if len(setup.rates) > 1 else ""
+    return f"workload: {rates.pop():,.0f} req/s{target}, from {listed(setup.clients)}"

@@ -1,0 +1,96 @@
+"""Decides whether a scenario accepts the loss of acknowledged writes that a documented weakness has caused.
+
+A script tolerates a system's other weaknesses, such as stale reads, without being told to. A loss must be accepted in
+one of three ways:
+
+- `may_fail` names the check that reports the loss.
+- A step requires the loss or sets a limit for it, as in `expect lost-writes() > 0`, `expect lost-writes() <= 20` or
+  `expect broken(lost-write)`.
+- The run is part of a comparison, whose table reports the loss.
+"""
+
+from __future__ import annotations
+
+import operator
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
+
+from playground.checks.verdict import CheckResult
+from playground.model.conditions import Both, Call, Condition, Constant, Negation, ValueComparison, Word
+from playground.model.steps import Expect, ExpectFor, Sometimes, WaitUntil
+from playground.runner.weaknesses import LOST, harm_of_check
+from playground.scripts.files.scenario import Scenario
+from playground.scripts.steps.evaluated_steps import parts_of
+
+_OPERATORS: dict[str, Callable[[float, float], bool]] = {
+    "==": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge,
+}  # fmt: skip
+
+
+class _LossCondition(NamedTuple):
+    """A condition on the number of lost writes."""
+
+    subject: str
+    """The service or the topic that it is about; empty for all of them."""
+    holds_for: Callable[[int], bool]
+
+    def accepts(self, lost: int) -> bool:
+        """Return whether the condition requires a loss, or permits one of this size."""
+        return not self.holds_for(0) or self.holds_for(lost)
+
+
+def accepts_loss(scenario: Scenario, check: CheckResult) -> bool:
+    """Return whether the scenario accepts the lost writes that this failed check reports."""
+    if scenario.expect.tabulates_loss or check.name in scenario.expect.may_fail:
+        return True
+    conditions = list(_required_conditions(scenario))
+    if any(_name_asked(condition, "broken") == check.name for condition in conditions):
+        return True
+    if harm_of_check(check.name) != LOST:  # The check does not count writes, so no condition on their number covers it.
+        return False
+
+    on_losses = filter(None, map(_as_loss_condition, conditions))
+    subjects = {condition.subject for condition in on_losses if condition.accepts(check.total)}
+    if "" in subjects or check.service in subjects:
+        return True
+    return all(finding.topic in subjects for finding in check.violations)
+
+
+def _required_conditions(scenario: Scenario) -> Iterator[Condition]:
+    for line in scenario.lines:
+        if isinstance(line.step, Expect | ExpectFor | WaitUntil | Sometimes):
+            yield from _conjuncts(line.step.condition)
+
+
+def _conjuncts(condition: Condition) -> Iterator[Condition]:
+    for part in parts_of(condition):
+        if isinstance(part, Both):
+            yield from _conjuncts(part)
+        else:
+            yield part
+
+
+def _as_loss_condition(condition: Condition) -> _LossCondition | None:
+    """Recognize a comparison of `lost-writes` with a number, or its negation."""
+    match condition:
+        case Negation(inner) if negated := _as_loss_condition(inner):
+            return _LossCondition(negated.subject, lambda lost: not negated.holds_for(lost))
+        case ValueComparison(sign, question, Constant(int() | float() as limit)):
+            if (subject := _name_asked(question, "lost-writes")) is not None:
+                return _LossCondition(subject, lambda lost: _OPERATORS[sign](lost, limit))
+        case ValueComparison(sign, Constant(int() | float() as limit), question):
+            if (subject := _name_asked(question, "lost-writes")) is not None:
+                return _LossCondition(subject, lambda lost: _OPERATORS[sign](limit, lost))
+    return None
+
+
+def _name_asked(condition: Condition, function: str) -> str | None:
+    """Return the argument of a call of `function`, an empty text if it has none, and None for any other condition."""
+    if not isinstance(condition, Call) or condition.function != function:
+        return None
+    match condition.arguments:
+        case ():
+            return ""
+        case (Word(name),) | (Constant(str() as name),):
+            return name
+    return None

@@ -1,0 +1,97 @@
+"""Interprets what a scenario expects of its run: which checks may fail, and how long the cluster may take to recover.
+
+A scenario lists checks in `fails` to demonstrate a weakness, and in `may_fail` to tolerate one. More follows from these
+lists than they say, and `Run` asks the functions here for that.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from msgspec.structs import replace
+
+from playground.checks.invariants import INVARIANTS
+from playground.checks.verdict import CheckResult
+from playground.config.timings import time_to_settle
+from playground.io.errors import BadInput, nearest
+from playground.language.table import FIGURES
+from playground.language.validity import checks_of
+from playground.model.line import Line
+from playground.model.spec import Spec
+from playground.model.steps import Expect, ExpectFor, Show
+from playground.runner.result import EXERCISED, LIVENESS, STEPS, expected
+from playground.runner.weaknesses import DesignFinding
+from playground.scripts.conditions.evaluation import calls_in
+from playground.scripts.files.scenario import SETTLE, Scenario
+from playground.scripts.steps.evaluated_steps import parts_of
+
+
+def check_names(spec: Spec) -> tuple[str, ...]:
+    """Return the names of the checks of a run, in the order of the report."""
+    return (*checks_of(spec), LIVENESS, STEPS)
+
+
+def refuse_unknown_checks(scenario: Scenario) -> None:
+    """Raise BadInput if `fails`, `may_fail` or `shows` contains an unknown check."""
+    expect = scenario.expect
+    named = list(expect.fails)
+    named += [name for name in expect.may_fail if name != EXERCISED]
+    if not scenario.is_edited:  # Otherwise a setting may have taken away the service of a check that it shows.
+        named += expect.shows
+
+    known = check_names(scenario.spec)
+    for name in named:
+        if name in known:
+            continue
+        hint = nearest(name, known)
+        if not hint:
+            hint = f"; valid checks: {', '.join(known)}"
+        raise BadInput(f'{scenario.where}: unknown check "{name}"{hint}')
+
+
+def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
+    """Return the checks that may fail without failing the run: those in `may_fail`, and those that follow.
+
+    Where a guarantee is shown to fail, so may the invariants that prove it. Under unfair faults, so may liveness.
+    """
+    allowed = list(scenario.expect.may_fail)
+    if scenario.expect.fails:
+        allowed += [check for check in checks_of(scenario.spec) if check.endswith(INVARIANTS)]
+    if scenario.chaos and scenario.chaos.unfair:
+        allowed.append(LIVENESS)
+    return tuple(allowed)
+
+
+def against_expectations(
+    checks: Iterable[CheckResult], scenario: Scenario, by_design: Iterable[DesignFinding]
+) -> tuple[CheckResult, ...]:
+    """Restate each check's verdict as whether it came out as expected.
+
+    A check may fail where the scenario says so, or where the design is documented to break it.
+    """
+    allowed = (*allowed_to_fail(scenario), *(name for finding in by_design for name in finding.excused))
+    return tuple(expected(check, scenario.expect.fails, allowed) for check in checks)
+
+
+def has_overtime(scenario: Scenario) -> bool:
+    """Return whether the settle phase may go on past the scenario's deadline.
+
+    It may not if the scenario demands a quicker recovery than usual, or reckons with none at all.
+    """
+    expect = scenario.expect
+    demands_quick_recovery = expect.settle < time_to_settle(scenario.spec, SETTLE)
+    if demands_quick_recovery:
+        return False
+    return LIVENESS not in (*expect.fails, *allowed_to_fail(scenario))
+
+
+def closing_expectations(lines: tuple[Line, ...]) -> Iterator[Line]:
+    """Yield the expectations of figures with which the steps end, from the last line upwards and part by part."""
+    for line in reversed(lines):
+        is_generated = line.number == 0
+        if isinstance(line.step, Expect | ExpectFor):
+            for part in parts_of(line.step.condition):
+                if all(call.function in FIGURES for call in calls_in(part)):
+                    yield replace(line, step=Expect(part))
+        elif not isinstance(line.step, Show) and not is_generated:
+            return

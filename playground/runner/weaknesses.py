@@ -1,0 +1,263 @@
+"""Relates failed checks to the documented weaknesses of a cluster, and says what a user can do about them.
+
+This is the only place that excuses a failed check. It sees the settings, the commands that were carried out and what
+the checkers found, but not who gave the commands. So a script, random faults, a recording and an attempt of the
+shrinker find the same weaknesses in the same run. A weakness that loses acknowledged writes is excused only if the
+scenario accepts that; see `accepted_losses`.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import product
+
+from msgspec import field
+from msgspec.structs import replace
+
+from algorithms.machine import Record, counted
+from playground.checks.verdict import LINEARIZABLE, CheckResult, in_total
+from playground.language.validity import checks_of
+from playground.metrics.record import ServiceFigures
+from playground.model.conditions import Word
+from playground.model.line import Claim
+from playground.model.spec import Spec
+from playground.model.values import Ask, Command
+from playground.scripts.files.scenario import Syntax
+from playground.scripts.files.script_header import may_fail_line
+from playground.system_api.checking import Checker, Weakness
+from playground.system_api.registry import system_of
+from playground.text.values import join_with_and
+
+LOST = "lost write"
+STALE = "stale read"
+HANGING = "hanging transaction"
+HARMS = {
+    **dict.fromkeys(("lost-write", "acknowledged-writes"), LOST),
+    "fresh-reads": STALE,
+    "duplicate": "duplicate record",
+    "nonmonotonic-send": "reordered record",
+    "no-resurrection": "revived value",
+    "hanging-transaction": HANGING,
+}
+"""By check: what each of its findings is to a client."""
+ASKED_BY = {"lost-writes": LOST, "stale-reads": STALE}
+
+
+class Suspect(Record, frozen=True):
+    """One of several weaknesses that could each have broken the same checks."""
+
+    explanation: str
+    prevention: str
+
+
+def explanation_of(suspects: Sequence[Suspect], joint: str) -> str:
+    """Two suspects can have one explanation, as when both the client and a request ask for acks=1."""
+    return joint.join(dict.fromkeys(suspect.explanation for suspect in suspects))
+
+
+class DesignFinding(Record, frozen=True):
+    """A weakness that has shown in a run, with the `checks` that it has broken.
+
+    `prevention` is a setting as `--set` takes it, or empty. The run fails unless the finding `is_accepted`.
+    """
+
+    service: str
+    checks: tuple[str, ...]
+    explanation: str
+    prevention: str
+    is_accepted: bool
+    harm: dict[str, int] = field(default_factory=dict)
+    """What did happen, as a noun such as `lost write`, and how often."""
+    suspects: tuple[Suspect, ...] = ()
+    """If the run alone cannot tell which weakness has done it: all that could have. There is no `prevention` then."""
+    further_preventions: tuple[str, ...] = ()
+    """The settings that are needed beside `prevention`, if several weaknesses have each done some of the harm."""
+    first_cause: str = ""
+    """How the first violation came about, if the checkers have traced it to the weakness."""
+
+    tolerated: tuple[str, ...] = ()
+    """If it is not accepted: those of the `checks` that would not fail the run by themselves."""
+    syntax: Syntax = "toml"
+
+    @property
+    def excused(self) -> tuple[str, ...]:
+        """The checks whose failure does not fail the run."""
+        return self.checks if self.is_accepted else self.tolerated
+
+    @property
+    def unaccepted(self) -> list[str]:
+        """The checks that fail the run, until `may_fail` names them."""
+        return [name for name in self.checks if name not in self.excused]
+
+    def lines(self) -> Iterator[str]:
+        harm = join_with_and([counted(count, noun) for noun, count in self.harm.items()]) if self.harm else ""
+        if self.is_accepted:
+            here = f" In this run, {self.first_cause}." if self.first_cause else ""
+            yield f"expected ({self.service}): {harm and f'{harm}; '}{self.explanation}.{here}"
+        else:
+            yield f"The configuration of {self.service} allows this: {self.explanation}."
+            yield f"  To accept it, {_how_to_accept(self.unaccepted, self.syntax)}"
+        settings = (self.prevention, *self.further_preventions) if self.prevention else ()
+        if not settings:
+            return
+        if self.syntax == "python":
+            yield f"  To prevent it, set {join_with_and(settings)}"
+        else:
+            yield f"  To prevent it: {' '.join(f'--set {setting}' for setting in settings)}"
+
+
+def _how_to_accept(checks: Sequence[str], syntax: Syntax) -> str:
+    if syntax == "script":
+        return f"add at the top: {may_fail_line(checks)}"
+    if syntax == "python":
+        return f"pass may_fail={json.dumps(checks)}"
+    return f"add under [expect]: may_fail = {json.dumps(checks)}"
+
+
+def weaknesses_of(
+    spec: Spec, commands: Sequence[Command], checkers: Mapping[str, Sequence[Checker]] | None = None
+) -> Iterator[tuple[str, Weakness]]:
+    """The weaknesses that these settings and commands expose, by service. Checks are named as in the run.
+
+    With the `checkers` of each service, those are left out that have done no harm.
+    """
+    known = checks_of(spec)
+    for service in spec.services:
+        checking = system_of(service.kind).checking
+        own = [
+            command for command in commands if not isinstance(command, Ask) or command.service in (None, service.name)
+        ]
+        for possible in checking.weaknesses(service, spec.work(service.name), own):
+            if weakness := checking.as_shown(possible, checkers[service.name]) if checkers else possible:
+                checks = tuple(name if name in known else f"{service.name}:{name}" for name in weakness.checks)
+                yield service.name, weakness._replace(checks=checks)
+
+
+def harm_of_check(name: str) -> str:
+    """Return what each finding of a check is to a client, such as `LOST`; empty if clients cannot notice it."""
+    return HARMS.get(name.rpartition(":")[2], "")
+
+
+def reports_loss(name: str, service: str, spec: Spec) -> bool:
+    """Return whether a failure of a service's check means that acknowledged writes were lost, or may have been."""
+    owners = (system_of(candidate.kind) for candidate in spec.services if candidate.name == service)
+    is_durability = any(name.rpartition(":")[2] in system.checking.durability for system in owners)
+    return is_durability or harm_of_check(name) == LOST
+
+
+class ExposedWeaknesses:
+    """The weaknesses that a run's settings and commands have exposed. `checkers` has those of each service."""
+
+    def __init__(self, spec: Spec, commands: Sequence[Command], checkers: Mapping[str, Sequence[Checker]]) -> None:
+        self._spec = spec
+        self._by_service: dict[str, list[Weakness]] = {service: [] for service in checkers}
+        for service, weakness in weaknesses_of(spec, commands, checkers):
+            self._by_service[service].append(weakness)
+
+    def with_unexplained_first(self, check: CheckResult) -> CheckResult:
+        """Start the check's result with a violation in a topic that has no weakness, since a report shows only one."""
+        able = self._able_to_break(check, check.service)
+        for place, finding in enumerate(check.findings):
+            if not any(weakness.explains(finding) for weakness in able):
+                if place == 0 or not finding.topic:
+                    break
+                findings = (finding, *check.findings[:place], *check.findings[place + 1 :])
+                return replace(check, findings=findings, detail=f"{finding}{in_total(check.total)}")
+        return check
+
+    def findings(
+        self,
+        failed: Sequence[CheckResult],
+        figures: Mapping[str, ServiceFigures],
+        accepts_loss: Callable[[CheckResult], bool],
+        syntax: Syntax,
+    ) -> Iterator[DesignFinding]:
+        """Yield the weaknesses that explain some of the `failed` checks.
+
+        A weakness without checks shows if the `figures` of its service have stale reads.
+        """
+        spec = self._spec
+        accepted: set[str] = set()
+        explained: dict[tuple[str, tuple[Suspect, ...]], list[CheckResult]] = {}
+        for check, service in product(failed, self._by_service):
+            if own := self._explaining(check, service):
+                suspects = tuple(dict.fromkeys(_suspect(spec, service, weakness) for weakness in own))
+                explained.setdefault((service, suspects), []).append(check)
+                is_tolerated = spec.script_rules or any(weakness.is_accepted for weakness in own)
+                if is_tolerated and (not reports_loss(check.name, service, spec) or accepts_loss(check)):
+                    accepted.add(check.name)
+
+        for service, weaknesses in self._by_service.items():
+            stale_reads = _counted_harm(figures.get(service)).get(STALE)
+            for weakness in weaknesses:
+                if stale_reads and not weakness.checks:
+                    yield DesignFinding(service, (), weakness.explanation, "", True, {STALE: stale_reads})
+
+        for (service, suspects), checks in explained.items():
+            is_certain = len(suspects) == 1
+            names = tuple(check.name for check in checks)
+            is_accepted = accepted.issuperset(names)
+            yield DesignFinding(
+                service=service,
+                checks=names,
+                explanation=explanation_of(suspects, ", or "),
+                prevention=suspects[0].prevention if is_certain else "",
+                is_accepted=is_accepted,
+                harm=_harm_of(checks, _counted_harm(figures.get(service))),
+                suspects=() if is_certain else suspects,
+                first_cause=_first_cause(checks) if is_certain else "",
+                tolerated=() if is_accepted else tuple(name for name in names if name in accepted),
+                syntax=syntax,
+            )
+
+    def _able_to_break(self, check: CheckResult, service: str) -> list[Weakness]:
+        return [weakness for weakness in self._by_service.get(service, ()) if check.name in weakness.checks]
+
+    def _explaining(self, check: CheckResult, service: str) -> list[Weakness]:
+        """The weaknesses that may have broken a check; none if they leave one of its violations unexplained."""
+        able = self._able_to_break(check, service)
+        if not all(any(weakness.explains(finding) for weakness in able) for finding in check.violations):
+            return []
+        return [weakness for weakness in able if any(map(weakness.explains, check.violations))]
+
+
+def _first_cause(checks: Sequence[CheckResult]) -> str:
+    return next((finding.cause for check in checks for finding in check.findings if finding.weakness), "")
+
+
+def _suspect(spec: Spec, service: str, weakness: Weakness) -> Suspect:
+    if spec.production and weakness.real_remedy:
+        return Suspect(f"{weakness.explanation}; {weakness.real_remedy}", "")
+    return Suspect(weakness.explanation, weakness.prevention and f"{service}.{weakness.prevention}")
+
+
+def with_weaknesses(claim: Claim, findings: Sequence[DesignFinding]) -> Claim:
+    """A failed claim, with the weaknesses that have caused the lost writes or stale reads that it asks about."""
+    causes = dict.fromkeys(claim.causes)
+    for call in claim.calls:
+        for finding in findings:
+            if ASKED_BY.get(call.function) in finding.harm and call.arguments in ((), (Word(finding.service),)):
+                causes[f"{finding.service}: {finding.explanation}."] = None
+    return replace(claim, causes=tuple(causes))
+
+
+def _counted_harm(figures: ServiceFigures | None) -> dict[str, int]:
+    counts = {LOST: figures.lost_writes, STALE: figures.stale_reads} if figures else {}
+    return {noun: count for noun, count in counts.items() if count}
+
+
+def _harm_of(checks: Sequence[CheckResult], counted_by_figures: Mapping[str, int]) -> dict[str, int]:
+    """What the checks have found. Those that clients cannot notice are left out if others say what they did notice."""
+    noticed: dict[str, int] = {}
+    others: dict[str, int] = {}
+    for check in checks:
+        name = check.name.rpartition(":")[2]
+        count = check.total or len(check.findings) or 1
+        if noun := harm_of_check(name):
+            noticed[noun] = counted_by_figures.get(noun, count)
+        elif name == LINEARIZABLE and counted_by_figures:
+            noticed |= counted_by_figures
+        else:
+            others[f"`{name}` violation"] = count
+    return noticed or others

@@ -1,0 +1,81 @@
+"""Says why a figure has the value that a failed condition has found, in the words of the report."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from playground.metrics.experience import Experience, experience_of_topic
+from playground.metrics.observed.checked_session import CheckedSession
+from playground.metrics.record import ServiceFigures
+from playground.metrics.words.load import of_load
+from playground.metrics.words.moves import balance_sentences
+from playground.metrics.words.sentences import (
+    RecordedOutages,
+    of_held_back,
+    of_misread,
+    of_requests,
+    of_stayed_down,
+    of_unread,
+)
+from playground.model.conditions import Call, Word
+from playground.model.metrics import BY_QUESTION, Topic
+
+if TYPE_CHECKING:
+    from playground.cluster.session import Session
+
+OF_SERVICE: dict[Topic, Callable[[str, ServiceFigures], Iterator[str]]] = {
+    Topic.REQUESTS: of_requests,
+    Topic.OUTAGES: of_requests,
+    Topic.STAYED_DOWN: of_stayed_down,
+    Topic.LOAD: of_load,
+    Topic.HELD_BACK: of_held_back,
+}
+
+
+def causes_behind(calls: Sequence[Call], session: Session) -> tuple[str, ...]:
+    """The sentences on the figures that these questions ask for, as they are now. A bare session has no figures."""
+    of_figures = [call for call in calls if call.function in BY_QUESTION]
+    run = CheckedSession.around(session) if of_figures else None  # This may cost a replay.
+    if run is None:
+        return ()
+    return tuple(dict.fromkeys(sentence for call in of_figures for sentence in _behind(call, run)))
+
+
+def _behind(call: Call, run: CheckedSession) -> Iterator[str]:
+    figure = BY_QUESTION[call.function]
+    words = [argument.text for argument in call.arguments if isinstance(argument, Word)]
+    if figure.takes_topic and words and (found := experience_of_topic(run.experiences(), words[0])):
+        if figure.topic is not Topic.CONSISTENCY:
+            yield from of_requests(f"topic {words[0]}", found[1].figures)
+        return
+
+    services = [name for name in run.measurements if name in words[:1]] or list(run.measurements)
+    if figure.topic is Topic.DELIVERY:
+        for service, figures in run.figures(*run.misread(*services)).items():
+            yield from of_misread(service, figures, figure.field)
+    elif figure.topic is Topic.BALANCE:
+        for service, experience in run.experiences(*services).items():
+            yield from balance_sentences(service, run.balance[service].added_to(experience.figures), figure.field)
+    elif figure.topic in (*OF_SERVICE, Topic.LAG):
+        for service, experience in run.experiences(*services).items():
+            if figure.topic in (Topic.REQUESTS, Topic.OUTAGES):
+                yield from of_requests(service, experience.figures, _recorded_outages(service, experience, run))
+            elif figure.topic in OF_SERVICE:
+                yield from OF_SERVICE[figure.topic](service, experience.figures)
+            else:
+                yield from _of_groups(service, experience.figures, words)
+
+
+def _recorded_outages(service: str, experience: Experience, run: CheckedSession) -> RecordedOutages:
+    """Return the outages so far, as the table of a report lists them."""
+    from playground.metrics.incidents.building import incidents_of  # Imported lazily, since most conditions hold.
+
+    record = incidents_of(service, experience, run.fault_spans())
+    return {outage.period: outage.by_cause for outage in record.outages}
+
+
+def _of_groups(service: str, figures: ServiceFigures, words: list[str]) -> Iterator[str]:
+    for name, group in figures.groups.items():
+        if words in ([], [service], [name]) and group.longest and group.longest.cause:
+            yield of_unread(service, group.longest, figures)

@@ -1,0 +1,43 @@
+"""What the steps that only look at the cluster have seen, for the timeline of a report."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from playground.language.table import FIGURES
+from playground.model.conditions import Both, Call, Condition, ValueComparison
+from playground.model.line import Line
+from playground.model.values import Group
+from playground.scripts.conditions.inquiry import Value
+
+
+class EvaluatedStep(NamedTuple):
+    """A `let`, a `show` or a condition that has held, at the true time `at` (us)."""
+
+    line: Line
+    at: int
+    place: int
+    """How many commands had been recorded by then."""
+    names: Mapping[str, Group]
+    """What the names of `let` denoted then."""
+    values: Mapping[Call, Value]
+    """For each of the `open_questions` of a condition: its answer."""
+    shown: str = ""
+
+
+def parts_of(condition: Condition) -> tuple[Condition, ...]:
+    """The conditions that `and` joins."""
+    return condition.conditions if isinstance(condition, Both) else (condition,)
+
+
+def open_questions(condition: Condition) -> Iterator[Call]:
+    """The questions whose answers do not follow from the condition, as in `term(n1) > 2`.
+
+    Figures are left out, because they are costly and the report has them anyway.
+    """
+    for part in parts_of(condition):
+        if isinstance(part, Both):
+            yield from open_questions(part)
+        sides = (part.left, part.right) if isinstance(part, ValueComparison) and part.operator != "==" else (part,)
+        yield from (side for side in sides if isinstance(side, Call) and side.function not in FIGURES)

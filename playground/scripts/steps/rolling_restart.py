@@ -1,0 +1,70 @@
+"""The step `rolling restart`. As an operator would, it touches no server until the cluster is healthy."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Iterator
+
+from nodes.random_streams import RandomStream
+from playground.cluster.session import Session
+from playground.config.production import longest_reaction
+from playground.language import affected_nodes, resolve, write_duration, write_who
+from playground.model.conditions import Call, ValueComparison, Word
+from playground.model.steps import StepAction, StepActions
+from playground.model.values import Command, Named, OnNodes, Who
+from playground.scripts.conditions.evaluation import explain, holds
+from playground.scripts.conditions.inquiry import Inquiry
+
+LONGEST_RECOVERY = 30_000_000
+"""How long a rolling restart waits at most for a healthy cluster, in microseconds."""
+GRID = 50_000
+"""How often it looks, in microseconds."""
+HEALTHY = ValueComparison("==", Call("health", ()), Word("ok"))
+
+
+def roll(
+    session: Callable[[], Session], servers: Command, act: Callable[[StepActions], Iterator[int]]
+) -> Generator[int, None, str]:
+    """Yields the times at which it wants to resume, and returns why it has halted; empty if it has not.
+
+    `act` carries out commands. The `session` is asked anew each time, since going back in time replaces it.
+    """
+    choice = RandomStream(session().seed, "rolling restart")
+    awaited = None
+    for node in (*affected_nodes(resolve(servers, session().world, session().spec, choice)), None):
+        latest = session().world.now + _longest_wait(session())
+        while _is_missing(session(), awaited) or not holds(HEALTHY, Inquiry(session()), {}):
+            if session().world.now >= latest:
+                return _why_halted(session(), node, awaited)
+            yield min(latest, session().world.now + GRID)
+        if node:
+            yield from act(tuple(StepAction(OnNodes(fault, (node,))) for fault in ("shut down", "restart")))
+            awaited = node
+    return ""
+
+
+def _is_missing(session: Session, node: Who | None) -> bool:
+    """Return whether the node is a consumer that is still starting or joining. Its group is healthy without it."""
+    if node is None:
+        return False
+    for service in session.spec.services:
+        consumers = session.system(service.name).inspection.consumers(session.world, service)
+        if any(Named(consumer.name) == node and (consumer.is_joining or not consumer.up) for consumer in consumers):
+            return True
+    return False
+
+
+def _longest_wait(session: Session) -> int:
+    spec = session.spec
+    return LONGEST_RECOVERY + (longest_reaction(spec) if spec.production else spec.start_time)
+
+
+def _why_halted(session: Session, node: Who | None, awaited: Who | None) -> str:
+    within = f"not healthy within {write_duration(_longest_wait(session))}"
+    if awaited is not None and _is_missing(session, awaited):
+        why = f"{write_who(awaited)} has not rejoined its group"
+    else:
+        why = explain(HEALTHY, session)
+    if node is None:
+        return f"{within} at the end: {why}"
+    name = write_who(node)
+    return f'{within} before {name}: {why}; to continue anyway, use "shut down {name} for 1s" for each server'

@@ -1,0 +1,117 @@
+"""What a scenario adds to its report while it runs. Showing something changes nothing; the report has the values as of
+that time."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from algorithms.machine import Record
+from playground.health.holdings import Held
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
+from playground.language import write_term
+from playground.model.catalogue import names
+from playground.model.conditions import Call, Word
+from playground.model.steps import HOLDINGS, Show
+from playground.scripts.conditions.evaluation import Bound, format_answer, look_up, with_unit
+from playground.system_api.registry import load_system, system_of
+
+if TYPE_CHECKING:
+    from playground.cluster.session import Session
+    from playground.system_api.system import Holdings
+
+VALUE_PLACEHOLDER = "{}"
+"""A label with this is a sentence, and the answer takes its place. It states the result of a run that passes."""
+
+
+class ReportBlock(Record, frozen=True):
+    """An optional table followed by lines, as of `at` (microseconds of the scenario)."""
+
+    at: int
+    label: str
+    columns: tuple[str, ...]
+    rows: tuple[tuple[str, ...], ...]
+    lines: tuple[str, ...]
+    answer: str = ""
+    """A single value, with its unit."""
+    number: float | None = None
+    """The same value, if it is a number."""
+    is_of_holdings: bool = False
+    service: str = ""
+    """The one whose holdings the table has."""
+    summary: str = ""
+    """A line for the timeline, which takes the place of a table of holdings in a brief report."""
+
+    @property
+    def answers(self) -> list[str]:
+        """For a block without a table: its lines without the label."""
+        return [line.removeprefix(f"{self.label}: ") for line in self.lines]
+
+
+class WalkBlock(ReportBlock, frozen=True):
+    """The numbered steps of a followed command, as its `lines`."""
+
+
+class ShowEvaluator:
+    """Evaluates the `show` steps of one session. Each table of holdings is compared with the previous one."""
+
+    def __init__(self, session: Session) -> None:
+        self.session = session
+        self._before: dict[str, Holdings] = {}
+        """The last holdings shown, by service."""
+
+    def show(self, step: Show, at: int, bound: Bound) -> list[ReportBlock]:
+        """The result of a `show` step. Raises BadInput if what it asks for does not exist."""
+        if step.what == Word(HOLDINGS):
+            return self._holdings(step.label, at)
+        label = step.label or write_term(step.what)
+        value = look_up(step.what, self.session, bound)
+        answer = format_answer(value)
+        line = label.replace(VALUE_PLACEHOLDER, answer) if VALUE_PLACEHOLDER in label else f"{label}: {answer}"
+        text = with_unit(step.what, value) if isinstance(step.what, Call) else visible(answer)
+        number = value if isinstance(value, int | float) and not isinstance(value, bool) else None
+        return [ReportBlock(at, label, (), (), (line,), answer=text, number=number)]
+
+    def _holdings(self, label: str, at: int) -> list[ReportBlock]:
+        shown = []
+        others: list[str] = []
+        are_several = sum(system_of(service.kind).inspection.is_sharded for service in self.session.spec.services) > 1
+        for service in self.session.spec.services:
+            name = service.name
+            found = system_of(service.kind).inspection.holdings(self.session.world, name, self._before.get(name))
+            if found is not None:
+                self._before[name] = found
+                title = f"{name}: {label}" if label and are_several else label or f"holdings of {name}"
+                block = ReportBlock(at, title, found.columns, found.rows, found.lines, is_of_holdings=True)
+                shown.append(replace(block, service=name))
+            elif not system_of(service.kind).inspection.is_sharded:
+                others += self._shares(name)
+        if shown:
+            shown[-1] = replace(shown[-1], lines=(*shown[-1].lines, *others))
+            shown = self._with_summary(shown, label, others)
+        elif others:
+            line = f"{label or HOLDINGS}: {'; '.join(others)}"
+            shown.append(ReportBlock(at, label or HOLDINGS, (), (), (line,), is_of_holdings=True))
+        else:
+            kinds = " or ".join(system for system in names() if load_system(system).inspection.is_sharded)
+            raise BadInput(f"cannot show holdings: no {kinds} server is up")
+        return shown
+
+    def _with_summary(self, tables: list[ReportBlock], label: str, others: Sequence[str]) -> list[ReportBlock]:
+        """A workload's values are all about the same size, so their bytes would only repeat the counts of copies."""
+        if not all(self.session.spec.work(table.service) for table in tables):
+            return tables
+        clauses = [clause for table in tables for clause in self._shares(table.service)]
+        summary = f"{label or HOLDINGS}: {'; '.join([*clauses, *others])}"
+        return [replace(table, summary=summary) for table in tables]
+
+    def _shares(self, service: str) -> Iterator[str]:
+        """A clause for each holding of a service."""
+        inspection = self.session.system(service).inspection
+        for holding in inspection.holders(self.session, service).holdings():
+            if holding.shares.is_worth_a_row or holding.shares.kind is Held.VOTES:
+                counts = ", ".join(f"{node} {count:,}" for node, count in holding.shares.counts.items())
+                yield f"{holding.shares.label_in(service)}: {counts}"

@@ -1,0 +1,8 @@
+"""The base of the clients that Python tests use, such as `cluster.raft`, and their faults as methods.
+
+`service_client` sends a request and raises its errors, and `figures_in_seconds` converts a service's metrics.
+`typed_faults` has the faults, `fault_blocks` ends each at the end of its block, and `blocks` warns of a block that a
+test never enters.
+
+Each system's own client is its `typed_client.py`, and the cluster that has them is in `playground.testing`.
+"""

@@ -1,0 +1,46 @@
+"""Full simulations of a program that runs in real time, such as one in another language.
+
+Such a run mostly waits, so several are made at once. It cannot be repeated, so its worker returns the whole failure.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Sequence
+from concurrent.futures import FIRST_COMPLETED, wait
+from time import monotonic
+
+from playground.experiments.sweeps.batch import SeedResult, pack, run_batch, version
+from playground.experiments.sweeps.sweep import PULSE, WORKERS_DIED
+from playground.io.deadline import check_time
+from playground.io.processes import processes
+from playground.scripts.files.scenario import Scenario
+from playground.usercode.testing.failed_run import FailedRun, failure_of
+from playground.usercode.testing.severity import distinct_causes
+
+Played = tuple[SeedResult, dict[str, FailedRun | None]]
+"""The result of a seed, and its failures by their causes."""
+
+
+def in_rounds(scenario: Scenario, seeds: Sequence[int], jobs: int, end: float) -> Generator[Played]:
+    """The runs as they end, `jobs` in a round. None is broken off, so a further round must probably end by `end`."""
+    with processes(min(jobs, len(seeds))) as workers:
+        for first in range(0, len(seeds), jobs):
+            began = monotonic()
+            runs = {workers.submit(_play, scenario, pack(scenario), seed): seed for seed in seeds[first : first + jobs]}
+            while runs:
+                check_time()
+                for run in sorted(wait(runs, PULSE, FIRST_COMPLETED).done, key=runs.__getitem__):
+                    seed = runs.pop(run)
+                    try:
+                        yield run.result()
+                    except workers.deaths:
+                        yield SeedResult(scenario.typed, seed, "error", complaint=WORKERS_DIED), {}
+            if 2 * monotonic() - began > end:
+                return
+
+
+def _play(scenario: Scenario, packed: bytes, seed: int) -> Played:
+    """This process remembers what the programs wrote, so playing the seed again needs neither them nor real time."""
+    (result,) = run_batch(packed, range(seed, seed + 1), version())
+    causes = distinct_causes(result.details.causes) if result.verdict == "fail" else ()
+    return result, {cause: failure_of(scenario, seed, cause) for cause in causes}
