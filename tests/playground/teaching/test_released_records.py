@@ -97,6 +97,7 @@ def test_nobody_is_accused_if_the_text_of_the_edition_is_not_known(graded, tmp_p
     with tarfile.open(library.RELEASED) as archive:
         text = archive.extractfile(f"{later.name}/{later.edition}.md").read().decode()
     successor = text.replace("+++\n", f'+++\nreplaces = ["{PREVOTE["edition"]}"]\n', 1)
+    successor = successor.replace("{value(x) and", "{value(y) and")  # The record never writes y.
     (tmp_path / "ours.md").write_text(successor, "utf-8")
     todays = [msgspec.to_builtins(this_release())]
     for releases, points in ((PREVOTE["releases"], 6), (todays, 3)):

@@ -234,9 +234,9 @@ def test_no_session_expires_while_its_end_cannot_be_committed():
 def test_an_election_is_for_the_epoch_that_its_winner_then_leads():
     hunt = Hunt("keeper")
     hunt.run(500 * MS)
-    hunt.do("kill leader(keeper)", then=300 * MS)
+    hunt.do("kill leader(keeper)")
     headlines = set()
-    for _ in range(300):
+    for _ in range(600):
         hunt.run(MS)
         headlines.add(hunt.session.state("keeper").status.headline)
     assert {each for each in headlines if "epoch" in each} == {"election, epoch 2"}

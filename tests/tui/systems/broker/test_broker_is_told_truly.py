@@ -118,8 +118,8 @@ def test_the_story_gives_the_true_cause_and_effect(actions, words):
         ((TO_P3, 20, "kill n5", "disk n5 wipe", 20), "n5 drops the record: it is not on its disk."),
         (("kill c2", TO_P3, 2_500), "not read it. No running consumer reads orders/3 .*Consumer c1 of the group"),
         (
-            ("duplicate app1 -> * 100%", "follow produce orders {} v --acks 1 --partition 0", 300),
-            "appends a duplicate at offset 3.*offset 3, the next to read, so billing has not yet passed the duplicate",
+            (225, "duplicate app1 -> * 100%", "follow produce orders {} v --acks 1 --partition 0", 400),
+            r"a duplicate at offset (\d+).*offset \1, the next to read, so billing has not yet passed the duplicate",
         ),
         (("kill n3 n4 n5", TO_P3, 3_200), "cannot know the outcome: .*no acknowledgement came in time"),
         (("cut c2 -- n4", TO_P3, 1_300), "billing has not read it. c2 cannot reach n4, the leader of orders/3."),

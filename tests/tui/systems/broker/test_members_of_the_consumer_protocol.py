@@ -40,7 +40,8 @@ def test_a_partition_that_changes_hands_shows_both_owners_and_counts_as_unread_m
 def test_the_earlier_life_of_a_restarted_member_is_shown_until_its_session_ends() -> None:
     with played("broker-partition-changes-hands") as board:
         session = board.run.session
-        step_until(board, lambda: session.world.now > 3_700_000)
+        step_until(board, lambda: lookup.client_of(session.world, "c2", "broker").consumer.partition_count == 2)
+        session.run_until(session.world.now + 50_000)
         session.do("restart c2")
         session.do("group g add c2 orders")
         session.run_until(session.world.now + 1_000_000)

@@ -328,11 +328,12 @@ def test_a_low_picture_keeps_the_rows_with_news_and_counts_the_others():
 @pytest.mark.slow
 def test_the_bar_of_a_new_replica_is_as_full_as_its_log():
     with alone("broker") as board:
-        board.do(then=2_000 * MS)
-        board.do("reassign orders/0 n1 n2 n4 --throttle 1kB/s")
+        board.do(then=4_000 * MS)
+        board.do("kill app1 app2")  # The replication of new records would use up the quota.
+        board.do("reassign orders/0 n1 n2 n4 --throttle 200B/s")
         shares = set()
         for _ in range(4):
-            board.do(then=50 * MS)
+            board.do(then=500 * MS)
             state = board.run.session.state("broker")
             key = state.partitions[0].partition
             share = state.end_of(key, "n4") / state.end_of(key, "n1")
