@@ -14,9 +14,8 @@ from msgspec.structs import replace
 from algorithms import kv
 from algorithms.connections import Disconnected
 from algorithms.machine import Effect, Event, Received, Record, Saved, Send, SetTimer, Terminate, handlers
-from algorithms.raft import publishing, reconfiguration
+from algorithms.raft import publishing
 from algorithms.raft.etcd import (
-    EtcdServer,
     ForwardingMachine,
     meet,
     pass_answer_back,
@@ -26,11 +25,11 @@ from algorithms.raft.etcd import (
 )
 from algorithms.raft.messages import Configuration
 from algorithms.raft.publishing import Published, Publisher, take_publish
-from algorithms.raft.rafthttp import STREAMS, LinkHeartbeat, OpenStream, Streams
+from algorithms.raft.rafthttp import STREAMS, LinkHeartbeat, OpenStream
+from algorithms.raft.reconfiguration import ConnectedServer
 from algorithms.raft.settings import RaftSettings
-from algorithms.raft.state import Change
 from algorithms.replicated import rules
-from algorithms.replicated.messages import ChangeConfiguration, ClientRequest, ClientResponse, Connect, GoAway, Publish
+from algorithms.replicated.messages import ClientRequest, ClientResponse, Connect, GoAway, Publish
 from algorithms.replicated.requests import hand_over
 from algorithms.replicated.server import NEVER, Caller, Status
 from algorithms.replicated.window import FixedWindow
@@ -49,18 +48,16 @@ class Shutdown:
         """When the member stops waiting for that successor."""
 
 
-class Member(EtcdServer):
-    """The state, with the connections."""
+class Member(ConnectedServer):
+    """The state of a member, with its startup and shutdown."""
 
-    __slots__ = ("backlog", "deferred", "founders", "is_ready", "publisher", "shutdown", "streams", "woke_at")
+    __slots__ = ("backlog", "deferred", "is_ready", "publisher", "shutdown", "woke_at")
 
     heartbeats_overtake = True
     window_type = FixedWindow
 
     def __init__(self, name: str, configuration: Configuration, settings: RaftSettings) -> None:
         super().__init__(name, configuration, _in_whole_ticks(settings))
-        self.founders = configuration.voters
-        self.streams = Streams(self)
         self.publisher = Publisher(self, self.streams)
         self.is_ready = False
         """Whether it has published itself in this incarnation."""
@@ -95,29 +92,6 @@ class Member(EtcdServer):
     def successor(self) -> str | None:
         """The voter that has been connected longest, even if it has just fallen silent (`longestConnected`)."""
         return next((peer for peer, _ in self.streams.active if peer in self.configuration.voters), None)
-
-    def change_configuration(self, caller: Caller, request: ChangeConfiguration) -> None:
-        """A forced change skips etcd's checks."""
-        if request.force:
-            super().change_configuration(caller, request)
-        else:
-            reconfiguration.reconfigure(self, self._leadership, caller, request)
-
-    def complete_change(self, change: Change) -> None:
-        """Take the next step, if the request needs another."""
-        if isinstance(change, reconfiguration.Step) and change.voters != change.goal:
-            reconfiguration.begin_next_step(self, self._leadership, change)
-        else:
-            super().complete_change(change)
-
-    def connected(self, lasting: int = 0) -> list[str]:
-        """This member, and those that have been connected to it for at least that long (us)."""
-        peers = (peer for (peer, _), since in self.streams.active.items() if self.now - since >= lasting or not lasting)
-        return [self.name, *peers]
-
-    def has_started(self, name: str) -> bool:
-        """Whether a member is known to have run. etcd keeps that in its log, and so also knows it after a restart."""
-        return name == self.name or name in self.founders or name in self.peers
 
 
 def _in_whole_ticks(settings: RaftSettings) -> RaftSettings:

@@ -9,17 +9,17 @@ In etcd's source, the checks are `mayAddMember`, `mayRemoveMember` and `Validate
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from typing import TYPE_CHECKING
 
 from algorithms.raft import membership, rules
+from algorithms.raft.etcd import EtcdServer
+from algorithms.raft.messages import Configuration
+from algorithms.raft.rafthttp import Streams
+from algorithms.raft.settings import RaftSettings
 from algorithms.raft.state import Change, LeaderState
 from algorithms.replicated.changes import answer_done, answer_given_up, answer_if_late
 from algorithms.replicated.messages import ChangeConfiguration
 from algorithms.replicated.server import Caller
 from algorithms.units import SECOND
-
-if TYPE_CHECKING:
-    from algorithms.raft.member import Member
 
 HEALTH_INTERVAL = 5 * SECOND
 """A member counts as healthy once it has been connected for so long."""
@@ -36,15 +36,49 @@ class Step(Change):
 
     __slots__ = ("goal",)
 
-    def __init__(self, state: Member, caller: Caller, voters: Voters, goal: Voters) -> None:
+    def __init__(self, state: ConnectedServer, caller: Caller, voters: Voters, goal: Voters) -> None:
         super().__init__(state, caller, voters, force=False)
         self.goal = goal
+
+
+class ConnectedServer(EtcdServer):
+    """A server that knows its connections to its peers, and checks membership changes against them."""
+
+    __slots__ = ("founders", "streams")
+
+    def __init__(self, name: str, configuration: Configuration, settings: RaftSettings) -> None:
+        super().__init__(name, configuration, settings)
+        self.founders = configuration.voters
+        self.streams = Streams(self)
+
+    def change_configuration(self, caller: Caller, request: ChangeConfiguration) -> None:
+        """A forced change skips etcd's checks."""
+        if request.force:
+            super().change_configuration(caller, request)
+        else:
+            reconfigure(self, self._leadership, caller, request)
+
+    def complete_change(self, change: Change) -> None:
+        """Take the next step, if the request needs another."""
+        if isinstance(change, Step) and change.voters != change.goal:
+            begin_next_step(self, self._leadership, change)
+        else:
+            super().complete_change(change)
+
+    def connected(self, lasting: int = 0) -> list[str]:
+        """This member, and those that have been connected to it for at least that long (us)."""
+        peers = (peer for (peer, _), since in self.streams.active.items() if self.now - since >= lasting or not lasting)
+        return [self.name, *peers]
+
+    def has_started(self, name: str) -> bool:
+        """Whether a member is known to have run. etcd keeps that in its log, and so also knows it after a restart."""
+        return name == self.name or name in self.founders or name in self.peers
 
 
 # ---------------------------------------------------------------- requests
 
 
-def reconfigure(state: Member, leading: LeaderState, caller: Caller, request: ChangeConfiguration) -> None:
+def reconfigure(state: ConnectedServer, leading: LeaderState, caller: Caller, request: ChangeConfiguration) -> None:
     """An operator's request. A retry of the one in progress waits for the same answer."""
     goal = request.voters_after(state.configuration.voters)
     change = leading.change
@@ -61,7 +95,9 @@ def reconfigure(state: Member, leading: LeaderState, caller: Caller, request: Ch
         _check_and_begin(state, leading, caller, request)
 
 
-def _check_and_begin(state: Member, leading: LeaderState, caller: Caller, request: ChangeConfiguration) -> None:
+def _check_and_begin(
+    state: ConnectedServer, leading: LeaderState, caller: Caller, request: ChangeConfiguration
+) -> None:
     """etcd has one error for members that are missing and for those that are new. Only the latter is worth a retry."""
     voters = state.configuration.voters
     goal = request.voters_after(voters)
@@ -80,7 +116,7 @@ def _check_and_begin(state: Member, leading: LeaderState, caller: Caller, reques
         _change_at_once(state, leading, Step(state, caller, goal, goal))
 
 
-def _change_at_once(state: Member, leading: LeaderState, step: Step) -> None:
+def _change_at_once(state: ConnectedServer, leading: LeaderState, step: Step) -> None:
     """Add or remove a voter without asking whether it runs."""
     is_alone = len(state.configuration.voters) == 1
     leading.change = step
@@ -91,7 +127,7 @@ def _change_at_once(state: Member, leading: LeaderState, step: Step) -> None:
         answer_done(state, step.caller)
 
 
-def begin_next_step(state: Member, leading: LeaderState, done: Step) -> None:
+def begin_next_step(state: ConnectedServer, leading: LeaderState, done: Step) -> None:
     """Begin the next step, without the 5 s for which an operator would have to wait after some."""
     steps = list(_steps_to(state, done.goal))
     if reason := _why_unsafe(state, steps, state.connected()):
@@ -103,18 +139,18 @@ def begin_next_step(state: Member, leading: LeaderState, done: Step) -> None:
     membership.begin_change(state, leading, step)
 
 
-def _refuse(state: Member, caller: Caller, goal: Voters, reason: str) -> None:
+def _refuse(state: ConnectedServer, caller: Caller, goal: Voters, reason: str) -> None:
     state.explain(rules.REFUSE_CHANGE, voters=goal, obstacle=reason)
     state.changes_given_up[caller.client_id, caller.sequence] = reason
     state.refuse(caller, reason)
 
 
-def _postpone(state: Member, caller: Caller, goal: Voters, reason: str) -> None:
+def _postpone(state: ConnectedServer, caller: Caller, goal: Voters, reason: str) -> None:
     state.explain(rules.ONE_CHANGE, voters=goal, obstacle=reason)
     state.refuse(caller, reason, retriable=True)
 
 
-def _steps_to(state: Member, goal: Voters) -> Iterator[Voters]:
+def _steps_to(state: ConnectedServer, goal: Voters) -> Iterator[Voters]:
     """The voters after each step. Dead members leave first, then new ones join, and the leader leaves last."""
     voters = state.configuration.voters
     connected = state.connected()
@@ -131,7 +167,7 @@ def _steps_to(state: Member, goal: Voters) -> Iterator[Voters]:
 # ---------------------------------------------------------------- etcd's checks
 
 
-def _why_no_learner(state: Member, leading: LeaderState, request: ChangeConfiguration) -> str:
+def _why_no_learner(state: ConnectedServer, leading: LeaderState, request: ChangeConfiguration) -> str:
     """By default etcd allows one learner. One that is connected will soon vote, so the request can wait for that."""
     learners = leading.change.learning if leading.change is not None else {}
     stuck = [name for name in learners if name not in state.connected()]
@@ -141,7 +177,7 @@ def _why_no_learner(state: Member, leading: LeaderState, request: ChangeConfigur
     return f"{TOO_MANY_LEARNERS}: {stuck[0]} is one, and is not connected; bring it back first"
 
 
-def _why_unsafe(state: Member, steps: Sequence[Voters], healthy: Collection[str]) -> str:
+def _why_unsafe(state: ConnectedServer, steps: Sequence[Voters], healthy: Collection[str]) -> str:
     """Why etcd would refuse one of the steps; empty if it would not. Each new member is expected to start."""
     voters = state.configuration.voters
     started = [name for name in voters if state.has_started(name)]
@@ -175,7 +211,7 @@ def _why_not_add(voters: Voters, new: str, started: Collection[str], healthy: Co
 
 
 def _why_not_remove(
-    state: Member, remaining: Voters, leaving: str, started: Collection[str], healthy: Collection[str]
+    state: ConnectedServer, remaining: Voters, leaving: str, started: Collection[str], healthy: Collection[str]
 ) -> str:
     """A member that is down may always go. One that runs must leave a healthy majority behind."""
     if not remaining:

@@ -15,7 +15,7 @@ from playground.config.set_option import apply_set_options
 from playground.io.errors import BadInput
 from playground.language.names import no_such
 from playground.migrations import migrate_preset
-from playground.model.catalogue import BUILT_IN, SIDE_BY_SIDE, names
+from playground.model.catalogue import BUILT_IN, FIRST_SYSTEMS, SIDE_BY_SIDE, names
 from playground.model.spec import LoadSpec, ServiceSpec, Spec, service_of
 from playground.system_api.registry import load_system, system_of
 from playground.system_api.showing import Showing
@@ -38,8 +38,6 @@ PRODUCTION = "production"
 CLUSTERS = (FOR_SCRIPTS, DASHBOARD, PRODUCTION)
 """The clusters that `use` names."""
 
-FIRST_SYSTEMS = ("ring", "raft", "broker")
-"""The systems that scripts run, and that have a tile when the dashboard opens."""
 TILES = len(FIRST_SYSTEMS)
 
 DASHBOARD_LOAD = LoadSpec(capacity=80, regular_arrivals=True)

@@ -36,6 +36,8 @@ IMITATIONS = ("broker", "raft", "ring", "keeper")
 """The systems whose settings also have a real system's names."""
 SIDE_BY_SIDE = ("raft", "ring", "paxos", "broker", "keeper")
 """The systems with a `Demo.workload`. Loading the others only to ask would delay the first screen."""
+FIRST_SYSTEMS = ("ring", "raft", "broker")
+"""The systems that scripts run, and that have a tile when the dashboard opens."""
 LANGUAGE_PACKAGES = (
     "store",
     "replicated",

@@ -101,7 +101,7 @@ async def test_the_filter_narrows_the_events_with_every_letter() -> None:
         await pilot.press("slash", *"wins", "enter")
         await pilot.pause()
         lines = app.main.view.viewpoint.events.shown.lines
-        assert [line.text for line in lines] == ["wins term 1 with 3 of 5 votes"]
+        assert [line.text for line in lines] == ["wins the election for term 1 with 3 of 5 votes"]
         await pilot.press("slash", "escape")
         await pilot.pause()
         assert app.main.selection.filter == ""

@@ -45,7 +45,7 @@ def test_a_run_that_defers_its_host_has_the_same_history():
 def test_events_are_filtered_by_node_service_and_rule() -> None:
     with closing(new_cluster_run(working(), 1, Pace(1.0), paused=True)) as run:
         run.run_to(1_000_000)
-    assert [each.text for each in run.log.log_excerpt("raft n3 wins term").lines] == ["wins term 1 with 3 of 5 votes"]
+    assert [(each.service, each.node) for each in run.log.log_excerpt("raft n3 wins the").lines] == [("raft", "n3")]
     assert {each.service for each in run.log.log_excerpt("paxos, keeper").lines} == {"paxos", "keeper"}
     assert {each.rule for each in run.log.log_excerpt("raft.5.3.learn_commit").lines} == {"raft.5.3.learn_commit"}
     assert not any("commit" in each.text for each in run.log.log_excerpt("-commit").lines)

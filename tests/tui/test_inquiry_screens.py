@@ -202,7 +202,7 @@ async def test_jumps_go_by_faults_events_and_marks() -> None:
         await pilot.press("greater_than_sign")
         assert main.run.now == SECOND
         typed(main, "go next event")
-        assert "timer ran out" in main.run.log.lines[-1].text
+        assert main.run.log.lines[-1].rule == "raft.dissertation.9.6"  # The first pre-vote after the crash.
         at = main.run.now
         await pilot.press("greater_than_sign", "less_than_sign")
         assert main.run.now == at

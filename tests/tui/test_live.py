@@ -177,12 +177,12 @@ def test_a_file_that_was_read_back_is_compared_and_reported(both: LiveRun, tmp_p
     both.run_to(SECOND)
     both.do(f'file put "{tmp_path / "note"}" as note')
     both.run_to(2 * SECOND)
-    assert [outcome for _, _, outcome in both.answers()] == [Ok("note")]
+    assert [outcome for _, _, outcome in both.requests.pop_completed()] == [Ok("note")]
     both.do("file get note")
     both.run_to(3 * SECOND)
-    [(_, told, _)] = both.answers()
+    [(_, told, _)] = both.requests.pop_completed()
     assert told.startswith("note: 3 chunks, 11.0 kB, came back whole, SHA-256 ")
-    assert both.answers() == []
+    assert both.requests.pop_completed() == []
 
 
 @pytest.mark.slow

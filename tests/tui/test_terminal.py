@@ -166,7 +166,7 @@ def test_a_signal_ends_the_screen_and_the_run_is_kept(terminal: Terminal, number
 def test_a_signal_ends_even_what_never_returns(terminal: Terminal) -> None:
     now, hung = terminal.home / "now", terminal.home / "hung"
     hanging = (
-        "import pathlib, time, tui.dashboard.widgets as widgets\n"
+        "import pathlib, time, tui.widgets.part as widgets\n"
         "usual = widgets.Part.repaint\n"
         "def paint(*given):\n"
         f"    while pathlib.Path('{now}').exists(): pathlib.Path('{hung}').touch(); time.sleep(0.05)\n"

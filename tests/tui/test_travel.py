@@ -122,7 +122,7 @@ async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path
         path = tmp_path / "other.toml"
         for line in (f"save {path}", f"save {path}", "prune other", "prune main", "go late", "go", "share"):
             main.console.enter(line)
-        assert played(load(str(path))).story == main.run.session.recording()
+        assert played(load(str(path))).recording_before_settling == main.run.session.recording()
         for complaint in (
             "already exists",
             "switch to another one",

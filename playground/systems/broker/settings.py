@@ -114,14 +114,14 @@ def _check_brokers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...
 
 def _check_consumer_protocol(table: Table, settings: BrokerSettings) -> None:
     """Reject the times of KIP-848 with which a Kafka broker does not start (GroupCoordinatorConfig)."""
-    _check_bounds(table, settings, "session_timeout")
-    _check_bounds(table, settings, "heartbeat_interval")
+    _check_bounds(table, settings, "session_timeout", "session.timeout.ms")
+    _check_bounds(table, settings, "heartbeat_interval", "heartbeat.interval.ms")
     if settings.group_consumer_heartbeat_interval >= settings.group_consumer_session_timeout:
         sentence = "the consumer heartbeat interval must be shorter than group_consumer_session_timeout"
         raise table.wrong("group_consumer_heartbeat_interval", sentence)
 
 
-def _check_bounds(table: Table, settings: BrokerSettings, name: str) -> None:
+def _check_bounds(table: Table, settings: BrokerSettings, name: str, real_name: str) -> None:
     """Require that the setting `group_consumer_NAME` lies between its minimum and its maximum."""
     key = f"group_consumer_{name}"
     value = getattr(settings, key)
@@ -133,7 +133,6 @@ def _check_bounds(table: Table, settings: BrokerSettings, name: str) -> None:
         relation, side, bound = "at most", "max", most
     else:
         return
-    real_name = f"{name.replace('_', '.')}.ms"
     bound_name = f"group.consumer.{side}.{real_name}"
     rule = f"group.consumer.{real_name} ({write_duration(value)}) must be {relation} {bound_name}"
     raise table.wrong(key, f"{rule} ({write_duration(bound)}), or the brokers do not start; change one of the two")

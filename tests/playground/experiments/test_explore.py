@@ -261,7 +261,7 @@ def test_the_command_tells_the_way_to_a_violation(capsys: pytest.CaptureFixture[
     steps = json.loads(capsys.readouterr().out)["steps"]
     assert len(steps) == 10
     assert steps[7]["event"] == "receives Accept(1.n2, blue) from n2"
-    assert steps[0]["notes"][0].startswith("begins ballot 1.n1 [")
+    assert steps[0]["notes"][0].startswith("starts ballot 1.n1 ")
 
 
 @pytest.mark.slow

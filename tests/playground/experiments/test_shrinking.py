@@ -127,7 +127,7 @@ def test_only_what_the_failure_needs_is_left(tmp_path: Path, capsys: pytest.Capt
     assert "heartbeat_interval" not in Path(file).read_text()
     run, check = fatal_moment(replace(small, seed=12345), "linearizable")
     assert run.until == check.violations[0].at
-    assert len(played(small).story.interventions) == 3
+    assert len(played(small).recording_before_settling.interventions) == 3
 
 
 @pytest.mark.slow

@@ -24,7 +24,7 @@ def loads_of(run):
 @pytest.mark.parametrize(
     "steps",
     [
-        'set services=["ring"]; limit n1 -> * 1kB/s for 5s; wait 2s',
+        'set services=["ring"]; set ring.sloppy_quorum=false; limit n1 -> * 1kB/s for 5s; wait 2s',
         'set services=["raft"]; slow * -- * 60s; wait 1s',
         'set services=["raft"]; disk all slow 60s; wait 1s',
         'set services=["raft"]; slow-node all 60s; wait 1s',

@@ -57,7 +57,7 @@ async def test_shrunk(cluster):
 @pytest.mark.slow
 def test_a_report_has_the_users_lines_the_smallest_example_and_the_smallest_schedule(tmp_path):
     (tmp_path / "test_own.py").write_text(TESTS, encoding="utf-8")
-    output = run("pytest -q --tb=short test_own.py", tmp_path, **ONLY_OUR_PLUGIN).stdout
+    output = run("pytest -q --tb=short test_own.py", tmp_path, warm=False, **ONLY_OUR_PLUGIN).stdout
     assert "4 failed, 1 error" in output, output
     assert set(re.findall(r"^(\S+):\d+: in ", output, re.MULTILINE)) == {"test_own.py"}
     assert re.search(r"first=True,\nE +second=False,", output)

@@ -330,7 +330,7 @@ def test_the_bar_of_a_new_replica_is_as_full_as_its_log():
     with alone("broker") as board:
         board.do(then=4_000 * MS)
         board.do("kill app1 app2")  # The replication of new records would use up the quota.
-        board.do("reassign orders/0 n1 n2 n4 --throttle 200B/s")
+        board.do("reassign orders/0 n1 n2 n4 --throttle 200B/s on c1")
         shares = set()
         for _ in range(4):
             board.do(then=500 * MS)
