@@ -356,6 +356,12 @@ class Graph:
         self.faults.append(Point(len(self.points), at, node, command=words))
         self.points.append(self.faults[-1])
 
+    def _is_reset(self, message: Record) -> bool:
+        """Return whether a message that no turn has sent is a connection reset, because its sender has ended."""
+        if type(message) is Disconnected:
+            return message.cause in ("closed", "refused")
+        return self.session.world.received_message_number > 0  # Without TCP, a machine supplies its own resets.
+
     def _turn(self, turn: Turn) -> None:
         key = (turn.node, turn.service)
         event = turn.event
@@ -371,7 +377,7 @@ class Graph:
                 point.cause = flight.sender if flight.sender.turn else None
                 flight.receiver = flight.receiver or point
                 flight.loss = ""
-            elif type(event.message) is Disconnected and event.message.cause in ("closed", "refused"):
+            elif self._is_reset(event.message):
                 point.cause = self.last_end(event.source, turn.service, turn.at)
         elif type(event) is TimerFired:
             point.cause = life.timers.pop(event.name, None)

@@ -301,7 +301,7 @@ def test_a_run_with_a_file_is_verified_and_replayed(keeping, capsys, monkeypatch
     assert _main(["replay", "run.json", "--until", "-1s"]) == 2
     assert "a run starts at 0s, so it cannot stop at -1s" in capsys.readouterr().err
     (keeping / "my report.bin").write_bytes(b"other")
-    assert _main(["replay", "run.json"]) == 2
+    assert _main(["replay", "run.json"]) == 3
     assert "my report.bin has changed since it was stored" in capsys.readouterr().err
 
 

@@ -173,7 +173,7 @@ def test_the_name_of_a_topic_stays_text(run):
         ("set workload.raft.clients=[]\nwait 100ms", "--seeds 1 --compare nodes=1,3"),
         ("wait 100ms", """--seeds 1 --compare 'fault=none,"kill n1"'"""),
         pytest.param("use production\nwait 1s", "--seeds 1 --set production_edition=4", marks=pytest.mark.slow),
-        pytest.param("use production\nwait 1s", "--seeds 1 --compare production_edition=4,5", marks=pytest.mark.slow),
+        pytest.param("use production\nwait 1s", "--seeds 1 --compare nodes=3,5", marks=pytest.mark.slow),
         pytest.param("set nodes=1", "--each-fault", marks=pytest.mark.slow),
     ],
 )

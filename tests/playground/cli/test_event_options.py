@@ -45,7 +45,7 @@ def test_routine_and_ids_are_printed_only_on_request(capsys: pytest.CaptureFixtu
         return "commits up to index" in events, "raft.5.2.win]  #" in events, "Add --routine" in events
 
     assert printed() == (False, False, True)
-    assert printed("--routine") == printed("--only", "commit index") == (True, False, False)
+    assert printed("--routine") == printed("--only", "commits up to") == (True, False, False)
     assert printed("--ids") == (False, True, True)
 
 

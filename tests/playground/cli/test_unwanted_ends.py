@@ -74,7 +74,7 @@ def test_whoever_looks_on_and_breaks_ends_the_run_like_a_machine_and_the_replay_
     assert re.search(r"KeyError: 'c1' in nodes/world.py, line \d+, at 0\.1\d+ s \(seed 6\)$", first)
     replay = shlex.split(again.removeprefix("To replay the run: playground "))
     assert _main(replay) == BUG
-    assert capsys.readouterr().err.splitlines()[:2] == [first, again]
+    assert f"{first}\n{again}\n" in capsys.readouterr().err  # The saved record comes before them.
     assert _main(["sweep", "good.toml", "--seeds", "2", "--jobs", "2"]) == BUG
     out = capsys.readouterr().out
     assert out.count("KeyError: 'c1'") == out.count("To replay the run: playground replay ") == 2

@@ -46,7 +46,7 @@ def test_a_line_of_a_newer_playground_is_refused_as_that() -> None:
 )
 def test_a_run_written_as_a_scenario_has_the_same_history(name: str) -> None:
     first = played(load(name))
-    text = as_scenario(first.story, "Again", first.scenario.expect.settle)
+    text = as_scenario(first.recording_before_settling, "Again", first.scenario.expect.settle)
     assert played(read_scenario(text, name, name)).digest == first.digest
 
 

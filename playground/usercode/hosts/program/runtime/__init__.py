@@ -17,8 +17,8 @@ These parts rely on the interpreter's internals. With a new version of Python, f
 - `spinning.py`: It replaces `SourceFileLoader.get_code`, and adds a call to the syntax tree of idle loops. See
   `tests/playground/usercode/testing/test_terminals.py`.
 - `event_loop.py`: It replaces three methods of asyncio's loop, up to `NEWEST_PYTHON`. See `test_program_event_loop.py`.
-- `uncaught.py`: It reads private fields of tasks and futures, and replaces a private method of traceback. See
-  `test_what_programs_tell.py`.
+- `uncaught.py`: It reads private fields of tasks and futures, and replaces private methods of `Future` and
+  traceback. See `test_what_programs_tell.py`.
 - `levels.py`: It knows the functions in which logging, warnings, loguru and structlog write. See `test_rejections.py`.
 - `clocks.py`, `sockets.py`, `files.py`: They patch datetime through ctypes, replace `_socket.socket`, and build on
   _pyio. See the folder against_linux.

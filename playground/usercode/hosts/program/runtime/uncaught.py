@@ -61,6 +61,7 @@ _failed: list[tuple[ref[Any], int]] = []
 _real_create_task = asyncio.BaseEventLoop.create_task
 _real_set_exception = Future.set_exception
 _real_exception = Future.exception
+_real_get_snapshot = vars(Future)["_get_snapshot"]
 
 
 def note_uncaught(what: Casualty, error: BaseException, is_handled: bool = False) -> None:
@@ -112,6 +113,12 @@ def _exception(future: Future[Any], timeout: float | None = None) -> BaseExcepti
     error = _real_exception(future, timeout)
     vars(future)[READ] = True
     return error
+
+
+def _get_snapshot(future: Future[Any]) -> object:
+    """asyncio reads the outcome of `run_in_executor` through this method, and passes it on to the awaiting task."""
+    vars(future)[READ] = True
+    return _real_get_snapshot(future)
 
 
 def _watch(holder: object, error: BaseException) -> None:
@@ -213,5 +220,6 @@ def install() -> None:
     replace(asyncio.BaseEventLoop, "create_task", _create_task)
     replace(Future, "set_exception", _set_exception)
     replace(Future, "exception", _exception)
+    replace(Future, "_get_snapshot", _get_snapshot)
     setattr(Future, "__del__", _tell_if_unread)  # noqa: B010 - The class has no such method.
     SCHEDULER.at_each_rest = _look

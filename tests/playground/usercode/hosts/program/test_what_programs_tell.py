@@ -63,6 +63,7 @@ def test_an_exception_that_nobody_reads_is_told_once_with_its_line(started, text
         in_a_loop("{}['x']", "task = asyncio.create_task(fail()); await asyncio.sleep(1); task.exception()"),
         in_a_loop("raise TimeoutError", "kept = asyncio.create_task(fail())"),
         "try: futures.ThreadPoolExecutor().submit(lambda: 1 / 0).result()\nexcept ArithmeticError: time.sleep(3)",
+        "try: asyncio.run(asyncio.to_thread(lambda: 1 / 0))\nexcept ArithmeticError: time.sleep(3)",
         "futures.ThreadPoolExecutor().submit(lambda: socket.create_connection(('localhost', 1))); time.sleep(3)",
         "threading.Thread(target=lambda: __import__('sys').exit(1)).start()",
     ],
