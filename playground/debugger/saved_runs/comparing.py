@@ -82,8 +82,10 @@ class Comparison:
                     if has_record:
                         raise Unplayable(str(error), self._stored.record) from None
                     raise
-                if has_record or self._digest_lags():
+                if self._digest_lags():
                     self._diverge(self.world.now)
+                elif has_record:
+                    self._diverge(self.world.now, "one of its commands can no longer be executed")
                 if self.divergence is None:
                     raise
 
@@ -111,10 +113,10 @@ class Comparison:
             self._diverge(self._left[0].at if self._left else self._end.at)
         return self.divergence
 
-    def _diverge(self, latest: int) -> None:
+    def _diverge(self, latest: int, cause: str = "") -> None:
         if self.divergence is None:
             earliest = min(self.agreed_until, latest)  # Times are negative during a head start.
-            self.divergence = Divergence(earliest, latest, self._known_cause() or self._likely_cause())
+            self.divergence = Divergence(earliest, latest, cause or self._known_cause() or self._likely_cause())
 
     def _known_cause(self) -> str:
         """A cause that is known before the replay begins."""

@@ -302,7 +302,7 @@ def test_a_run_with_a_file_is_verified_and_replayed(keeping, capsys, monkeypatch
     assert "a run starts at 0s, so it cannot stop at -1s" in capsys.readouterr().err
     (keeping / "my report.bin").write_bytes(b"other")
     assert _main(["replay", "run.json"]) == 3
-    assert "my report.bin has changed since it was stored" in capsys.readouterr().err
+    assert "my report.bin has changed since it was stored" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
