@@ -151,9 +151,10 @@ $(VENV)/.installed-install: $(VENV)/.made pyproject.toml constraints.txt
 	$(INSTALL) '.[install]'
 	@touch $@ $(VENV)/.installed
 
-# Quix Streams pins its own confluent-kafka, so it has its own environment. Without npm, the tests of KafkaJS are skipped.
-$(CLIENTS)/.installed:
-	$(PYTHON) -m venv $(CLIENTS)
+# Quix Streams pins its own confluent-kafka, so it has its own environment. Its rocksdict has no build for Python 3.15.
+# Without npm, the tests of KafkaJS are skipped.
+$(CLIENTS)/.installed: $(VENV)/.installed-install
+	$(BIN)/python -m uv venv --clear --seed --python 3.14 $(CLIENTS)
 	$(CLIENTS)/bin/python -m pip install --quiet quixstreams==3.28.1
 	-npm install --silent --prefix $(CLIENTS) kafkajs@2.2.4
 	@touch $@
