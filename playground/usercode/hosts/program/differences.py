@@ -52,6 +52,7 @@ DIFFERENCES = (
         "`SO_LINGER` of 0 s, `IPV6_V6ONLY`, and those of the keep-alive. Of sockets that share a port, the newest gets "
         "everything.",
         "There is no congestion control or multicast, and buffers have fixed sizes.",
+        cpython="test_abort_clients",
     ),
     Difference(
         "Only these flags of `send` and `recv` have an effect: `MSG_PEEK`, `MSG_DONTWAIT` and `MSG_WAITALL`. `recvmsg` "
@@ -92,7 +93,7 @@ DIFFERENCES = (
         "do not work with simulated threads.",
         "The simulation replaces these classes with its own.",
         cpython="CSimpleQueue|Subinterp|SetAsyncExc|test_modify$|test_threading.*(repr|various_ops|__all__|limbo|"
-        "tstate|shutdown_locks|disallow|thread_None)",
+        "tstate|shutdown_locks|disallow|thread_None|no_subclass|change_name)",
     ),
 )
 

@@ -36,7 +36,6 @@ def test_small_programs_print_the_same_natively_and_simulated():
     assert listed - DEPEND_ON_THE_COMPUTER <= {*differing}
 
 
-@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the table names the tests of CPython 3.11")
 @pytest.mark.parametrize("module", cases(slow=[CHEAPEST], long=[each for each in MODULES if each != CHEAPEST]))
 def test_the_tests_of_cpython_pass_or_are_refused_or_listed(module):
     if not (find_spec("test") and find_spec("test.test_queue")):
