@@ -120,6 +120,8 @@ class Run(CheckedSession):
         self.seed = scenario.seed if seed is None else seed
         scenario = scenario.drawn_for_seed(self.seed)
         self.scenario = scenario
+        self._expecting_lines = scenario.lines
+        """The steps whose expectations count. A replay runs commands instead, and gets them from `reconsider`."""
         self.given = given
 
         # The observers must exist before the cluster boots, which it does in the base class.
@@ -294,6 +296,7 @@ class Run(CheckedSession):
 
         This is needed because a write may turn out to be lost only once the faults are healed.
         """
+        self._expecting_lines = lines
         for line in closing_expectations(lines):
             self._script.reconsider(line)
 
@@ -458,7 +461,8 @@ class Run(CheckedSession):
         weaknesses = ExposedWeaknesses(spec, commands, {service.name: service.checkers for service in self._services})
         checks = [weaknesses.with_unexplained_first(check) for check in checks]
         failed = list(filter(self._needs_explanation, checks))
-        return checks, tuple(weaknesses.findings(failed, figures, partial(accepts_loss, scenario), scenario.syntax))
+        accepts = partial(accepts_loss, replace(scenario, lines=self._expecting_lines))
+        return checks, tuple(weaknesses.findings(failed, figures, accepts, scenario.syntax))
 
     def _needs_explanation(self, check: CheckResult) -> bool:
         """Return whether the check has failed, and the scenario does not account for that.

@@ -20,6 +20,7 @@ from tui.live.runs import scenario_run_for_viewer
 
 STALE = 'set services=["ring"]\npartition n1 n2 app2 | *\nwait 2s\n'
 LOST = 'set services=["broker"]\nset broker.client.acks=1\npartition n1 app2 | *\nwait 2s\n'
+ACCEPTED = f"{LOST}expect lost-writes(broker) > 0"
 NEVER = 'set services=["raft"]\nwhen n1 sends InstallSnapshot kill n1\nwait 1s\n'
 
 
@@ -35,8 +36,14 @@ def test_a_script_opens_on_its_cluster():
 @pytest.mark.parametrize(
     "text_or_seed",
     cases(
-        slow=[STALE, f"{STALE}expect stale-reads(ring) == 0", f"{LOST}expect lost-writes(broker) == 0", NEVER],
-        long=[LOST, f"{LOST}expect lost-writes(broker) > 0", *range(1, 5)],
+        slow=[
+            STALE,
+            f"{STALE}expect stale-reads(ring) == 0",
+            f"{LOST}expect lost-writes(broker) == 0",
+            NEVER,
+            ACCEPTED,
+        ],
+        long=[LOST, *range(1, 5)],
     ),
 )
 def test_the_screen_and_the_report_give_one_verdict(text_or_seed):
