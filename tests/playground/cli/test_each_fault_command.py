@@ -71,7 +71,7 @@ def test_a_weak_design_fails_and_gets_the_textbook_cure_on_one_screen(run, scrip
     assert all(len(line) <= 80 or line.endswith(report["watch"]) for line in lines)
     assert sum(1 + (len(line) > 80) for line in lines) < 24
     assert report["rows"][0]["effect"] in Path("t.html").read_text(encoding="utf-8")
-    failing = {(each["fault"], each["seed"]) for each in report["stayed_down"]}
+    failing = {(each["fault"], each["seed"]) for each in (*report["stayed_down"], *report["kept_failing"])}
     assert int(ElementTree.parse("t.xml").getroot().get("failures")) == len(failing)
 
     _, _, *arguments = shlex.split(report["watch"])

@@ -12,6 +12,7 @@ import pytest
 from helpers.tiers import cases
 from msgspec.structs import replace
 
+from algorithms.machine import Received
 from playground.cli.handlers.causes import blamed, explain
 from playground.cluster.recording import Intervention, Recording
 from playground.cluster.session import Session, replay
@@ -53,7 +54,11 @@ def after(*commands: str) -> Recording:
 @pytest.mark.parametrize("name", cases(slow=CRASHES[:2], long=CRASHES[2:]))
 def test_every_message_and_timer_has_the_turn_that_made_it(name: str) -> None:
     graph = graph_of(name)
-    assert list(graph.flights) == list(range(1, graph.session.world.messages + 1))
+    receipts = [each for each in graph.points if each.turn and type(each.turn.event) is Received]
+    resets = [each for each in receipts if not each.received]  # No turn sends these, but the end of a process does.
+    assert all(each.cause in graph.faults for each in resets)
+    assert list(graph.flights) == sorted(graph.flights)
+    assert len(graph.flights) + len(resets) == graph.session.world.messages
     for each in graph.points:
         if each.received:
             assert (each.cause.node, each.received.message) == (each.turn.event.source, each.turn.event.message)
