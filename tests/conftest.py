@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gc
+import multiprocessing
 import os
 import shutil
 import signal
@@ -26,6 +27,11 @@ settings.register_profile("long", settings.get_profile("seeded"), derandomize=Fa
 providers._get_local_constants = providers.Constants
 """Hypothesis would also draw from the constants of all modules that are imported. Its examples would then depend on
 which other tests run, and each process would spend seconds on parsing those modules."""
+
+if sys.platform == "linux":
+    multiprocessing.set_start_method("fork", force=True)
+"""A sweep forks only while its process has one thread, and only a fork inherits a test's patches. Results would
+otherwise depend on the threads that earlier tests have left. The other start methods are tested in subprocesses."""
 
 signal.signal(signal.SIGINT, signal.default_int_handler)
 if hasattr(signal, "SIGHUP") and signal.getsignal(signal.SIGHUP) is signal.SIG_IGN:

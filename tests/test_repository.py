@@ -60,7 +60,7 @@ PLANTS = {
         "playground.systems.ring.language.questions",
         "In the playground only a system's own",
     ),
-    "a step that knows its report": ("playground.scripts.steps.show", "playground.report.strips", "The packages of"),
+    "a step that knows its report": ("playground.scripts.steps.show", "playground.report.strips", "The playground"),
     "a system that knows its served protocol": (
         "playground.systems.broker.safer_settings",
         "playground.protocols.kafka.adapter",

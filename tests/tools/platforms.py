@@ -22,7 +22,7 @@ PLATFORMS = ("win32", "darwin")
 
 OPTIONS = (
     "--config-file=",
-    "--python-version=3.11",
+    "--python-version=3.15",
     "--follow-imports=skip",
     "--no-site-packages",
     "--ignore-missing-imports",
