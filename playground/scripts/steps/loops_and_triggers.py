@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
 from playground.io.errors import BadInput
 from playground.language import write_who
@@ -14,9 +13,6 @@ from playground.model.steps import At, Changes, Every
 from playground.model.values import Named, Who
 from playground.scripts.steps.actions import act_if_possible
 from playground.scripts.steps.state import ScriptState, Thread
-
-if TYPE_CHECKING:
-    pass
 
 LONGEST_LOOK = 100_000
 """How long a step that waits for a change waits at most before it looks again, microseconds."""
