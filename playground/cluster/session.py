@@ -127,9 +127,15 @@ class Session:
         """How each name, such as `it` or one from `let`, was bound. The key is the name and its nodes."""
         self.kept: dict[str, Any] = {}
         """Data that systems keep outside the world, under keys of their choice. Forks share it, so only add entries."""
+        self.recorder: object | None = None
+        """The recorder from which conditions read metrics and verdicts, if any. Get it with `full_recorder_of`."""
 
         if not stops_at_boot:
             self.play_head_start()
+
+    def __getstate__(self) -> dict[str, Any]:
+        """Omit the recorder from copies, as the world omits its observers. Also omit `kept`, which copies share."""
+        return {**vars(self), "recorder": None, "kept": {}}
 
     def play_head_start(self) -> None:
         """Run to time 0, if the spec boots the cluster earlier than that.
@@ -432,6 +438,7 @@ class Session:
     def fork(self) -> Session:
         """Return a copy that continues from the same state with the same random choices, without the observers."""
         other = copy(self)
+        other.kept = self.kept
         other.interventions = list(self.interventions)
         other._names = dict(self._names)
         other.answers = self.answers.copy()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple, Protocol
 
 from msgspec.structs import replace
@@ -125,10 +125,13 @@ class DeliveryAnomaly(NamedTuple):
 
 
 class Deliveries(Protocol):
-    """Follows each acknowledged record of one service to the groups that read it. It observes the session by itself.
+    """Follows each acknowledged record of one service to the groups that read it."""
 
-    It may also have `anomalies()`, which returns each `DeliveryAnomaly` so far.
-    """
+    def attach(self) -> None:
+        """Subscribe to the session."""
+
+    def anomalies(self) -> Iterable[DeliveryAnomaly]:
+        """Return each jump of a group's position so far that has skipped or repeated records."""
 
     def misread(self) -> list[Misread]:
         """What has gone wrong so far. A record that a group may still get is not counted."""

@@ -17,7 +17,7 @@ servers' state at the last step, and `request_stats` summarizes any group of req
 slices of time.
 
 `fault_spans` and `fault_parts` record when each fault was active. `incidents` relates the outages to those faults, and
-`observed` attaches the meters and checkers to a session.
+`recorder` connects all these meters to a session. No other package creates one.
 
 Start with `record`, then read `meter`.
 """

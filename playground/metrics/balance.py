@@ -25,7 +25,7 @@ MOST_MOVES = 300
 
 
 class BalanceMeter:
-    """Observes a session from now on. Give `take_request` each request that ends in the service's `meter`.
+    """Observes a session once it is attached. Give `take_request` each request that ends in the service's `meter`.
 
     What it records depends on the observations alone, and reading it changes nothing. What a service hands out while
     it starts is no move. `removed` returns the nodes that commands have removed.
@@ -52,12 +52,11 @@ class BalanceMeter:
         """The instant of a fault whose effect has not been seen yet."""
         self._next_look = 0
         self._held: dict[str, Any] | None = None
-        self.attach()
 
     # ------------------------------------------------------------ observing
 
     def attach(self) -> None:
-        """Observe the world. A copy of one has no observers."""
+        """Subscribe to the session."""
         if type(self._source) is not Holders:
             self._world.add_observer(Watch(self._observe, self._service, after_faults=self._after_faults))
 

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from nodes.observation import Observation
 from playground.checks.verdict import LINEARIZABLE, CheckResult
-from playground.health.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Misread, Unread, time_behind
+from playground.health.backlog import LONG_UNREAD, Unread, time_behind
 from playground.health.group_history import GroupHistory
 from playground.health.slow_threshold import LONG
 from playground.health.timeline import Leadership
@@ -221,15 +221,20 @@ class Measurement:
     count is used instead of the meter's.
     """
 
-    def __init__(self, meter: ServiceMeter, checkers: Sequence[object] = (), most: int | None = None) -> None:
+    def __init__(
+        self,
+        meter: ServiceMeter,
+        checkers: Sequence[object] = (),
+        most: int | None = None,
+        groups: GroupMeter | None = None,
+    ) -> None:
         self.meter = meter
         self._requests: deque[Request] = deque(maxlen=most)
         self._stale_counter = _stale_read_counter(checkers, meter)
         self._stale_reads_seen = 0
         self._stale_at: deque[int] = deque(maxlen=most)
         self._stale_clients: deque[str] = deque(maxlen=most)
-        self.groups: GroupMeter | None = None
-        """The source of `Experience.groups`. It needs a session, so the owner of one sets it."""
+        self._groups = groups
         self._held: Experience | None = None
         """The snapshot that `hold` has taken."""
         self._reset()
@@ -243,11 +248,7 @@ class Measurement:
 
     # ------------------------------------------------------------ observing the run
 
-    def observe(self, seen: Observation) -> None:
-        """Record one observation. This is `take` in the form of an `Observer`, which returns nothing."""
-        self.take(seen)
-
-    def take(self, seen: Observation) -> Sequence[Request]:
+    def observe(self, seen: Observation) -> Sequence[Request]:
         """Record one observation, and return the requests that have ended with it."""
         ended = self.meter.observe(seen)
         if self.meter.since != self._since:  # The meter has dropped the service's startup from its figures.
@@ -328,7 +329,7 @@ class Measurement:
             forgotten_until=forgotten_until,
             load=load,
             stale_clients=tuple(self._stale_clients),
-            groups=self.groups.histories(meter.backlog) if self.groups else (),
+            groups=self._groups.histories(meter.backlog) if self._groups else (),
         )
 
     def history(self, now: int) -> RequestHistory:
@@ -396,25 +397,3 @@ class Measurement:
         if is_in_doubt and not stale_reads:
             return None
         return stale_reads
-
-
-def with_misread(
-    figures: ServiceFigures, misread: Sequence[Misread], at_last_step: Sequence[Misread] | None = None
-) -> ServiceFigures:
-    """Add the numbers of records that a consumer group never read, or read twice.
-
-    If the run has gone on since its last step, `at_last_step` is what `misread` was then.
-    """
-    if at_last_step is not None:
-        earlier = {(records.group, records.kind, records.cause): records.count for records in at_last_step}
-        growth = [records.count - earlier.get((records.group, records.kind, records.cause), 0) for records in misread]
-        misread = [replace(records, in_healing=max(0, late)) for records, late in zip(misread, growth, strict=True)]
-
-    repeated = [records for records in misread if records.kind == READ_TWICE]
-    return replace(
-        figures,
-        never_read=sum(records.count for records in misread if records.kind == NEVER_READ),
-        read_twice=sum(records.count for records in repeated),
-        read_twice_in_healing=sum(records.in_healing for records in repeated),
-        misread=tuple(misread),
-    )

@@ -137,11 +137,6 @@ def with_events(
     return tuple(sorted((*faults, *halt_spans(halts, end), *removals), key=lambda span: span.since))
 
 
-def testing_times(faults: Sequence[FaultSpan], has_workload: bool) -> list[range]:
-    """Return the times of those faults that are `long_enough_to_test`."""
-    return long_enough_to_test([range(span.since, span.until) for span in faults], has_workload)
-
-
 def long_enough_to_test(times: Sequence[range], has_workload: bool) -> list[range]:
     """When a service has to be asked for its outages to count. A short fault may fall between a workload's requests."""
     shortest = CLIENT_IDLE_TIME if has_workload else 0

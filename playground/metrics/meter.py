@@ -35,7 +35,7 @@ from playground.health.values import Health
 from playground.metrics.consumer_lag import longest_held_back, longest_unread, with_consumer_lag
 from playground.metrics.measure.diagnosis import Diagnosis, diagnose
 from playground.metrics.measure.intervals import within
-from playground.metrics.measure.latencies import Percentile
+from playground.metrics.measure.latencies import Latencies, Percentile
 from playground.metrics.measure.load import LoadLog, LoadMeter
 from playground.metrics.measure.outages import Outages
 from playground.metrics.measure.requests import End, Kind, OpenRequest, Request
@@ -422,6 +422,11 @@ class ServiceMeter:
     def ends(self) -> Counter[End]:
         """The number of requests by how they ended. `WAITING` ones were slow when their clients stopped."""
         return self._tally.ends
+
+    @property
+    def latencies(self) -> Latencies:
+        """The latencies of the requests that have ended."""
+        return self._tally.latencies
 
     @property
     def troubled(self) -> int:

@@ -39,7 +39,8 @@ class RecoveryWork:
     So is what happens until the `meter` has seen the start end, since a command may have had no effect.
     """
 
-    def __init__(self, session: Session, service: str, meter: ServiceMeter | None = None) -> None:
+    def __init__(self, session: Session, service: str, meter: ServiceMeter) -> None:
+        self._session = session
         self._meter = meter
         self._commands = session.interventions
         self._timeline = session.timelines[service]
@@ -52,15 +53,14 @@ class RecoveryWork:
         self._has_work = False
         self.removals: list[Removal] = []
         self._epoch = 0
-        self.attach(session)
 
-    def attach(self, session: Session) -> None:
-        """Observe the session. A copy of one has no observers."""
+    def attach(self) -> None:
+        """Subscribe to the session."""
         if self._counts:
-            session.watch(self._service, self._observe, only_servers=True)
+            self._session.watch(self._service, self._observe, only_servers=True)
 
     def _observe(self, seen: Observation) -> None:
-        if type(seen) is Turn and self._commands and (self._meter is None or self._meter.has_started):
+        if type(seen) is Turn and self._commands and self._meter.has_started:
             for kind in self._system.inspection.recovery_in(seen):
                 self._counts[kind] += 1
                 self._has_work = True

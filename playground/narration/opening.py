@@ -14,6 +14,7 @@ from playground.cluster.recording import Intervention
 from playground.cluster.session import Session
 from playground.config.own_code import hosting, is_hosted, programs_of
 from playground.language import Ask, parse, verb_of
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 from playground.scripts.conditions.evaluation import named
 from playground.scripts.files.scenario import Scenario
@@ -61,7 +62,7 @@ def opening_of(scenario: Scenario, seed: int | str) -> Opening:
 class _Rehearsal:
     def __init__(self, scenario: Scenario, seed: int | str) -> None:
         self.session = session = Session(scenario.spec, seed)
-        self._monitor = Monitor(session.world, session.spec)
+        self._monitor = Monitor(LiveRecorder.unchecked(session))
         self.script = Script(session, scenario.lines, scenario.where, scenario.fault_schedule(seed))
         self._first_message = 0
 

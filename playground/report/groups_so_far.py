@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-from playground.cluster.session import Session
-from playground.metrics.experience import Measurement
-from playground.metrics.fault_spans import fault_spans
+from typing import Any
+
 from playground.metrics.incidents.fault_index import FaultIndex
 from playground.metrics.incidents.group_building import group_records
 from playground.metrics.incidents.group_record import GroupRecord
+from playground.metrics.recorder.base import Recorder
 
 
-def groups_so_far(session: Session, service: str, measurement: Measurement, since: int) -> list[GroupRecord]:
+def groups_so_far(recorder: Recorder[Any], service: str, since: int) -> list[GroupRecord]:
     """Return the record of each group of a service. Only the outages from `since` on are used to explain its lag."""
-    now = session.world.now
-    experience = measurement.recent_experience(now, since)
-    faults = fault_spans(session.interventions, now, (*session.spec.nodes, *session.spec.clients))
-    return group_records(experience, FaultIndex(faults, service, experience.log.context))
+    experience = recorder.services[service].measurement.recent_experience(recorder.until, since)
+    return group_records(experience, FaultIndex(recorder.fault_spans(), service, experience.log.context))
 
 
 def record_since(record: GroupRecord, since: int) -> GroupRecord:

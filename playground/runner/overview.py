@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from msgspec import field
 
 from algorithms.machine import Record
+from playground.config.production import product_names
 from playground.metrics.end_state import EndState
 from playground.metrics.experience import Experience
 from playground.metrics.fault_spans import FaultSpan
 from playground.metrics.record import ServiceFigures
+from playground.metrics.recorder.base import Recorder
 
 if TYPE_CHECKING:
     from playground.metrics.incidents.record import Incidents
@@ -75,3 +77,19 @@ class Overview(Record, frozen=True, dict=True, gc=True):
         requests = self.experiences[service].requests
         is_first = outage is not None and outage.since == requests[0].began
         return is_first and all(requests[0].began < fault.since for fault in self.faults)
+
+
+def overview_of(
+    recorder: Recorder[Any], experiences: dict[str, Experience], figures: dict[str, ServiceFigures]
+) -> Overview:
+    """Return the overview of the services that have `experiences`, with the recorder's faults and end states."""
+    return Overview(
+        until=recorder.until,
+        faults=recorder.fault_spans(),
+        experiences=experiences,
+        figures=figures,
+        unloaded={},
+        repairs=recorder.repair_spans(),
+        end_states=recorder.end_states(*experiences),
+        products=product_names(recorder.session.spec),
+    )

@@ -16,8 +16,8 @@ from playground.checks.verdict import CheckResult
 from playground.cluster.commands.step_warnings import StepWarning
 from playground.cluster.recording import Intervention
 from playground.io.escaping import as_argument
-from playground.metrics.observed.statistics import LeaderTerm, Stats
 from playground.metrics.record import ServiceFigures
+from playground.metrics.recorder.statistics import LeaderTerm, Stats
 from playground.model.line import Claim
 from playground.runner.account import Account
 from playground.runner.overview import Overview

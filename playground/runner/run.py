@@ -33,16 +33,15 @@ from playground.cluster.commands.step_warnings import StepWarning
 from playground.cluster.digest import Digest
 from playground.cluster.failure import crash_handler
 from playground.cluster.recording import Intervention, Recording
-from playground.config.production import product_names
 from playground.config.timings import cluster_line, short_timeouts
 from playground.io.errors import BadInput
 from playground.language import parse
 from playground.metrics.experience import Experience
-from playground.metrics.observed.checked_service import CheckedService
-from playground.metrics.observed.checked_session import LOOK as LOOK
-from playground.metrics.observed.checked_session import CheckedSession
-from playground.metrics.observed.statistics import LeaderTerm, Statistics, Stats, unserved
 from playground.metrics.record import ServiceFigures
+from playground.metrics.recorder.checked_service import CheckedService
+from playground.metrics.recorder.full import LOOK as LOOK
+from playground.metrics.recorder.full import FullRecorder
+from playground.metrics.recorder.statistics import LeaderTerm, Statistics, Stats, unserved
 from playground.model.catalogue import HOSTS
 from playground.model.line import Claim, Line
 from playground.model.spec import Spec
@@ -58,7 +57,7 @@ from playground.runner.expectations import against_expectations, closing_expecta
 from playground.runner.expectations import allowed_to_fail as allowed_to_fail
 from playground.runner.expectations import check_names as check_names
 from playground.runner.expectations import refuse_unknown_checks as refuse_unknown_checks
-from playground.runner.overview import Overview
+from playground.runner.overview import Overview, overview_of
 from playground.runner.real_clients import client_warnings
 from playground.runner.result import LIVENESS, STEPS, RunResult
 from playground.runner.run_facts import ProductionRun
@@ -82,7 +81,7 @@ MIN_SUMMARY_DURATION = 2 * SECOND
 """The minimum duration of the steps for which a report summarizes the run's requests."""
 
 
-class Run(CheckedSession):
+class Run(FullRecorder):
     """One execution of a scenario with one seed, together with its checkers.
 
     Create a run with `of` or `guarded`, drive it with `play` or `play_to`, then call `result`. Callers that show
@@ -96,12 +95,12 @@ class Run(CheckedSession):
     `_liveness` when it is done, so that `has_ended` becomes true. `result` can be called in any phase, but reports
     liveness as unknown until then. A replayed recording (`_recorded`) does not call `settle`.
 
-    The base class owns the `session`, the checked `_services` and their meters (`measurements`). It also provides:
+    The base class owns the `session`, the `_checked` services and their meters (`services`). It also provides:
 
     - `_go_to`, which advances time and calls `look` at intervals, so that the checkers inspect the world;
     - `follow` and `replay`, which repeat recorded commands;
-    - `_healed_at`, the time at which the steps ended (until then, the present), and `_before_settling`, the commands
-      up to that time;
+    - `until`, the time at which the steps ended (before that, the present), and `_before_settling`, the commands up to
+      that time;
     - `_results`, the checkers' verdicts by service, and `_named`, which flattens them into one sequence;
     - `experiences`, a summary of what each service's clients got, and `_figures`, which computes the metrics from it.
     """
@@ -282,7 +281,7 @@ class Run(CheckedSession):
             yield from self._go_to(at)
             return
 
-        meters = {service: measurement.meter for service, measurement in self.measurements.items()}
+        meters = {name: service.meter for name, service in self.services.items()}
         detector = SteadyStateDetector(self.scenario, fault, self.session, meters)
         for now in self._go_to(at):
             yield now
@@ -302,7 +301,7 @@ class Run(CheckedSession):
 
     def settle(self) -> Iterator[int]:
         """End the run like `finish`, and yield the virtual time at intervals."""
-        self._end_steps()  # Freezes the clients' metrics, so that requests after the healing do not improve them.
+        self.hold()  # Freezes the clients' metrics, so that requests after the healing do not improve them.
         self._script.end_member_changes()
         # Omit step warnings if there are random faults, because the warnings would blame the wrong cause.
         if self.scenario.spec.script_rules and self.scenario.chaos is None:
@@ -389,7 +388,7 @@ class Run(CheckedSession):
             faults=tuple(filter(_is_fault, commands)),
             requests=tuple(filterfalse(_is_fault, commands)),
             has_random_faults=scenario.chaos is not None,
-            unserved=unserved(figures.values(), self.operations, self._healed_at),
+            unserved=unserved(figures.values(), self.operations, self.until),
             overview=overview,
             by_design=by_design,
             is_idle=self._was_idle(),
@@ -414,9 +413,9 @@ class Run(CheckedSession):
         overview = result.overview
         if overview is None:
             overview = self._overview(self.experiences(), result.figures)
-            is_sparse = bool(overview.unloaded) or self._healed_at < MIN_SUMMARY_DURATION
+            is_sparse = bool(overview.unloaded) or self.until < MIN_SUMMARY_DURATION
             overview = replace(overview, is_sparse=is_sparse)
-        account = account_of(self.scenario, self._script, self.given_commands(), self._healed_at)
+        account = account_of(self.scenario, self._script, self.given_commands(), self.until)
         return replace(result, overview=overview, account=account)
 
     # ------------------------------------------------------------ the liveness and steps checks
@@ -458,7 +457,7 @@ class Run(CheckedSession):
             return checks, ()
 
         commands = [parse(intervention.text) for intervention in self._before_settling()]
-        weaknesses = ExposedWeaknesses(spec, commands, {service.name: service.checkers for service in self._services})
+        weaknesses = ExposedWeaknesses(spec, commands, {service.name: service.checkers for service in self._checked})
         checks = [weaknesses.with_unexplained_first(check) for check in checks]
         failed = list(filter(self._needs_explanation, checks))
         accepts = partial(accepts_loss, replace(scenario, lines=self._expecting_lines))
@@ -481,19 +480,9 @@ class Run(CheckedSession):
         """Build the side-by-side summary of the services. For a script, suggest lines that give idle services load."""
         spec = self.scenario.spec
         is_script = self.scenario.is_script
-        without_workload = [service for service in self._services if spec.work(service.name) is None]
+        without_workload = [service for service in self._checked if spec.work(service.name) is None]
         unloaded = {service.name: service.kind.workloads.prerequisite for service in without_workload}
-        overview = Overview(
-            until=self._healed_at,
-            faults=self.fault_spans(),
-            experiences=experiences,
-            figures=figures,
-            unloaded=unloaded,
-            is_script=is_script,
-            repairs=self.repair_spans(),
-            end_states=self.end_states(),
-            products=product_names(spec),
-        )
+        overview = replace(overview_of(self, experiences, figures), unloaded=unloaded, is_script=is_script)
         if not is_script:
             return overview
 
@@ -518,7 +507,7 @@ class Run(CheckedSession):
 
     def _sections(self) -> tuple[Section, ...]:
         """Collect the sections that the systems add to the report."""
-        sections = [self._section_of(service) for service in self._services]
+        sections = [self._section_of(service) for service in self._checked]
         return tuple(section for section in sections if section is not None)
 
     def _section_of(self, service: CheckedService) -> Section | None:
@@ -531,7 +520,7 @@ class Run(CheckedSession):
         They are declared by `sometimes` steps, by the checkers and by the fault schedule.
         """
         situations = list(self._script.sometimes.items())
-        for service in self._services:
+        for service in self._checked:
             for checker in service.checkers:
                 situations += getattr(checker, "sometimes", {}).items()
 
@@ -543,7 +532,7 @@ class Run(CheckedSession):
 
     def _leaders(self) -> tuple[LeaderTerm, ...]:
         """List the leaders of the first service whose servers have roles."""
-        services = [service for service in self._services if service.kind.inspection.roles]
+        services = [service for service in self._checked if service.kind.inspection.roles]
         if not services:
             return ()
         timeline = self.session.timelines[services[0].name]
@@ -553,12 +542,12 @@ class Run(CheckedSession):
 
     def _stats(self) -> Stats:
         """Compute the statistics of the whole run, with the longest outage and the longest wait of any service."""
-        meters = [measurement.meter for measurement in self.measurements.values()]
+        meters = [service.meter for service in self.services.values()]
         outage_lengths: list[int] = []
         for meter in meters:
             outages = meter.outages.all(self._now)
             # An outage that starts with the probes of the settle phase would only measure the servers' boot time.
-            outage_lengths += [outage.length for outage in outages if outage.since < self._healed_at]
+            outage_lengths += [outage.length for outage in outages if outage.since < self.until]
 
         longest_outage = max(outage_lengths, default=0)
         longest_wait = max((meter.longest_plain_wait(self._now) for meter in meters), default=0)
@@ -569,7 +558,7 @@ class Run(CheckedSession):
         """Return whether no client began a request before the settle phase."""
         for operation in self.operations:
             began_at = 0 if operation.invoked_at is None else operation.invoked_at
-            if began_at < self._healed_at:
+            if began_at < self.until:
                 return False
         return True
 
@@ -585,7 +574,7 @@ class Run(CheckedSession):
         scenario = self.scenario
         if not scenario.spec.production:
             return ()
-        production_run = ProductionRun(scenario.spec, scenario.stated, self._before_settling(), self._healed_at)
+        production_run = ProductionRun(scenario.spec, scenario.stated, self._before_settling(), self.until)
         return assumptions(production_run, figures)
 
 

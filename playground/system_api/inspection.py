@@ -236,12 +236,11 @@ class Inspection:
         """Create what follows the records that wait for the service's consumers; None if it has no consumers."""
         return None
 
-    def deliveries(self, session: Any, service: str) -> Deliveries | None:
-        """Create what finds the records that a group never gets, or gets twice; None if there are no consumers."""
-        return None
+    def deliveries(self, session: Any, service: str, is_bounded: bool) -> Deliveries | None:
+        """Create what finds the records that a group never gets, or gets twice; None if there are no consumers.
 
-    def recent_deliveries(self, session: Any, service: str) -> Deliveries | None:
-        """Like `deliveries`, for the dashboard. It needs a limited size, `anomalies()`, and `attach()` for a copy."""
+        With `is_bounded`, its size must not grow with the length of the run.
+        """
         return None
 
     def recovery_recorded(self, ledger: Any) -> Mapping[str, int]:

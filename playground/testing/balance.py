@@ -14,7 +14,7 @@ from playground.health.holdings import Held, Holding
 from playground.io.errors import BadInput
 from playground.metrics.balance import BalanceMeter
 from playground.metrics.measure.moves import added_up, by_holding, net_hand_overs
-from playground.metrics.observed.checked_session import CheckedSession
+from playground.metrics.recorder.full import FullRecorder
 from playground.text.values import join_with_and
 
 
@@ -60,9 +60,9 @@ class Move:
     hand_overs: tuple[HandOver, ...]
 
 
-def holdings_of(run: CheckedSession, service: str, kind: str | None, group: str | None) -> Holdings:
+def holdings_of(run: FullRecorder, service: str, kind: str | None, group: str | None) -> Holdings:
     """The holdings of this kind, or else of the service's first. Raises BadInput."""
-    present = run.balance[service].holdings()
+    present = run.services[service].balance.holdings()
     wanted = _held(kind) if kind else None
     found = [
         holding

@@ -35,7 +35,7 @@ from playground.config.timings import time_to_settle
 from playground.io.errors import BadInput
 from playground.language import STEPS, Command, bind, parse, parse_step
 from playground.language.names import IT, no_such
-from playground.metrics.observed.checked_session import CheckedSession
+from playground.metrics.recorder.full import full_recorder_of
 from playground.model import catalogue
 from playground.model.steps import is_one_command
 from playground.model.values import Group
@@ -81,7 +81,7 @@ class Cluster(TypedFaults):
         """The names given by `let`, and `it`."""
         self._blocks = FaultBlocks(session)
         self._block_use = block_use_in(session)
-        self._checked = on_demand or CheckedSession.around(session)
+        self._checked = on_demand or full_recorder_of(session)
         self._event_source: EventSource | None = None
         self._is_closed = False
 
@@ -199,7 +199,7 @@ class Cluster(TypedFaults):
     def moves(self, service: str, kind: str | None = None) -> list[Move]:
         """What has moved in the service, oldest first. Of a long run, only the latest moves are kept."""
         name = Inquiry(self.session).service(service)
-        return moves_of(self._measured().balance[name], kind, self.world.now)
+        return moves_of(self._measured().services[name].balance, kind, self.world.now)
 
     def events(self, service: str | Sequence[str] = (), kind: EventKind | Sequence[EventKind] = ()) -> EventStream:
         """What happens from this call on, in these services and of these kinds; by default, everything."""

@@ -17,9 +17,10 @@ from playground.checks.harm import Harm
 from playground.cluster.session import Session
 from playground.health.values import Health, Line, LineKind
 from playground.io.errors import BadInput
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
-from playground.narration.live.watchers import watching
 from playground.scripts.conditions.inquiry import Inquiry
+from playground.system_api.checking import NoWatcher
 from playground.typed_clients.service_client import microseconds
 
 EventKind = Literal[
@@ -139,7 +140,7 @@ class EventStream:
             self._gap = ClusterEvent(dropped.time, service="", node="", kind="missed", text=text, missed=count)
 
 
-class _Unwatched:
+class _Unwatched(NoWatcher):
     """In place of a watcher that would have missed the earlier writes. It finds no harm, and lets nobody look."""
 
     def __init__(self) -> None:
@@ -159,8 +160,8 @@ class EventSource:
         self._streams: WeakKeyDictionary[EventStream, None] = WeakKeyDictionary()
         self._sees_losses = session.world.now == 0
         services = session.spec.services
-        watchers = watching(session, None) if self._sees_losses else [_Unwatched() for _ in services]
-        monitor = Monitor(session.world, session.spec, watchers, listener=self._publish)
+        watchers = [] if self._sees_losses else [_Unwatched() for _ in services]
+        monitor = Monitor(LiveRecorder(session, watchers, only_requests=True), listener=self._publish)
         for service in monitor.services.values():
             service.narrator.awaits_holders = True
             service.look()  # A narrator begins by telling how things stand, which is no news.

@@ -23,7 +23,7 @@ from playground.cluster.digest import Digest
 from playground.cluster.session import Session, play_again
 from playground.io.errors import BadInput
 from playground.language import parse, write
-from playground.metrics.observed.checked_session import LOOK, CheckedSession
+from playground.metrics.recorder.full import LOOK, DeferredRecorder
 from playground.model.catalogue import SIDE_BY_SIDE
 from playground.model.spec import Spec
 from playground.runner.run import Run
@@ -55,7 +55,7 @@ class _DirectFault(NamedTuple):
     position: _Position
 
 
-class OnDemandRun:
+class OnDemandRun(DeferredRecorder):
     """A bare `session`, and the checked run that repeats it on demand."""
 
     def __init__(self, scenario: Scenario, seed: int | str | None, observers: tuple[Observer, ...]) -> None:
@@ -74,7 +74,7 @@ class OnDemandRun:
         self._direct_faults: list[_DirectFault] = []
         self._repeated_faults = 0
         self.session.world.add_observer(Watch(self._note_fault, NO_SERVICE, after_faults=self._forget_commanded))
-        CheckedSession.provide(self.session, self)
+        self.session.recorder = self
 
     def _note_fault(self, seen: Observation) -> None:
         """Keep a fault unless a replay causes it too. A service also stops by itself, as on a full disk."""
@@ -88,7 +88,7 @@ class OnDemandRun:
             self._direct_faults.pop()
 
     def look(self) -> None:
-        """Stand in for `CheckedSession.look`."""
+        """Stand in for `FullRecorder.look`."""
         self._looks.append(self.session.world.now)
 
     def measured(self, is_polling: bool = True) -> Run:

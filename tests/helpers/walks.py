@@ -11,10 +11,10 @@ from nodes.observation import Turn
 from playground.cluster.session import Session
 from playground.config.default_cluster import showcase
 from playground.io.errors import BadInput
+from playground.metrics.recorder.live import LiveRecorder
 from playground.model.spec import service_of
 from playground.narration.follow.action import ActionFollower
 from playground.narration.live.monitor import Monitor
-from playground.narration.live.watchers import watching
 from playground.system_api.registry import system_of
 
 FAULTS = (
@@ -37,7 +37,7 @@ def started(kind, seed=1, until=1_500_000, is_idle=False, **settings):
 def monitored(kind, seed=1):
     """A `started` session, and the monitor that has watched it from its start."""
     session = _session(kind, seed, False, {})
-    monitor = Monitor(session.world, session.spec, watching(session, None))
+    monitor = Monitor(LiveRecorder(session))
     session.run_until(1_500_000)
     return session, monitor
 

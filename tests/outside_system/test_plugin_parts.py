@@ -19,6 +19,7 @@ from playground.cluster.session import Session
 from playground.io.errors import BadInput
 from playground.language import Form, complete, names_of, parse, parse_condition, write
 from playground.language.table import language
+from playground.metrics.recorder.live import LiveRecorder
 from playground.model import catalogue
 from playground.narration.live.monitor import Monitor
 from playground.runner.evidence import run_scenario as run
@@ -173,7 +174,7 @@ def test_a_wrong_workload_is_explained(table, sentence):
 
 def test_it_has_a_health():
     session = Session(spec_with(), 1)
-    monitor = Monitor(session.world, session.spec)
+    monitor = Monitor(LiveRecorder.unchecked(session))
     session.do("pause n2")
     assert monitor.status("counters").sentence == "n2 is paused, so some counters are unavailable."
 

@@ -19,9 +19,9 @@ from playground.cluster.digest import Digest
 from playground.cluster.session import Session, play_again
 from playground.config.default_cluster import showcase
 from playground.health.values import Health, Line
+from playground.metrics.recorder.live import LiveRecorder
 from playground.model.spec import Spec
 from playground.narration.live.monitor import Monitor
-from playground.narration.live.watchers import watching
 from playground.scripts.files.scenario import load, read_scenario
 from tui import app
 from tui.live.pace import AUTOMATIC, CALM, Pace
@@ -290,7 +290,7 @@ def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back(is_alone
         frames(run, 12, frame=0.071)
         end, first, served = run.now, account(run.monitor), run.monitor.served("raft", 20, 100_000)
         plain = Session(run.session.spec, 3)
-        monitor = Monitor(plain.world, plain.spec, watching(plain, None))
+        monitor = Monitor(LiveRecorder(plain))
         plain.world.add_observer(digests[1].observe)
         play_again(plain, run.session.recording())
         assert account(monitor) == first

@@ -62,7 +62,7 @@ def test_a_violation_pauses_at_its_instant() -> None:
     with closing(scenario_run(scenario, scenario.seed, Pace(1.0))) as run:
         run.breakpoints.add("on violation", run.session, 0)
         assert hit_within(run, 60) == "breakpoint 1: an invariant is violated"
-        assert run.now == run.watchers[0].violations[0].at
+        assert run.now == run.recorder.watchers[0].violations[0].at
 
 
 @pytest.mark.parametrize(

@@ -188,13 +188,13 @@ def test_a_file_that_was_read_back_is_compared_and_reported(both: LiveRun, tmp_p
 @pytest.mark.slow
 def test_every_service_is_watched(both: LiveRun) -> None:
     both.run_to(SECOND)
-    assert len(both.watchers) == len(side_by_side().services)
-    assert all(checker.rules for checker in both.watchers)
-    assert both.verdict.watched == sum(checker.rules for checker in both.watchers)
+    assert len(both.recorder.watchers) == len(side_by_side().services)
+    assert all(checker.rules for checker in both.recorder.watchers)
+    assert both.verdict.watched == sum(checker.rules for checker in both.recorder.watchers)
     assert both.verdict.violation == ""
     machine = both.session.world.machine("n1", "ring")
     assert isinstance(machine, RingMachine)
     forged = msgspec.structs.replace(machine.state.ring, proposer="n1", members=machine.state.ring.members[:4])
-    tell = both.watchers[1].observe
+    tell = both.recorder.watchers[1].observe
     tell(Turn(both.now, "n1", "ring", TimerFired("settle"), (Save("ring", forged),)))
     assert both.verdict.violation.startswith("one-owner: epoch 1 has two tables")

@@ -204,6 +204,7 @@ class Board:
             before=service_monitor.account.before,
             stale_read=service_monitor.harm.example_since(stale_reads_since),
             down=run.readings.of(service).outcome.down,
+            recorder=run.recorder,
         )
 
     def _all_flights(self, run: LiveRun, service: str) -> list[Flight]:

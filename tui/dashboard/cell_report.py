@@ -27,7 +27,7 @@ def cell_lines(run: LiveRun, services: Sequence[str], row: CostRow, service: str
     facts = "; ".join(fact.wordings[0] for fact in row.cells[service])
     lines = [Text(line, "bold") for line in wrapped(f"Impact: {facts}.", room)]
 
-    entry = step_entry(run.session, run.monitor, services, service, row.time.start)
+    entry = step_entry(run.recorder, services, service, row.time.start)
     if entry is not None:
         lines += (Text(line, "dim") for line in wrapped(f"{entry.time}  {entry.heading}", room))
         for _, sentence in entry.lines:

@@ -111,7 +111,7 @@ def count_rows(run: LiveRun) -> int:
         from playground.report.so_far import count_actions  # The first screen needs nothing of the reports.
 
         valid_until = run.now if commands[-1].at == run.now else None
-        count = _Count(len(commands), count_actions(run.session, run.monitor), valid_until)
+        count = _Count(len(commands), count_actions(run.recorder), valid_until)
     _COUNTS[run] = count
     return count.rows
 
@@ -197,7 +197,7 @@ def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) ->
 
     settled_before = run.now - time_to_settle(run.session.spec, LATE_EFFECTS)
     rows = []
-    steps, without_effect = recent_steps(run.session, run.monitor, services, most)
+    steps, without_effect = recent_steps(run.recorder, services, most)
     for step in steps:
         if step.is_start:
             continue

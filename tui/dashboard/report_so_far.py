@@ -64,7 +64,7 @@ def report_so_far(run: LiveRun, services: tuple[str, ...], widths: Widths) -> Re
 
 
 def _report(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSoFar:
-    overview = overview_so_far(run.session, run.monitor, services)
+    overview = overview_so_far(run.recorder, services)
     strips = Strips(overview, widths.strips, MOST_LANES)
     results = results_of(overview, verbose=True)
 

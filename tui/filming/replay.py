@@ -9,6 +9,7 @@ from playground.cluster.session import Session
 from playground.debugger.time_travel.keyframes import Keyframe
 from playground.model.spec import Spec
 from tui.capture.log import ScreenLog
+from tui.live.keyframe_saver import restore
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC
 from tui.live.pacer import Tempo
@@ -42,18 +43,17 @@ class Replay(LiveRun):
             log = ScreenLog.of(spec)
             super().__init__(Session(spec, seed, (*observers, log)), log, AUTOMATIC)
             return
-        session, (log, checkers, monitor) = start.restore()
-        session.world.add_observer(log)
-        super().__init__(session, log, AUTOMATIC, watchers=checkers, monitor=monitor)
+        session, log, monitor = restore(start)
+        super().__init__(session, log, AUTOMATIC, monitor=monitor)
 
     def _new_pump(self) -> Pump:
         return _NoHost()
 
     def stop_checking(self, but: str = "") -> None:
         """Save the work of the watchers, `but` for that of a service whose lost writes and stale reads are shown."""
-        for service, watcher in zip(self.monitor.services, self.watchers, strict=True):
-            if service != but:
-                self.session.world.remove_observer(watcher.observe)
+        for name, service in self.recorder.services.items():
+            if name != but:
+                self.session.world.remove_observer(service.watcher.observe)
 
     def tempo(self, seconds: float) -> Tempo:
         """What the automatic pace chooses for a frame of this length."""

@@ -17,6 +17,7 @@ from playground.cluster.session import Session
 from playground.health.details import Detail
 from playground.health.state import ServiceState
 from playground.health.timeline import Timeline
+from playground.metrics.recorder.live import LiveRecorder
 from playground.model.log_line import LogLine
 from playground.model.spec import ServiceSpec
 from playground.system_api.followed import Followed
@@ -93,6 +94,8 @@ class Scene:
     """One of the episode's stale reads, if the service's watcher knows its values."""
     down: frozenset[str] = frozenset()
     """The shards that the meter counts as down now. The servers' state alone misses those that are only too slow."""
+    recorder: LiveRecorder | None = None
+    """What measures the run; None in a picture of a run that is not measured."""
 
     @property
     def world(self) -> World:

@@ -6,34 +6,25 @@ Checking every service as `playground run` does would take three times as long a
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from copy import deepcopy
 from functools import partial
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from nodes.observation import Observation, Watch
-from playground.checks.harm import Harm
-from playground.cluster.commands.add_and_remove_nodes import removed_nodes
 from playground.cluster.failure import crash_handler
 from playground.cluster.session import Session, play_again
 from playground.debugger.time_travel.branches import Branch
 from playground.health.backlog import Unread
 from playground.health.group_history import Pause
 from playground.health.holdings import MemberChange, Move
-from playground.metrics.balance import BalanceMeter
-from playground.metrics.experience import Measurement
-from playground.metrics.fault_spans import fault_spans
-from playground.metrics.group_meter import GroupMeter
 from playground.metrics.incidents.group_record import GroupRecord, has_open_pause, unread_times
 from playground.metrics.incidents.ranking import Impact, total_impact
 from playground.metrics.incidents.record import Incident
 from playground.metrics.measure.history import RequestHistory
-from playground.metrics.measure.latencies import Latencies
-from playground.metrics.meter import ServiceMeter
 from playground.metrics.record import LoadWindow, Outage, ServiceFigures
-from playground.metrics.recovery import RecoveryWork
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.live.outcome import Account
-from playground.system_api.system import Watcher
 from tui.systems.what_if import FULLEST, MOVED, STOPPED
 
 LOOK = 100_000
@@ -125,106 +116,74 @@ class Effect(Struct, frozen=True):
         return self.figures.recovery.get(kind, 0)
 
 
-class EffectMeter:
-    """Measures one service as its tile does. The meters and the `watcher` have seen the session, but no longer do."""
+class _Baseline:
+    """The counts of one service at the instant `since`, from which a fault's effect is measured."""
 
-    def __init__(
-        self,
-        session: Session,
-        service: str,
-        measurement: Measurement,
-        watcher: Watcher,
-        balance: BalanceMeter | None = None,
-    ) -> None:
-        self.meter = measurement.meter
-        self._session = session
-        self._service = service
-        self._measurement = measurement
-        self._recovery = RecoveryWork(session, service)
-        self._harm: Harm = getattr(watcher, "harm", None) or Harm(stale=self.meter.stale_reads)
-        if hasattr(watcher, "harm"):  # Any other watcher only checks invariants.
-            session.world.add_observer(Watch(getattr(watcher, "observe_harm", watcher.observe), service))
-        session.world.add_observer(self.meter.watch(self._observe))
-        if measurement.groups is None:
-            deliveries = session.system(service).inspection.recent_deliveries(session, service)
-            measurement.groups = GroupMeter(session, service, deliveries)
-        else:
-            measurement.groups.attach()
-        if balance is not None:  # A new one would not know whose partitions a rebalance under way hands on.
-            balance.attach()
-        self._balance = balance or BalanceMeter(session, service, self.meter, partial(removed_nodes, session))
-        self.begin(session.world.now)
-
-    @classmethod
-    def from_start(cls, session: Session, service: str) -> EffectMeter:
-        """For a session at time 0."""
-        spec = session.spec
-        timeline = session.timelines[service]
-        meter = ServiceMeter(timeline, spec.work(service), skips_start=spec.script_rules, limits=spec.load)
-        watcher = session.system(service).checking.watcher_in(session.world, timeline.spec, spec.clients)
-        return cls(session, service, Measurement(meter), watcher)
-
-    def begin(self, since: int) -> None:
-        """Leave what has happened so far out of the counts."""
-        self._account = Account(self.meter, self._harm, since)
-        self._latencies = Latencies()
-        self._recovery_before = self._recovery.counts()
-
-    def _observe(self, seen: Observation) -> None:
-        for request in filter(self.meter.counts, self._measurement.take(seen)):
-            if request.has_latency(self.meter.slow_threshold):
-                self._latencies.add(request.took, request.is_served)
-        if not self._harm.counts_reads:
-            self._harm.stale = self.meter.stale_reads
+    def __init__(self, recorder: LiveRecorder, service: str, since: int) -> None:
+        self._recorder = recorder
+        self._name = service
+        self._service = recorder.services[service]
+        self._since = since
+        self._account = Account(self._service, since)
+        self._latencies = deepcopy(self._service.meter.latencies)
+        self._recovery = self._service.recovery.counts()
 
     def effect(self, now: int) -> Effect:
-        """What the clients have got since `begin`."""
-        cost = self._account.cost(now)
-        medians = self._latencies.percentiles([50], (request.took for request in self.meter.overdue(now)))
+        """Return what the clients have got since then."""
+        # The first screen needs nothing of the reports.
+        from playground.report.groups_so_far import groups_so_far, record_since
+        from playground.report.so_far import incidents_since
+
+        service = self._service
+        meter = service.meter
+        since = self._since
         figures = replace(
-            cost.figures,
-            latency_p50=medians[0].value if medians and not medians[0].is_lower_bound else None,
-            moves=tuple(self._balance.moves_since(cost.since)),
-            recovery={kind: count - self._recovery_before[kind] for kind, count in self._recovery.counts().items()},
+            self._account.cost(now).figures,
+            latency_p50=self._median_latency(now),
+            moves=tuple(service.balance.moves_since(since)),
+            recovery={kind: count - self._recovery[kind] for kind, count in service.recovery.counts().items()},
         )
-        waits = self.meter.backlog.waits(now) if self.meter.backlog else ()
-        unread = [wait for wait in waits if wait.until > cost.since]
-        log = self.meter.load_log(now)
-        load = log.window(cost.since, now) if log else None
-        all_moves = self._balance.fields()["moves"]
-        incidents = self._incidents(range(cost.since, now))
-        history = self._measurement.history(now)
-        return Effect(cost.since, history, figures, unread, load, all_moves, incidents, self._groups(cost.since))
+        waits = meter.backlog.waits(now) if meter.backlog else ()
+        load = meter.load_log(now)
+        return Effect(
+            since=since,
+            history=service.measurement.history(now),
+            figures=figures,
+            unread=[wait for wait in waits if wait.until > since],
+            load=load.window(since, now) if load else None,
+            all_moves=service.balance.fields()["moves"],
+            incidents=incidents_since(self._recorder, self._name, since),
+            groups=[record_since(record, since) for record in groups_so_far(self._recorder, self._name, since)],
+        )
 
-    def _groups(self, since: int) -> list[GroupRecord]:
-        from playground.report.groups_so_far import groups_so_far, record_since  # As in `_incidents`.
-
-        records = groups_so_far(self._session, self._service, self._measurement, since)
-        return [record_since(record, since) for record in records]
-
-    def _incidents(self, time: range) -> list[Incident]:
-        from playground.report.so_far import recent_incidents  # The first screen needs nothing of the reports.
-
-        spec = self._session.spec
-        faults = fault_spans(self._session.interventions, time.stop, (*spec.nodes, *spec.clients))
-        return recent_incidents(self._service, self._measurement, faults, time)
+    def _median_latency(self, now: int) -> int | None:
+        meter = self._service.meter
+        latencies = meter.latencies
+        if meter.since <= self._since:  # Otherwise the meter has dropped the startup, and with it the earlier ones.
+            latencies = latencies.without(self._latencies)
+        medians = latencies.percentiles([50], (request.took for request in meter.overdue(now)))
+        return medians[0].value if medians and not medians[0].is_lower_bound else None
 
 
 class PostFaultRun:
-    """A run that goes on after its fault, for as long as the caller wants to see more. `play_to` moves its session."""
+    """A run that goes on after its fault, for as long as the caller wants to see more. `play_to` moves its session.
 
-    def __init__(self, session: Session, play_to: Callable[[int], None], meters: dict[str, EffectMeter]) -> None:
-        self._session = session
+    It attaches the `recorder`, for these `services` only.
+    """
+
+    def __init__(self, recorder: LiveRecorder, play_to: Callable[[int], None], services: Sequence[str]) -> None:
+        self._recorder = recorder
+        self._session = recorder.session
         self._move = play_to
-        self._meters = meters
+        self._services = services
+        recorder.attach(*services, checks_invariants=False)
         self._start = self._now
-        self.since = self._now
-        """The instant of the fault."""
+        self._begin(self._now)
 
     @classmethod
     def from_start(cls, session: Session, play_to: Callable[[int], None], services: Sequence[str]) -> PostFaultRun:
         """For a session at time 0."""
-        return cls(session, play_to, {name: EffectMeter.from_start(session, name) for name in services})
+        return cls(LiveRecorder(session, is_bounded=False), play_to, services)
 
     @classmethod
     def of_branch(cls, branch: Branch, seed: int | str, before: int, services: Sequence[str]) -> PostFaultRun:
@@ -234,13 +193,8 @@ class PostFaultRun:
         if keyframe is None:
             session = Session(recording.spec, seed)
             return cls.from_start(session, partial(play_again, session, recording), services)
-        session, (_, watchers, monitor) = keyframe.restore()
-        meters = {
-            name: EffectMeter(session, name, watched.measurement, watcher, monitor.balance.get(name))
-            for (name, watched), watcher in zip(monitor.services.items(), watchers, strict=True)
-            if name in services
-        }
-        return cls(session, partial(play_again, session, recording), meters)
+        session, (_, monitor) = keyframe.restore()
+        return cls(monitor.recorder, partial(play_again, session, recording), services)
 
     @property
     def _now(self) -> int:
@@ -267,19 +221,16 @@ class PostFaultRun:
     def after(self, time: int) -> dict[str, Effect]:
         """Play on until so long after the fault. Returns the effect on each service."""
         self._play_to(self.since + time)
-        return {name: meter.effect(self._now) for name, meter in self._meters.items()}
+        return {name: baseline.effect(self._now) for name, baseline in self._baselines.items()}
 
     def _begin(self, since: int) -> None:
         self.since = since
-        for meter in self._meters.values():
-            meter.begin(since)
+        """The instant of the fault."""
+        self._baselines = {name: _Baseline(self._recorder, name, since) for name in self._services}
 
     def _has_started(self) -> bool:
-        return all(
-            effect_meter.meter.rate(self._now)
-            for name, effect_meter in self._meters.items()
-            if self._session.spec.work(name)
-        )
+        loaded = (name for name in self._services if self._session.spec.work(name))
+        return all(self._recorder.services[name].meter.rate(self._now) for name in loaded)
 
     def _play_to(self, at: int) -> None:
         with crash_handler(self._session.spec, self._session.seed) as handler:

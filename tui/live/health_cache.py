@@ -38,7 +38,7 @@ class ServiceHealth:
 
     @cached_property
     def history(self) -> RequestHistory:
-        return self._watched.measurement.history(self._world.now)
+        return self._watched.recorder.measurement.history(self._world.now)
 
 
 class HealthCache:

@@ -15,7 +15,6 @@ from playground.debugger.time_travel.branches import Branches
 from playground.debugger.time_travel.keyframes import Contents, Draft, Keyframe, parts_of, progress_of
 from playground.model.log_line import LogLine
 from playground.narration.live.monitor import Monitor
-from playground.system_api.system import Watcher
 from tui.capture.log import ScreenLog
 from tui.systems.display import Display
 
@@ -33,16 +32,23 @@ UNPICKLABLE = (PicklingError, TypeError, AttributeError)
 """The errors that pickling a third-party watcher may raise. Without keyframes, going back replays from time 0."""
 
 
+def restore(keyframe: Keyframe) -> tuple[Session, ScreenLog, Monitor]:
+    """Return a new session in the state of a live run's keyframe, with the log and the monitor that observe it."""
+    session, (log, monitor) = keyframe.restore()
+    session.world.add_observer(log)
+    monitor.attach()
+    return session, log, monitor
+
+
 class KeyframeSaver:
     """Saves keyframes in short steps, and so rarely that they take only a small fraction of the real time.
 
     One is due when both countdowns have expired, or when a long jump has almost reached its goal.
     """
 
-    def __init__(self, session: Session, log: ScreenLog, watchers: list[Watcher], monitor: Monitor) -> None:
+    def __init__(self, session: Session, log: ScreenLog, monitor: Monitor) -> None:
         self._session = session
         self._log = log
-        self._watchers = watchers
         self._monitor = monitor
         self._contents: Contents = {}
         self._steps: Iterator[bool] | None = None
@@ -131,7 +137,7 @@ class KeyframeSaver:
         session = self._session
         draft = Draft((Display, LogLine), self._contents)
         progress_at_start = progress_of(session)
-        for part in (*parts_of(session.world, self._watchers), self._log):
+        for part in (*parts_of(session.world, self._monitor.recorder.watchers), self._log):
             draft.write(part)
             if part is session.world:
                 draft.write_session(session)
@@ -139,6 +145,6 @@ class KeyframeSaver:
             if progress_of(session) != progress_at_start:
                 return
 
-        keyframe = Keyframe(session, (self._log, self._watchers, self._monitor), draft=draft)
+        keyframe = Keyframe(session, (self._log, self._monitor), draft=draft)
         yield True
         branches.keyframes.add(keyframe)

@@ -23,10 +23,10 @@ from functools import partial
 
 from playground.cluster.session import Session, play_again
 from playground.language import Command, write
+from playground.metrics.recorder.live import LiveRecorder
 from playground.model.spec import Spec
 from playground.narration.follow.walk import replay
 from playground.narration.live.monitor import Monitor
-from playground.narration.live.watchers import watching
 from playground.system_api.running import Done
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.catalogue import Phrases
@@ -87,8 +87,8 @@ class LessonScript:
     It outlives the runs, since each scene has a run of its own. `sitting` is the reader's session with the lesson.
 
     The player calls `_open_session` for each new scene, starting in its own constructor. That sets these attributes:
-    `log` (the event log), `watchers` (the invariant checkers), `monitor` (the narrator) and `experiment` (which
-    observes the reader's commands). They belong to the scene that was opened last.
+    `log` (the event log), `monitor` (the narrator, with its recorder) and `experiment` (which observes the reader's
+    commands). They belong to the scene that was opened last.
     """
 
     def __init__(self, sitting: LessonSession) -> None:
@@ -112,9 +112,7 @@ class LessonScript:
         session = Session(spec, seed, (self.log,))
         self.log.world = session.world
 
-        self.watchers = watching(session, None)
-        self.monitor = Monitor(session.world, spec, self.watchers)
-        self.monitor.follow(session)
+        self.monitor = Monitor(LiveRecorder(session))
         self.experiment = Experiment(session, self.monitor, Phrases(self.sitting.lesson.language))
         return session
 
@@ -171,16 +169,14 @@ class LessonRun(LiveRun):
     - `pace` is the current speed, and `now` the virtual time in microseconds.
     - `paused` stops time, and `is_time_stopped` is true whenever time is stopped, for any reason.
     - `following` collects and shows the steps of a walk, or of a followed request.
-    - `session` is the simulated cluster. `log`, `watchers`, `monitor` and `readings` (cached health) observe it.
+    - `session` is the simulated cluster. `log`, `recorder`, `monitor` and `readings` (cached health) observe it.
     """
 
     def __init__(self, taught: LessonScript, pace: Pace) -> None:
         self.taught = taught
         self.scene = taught.player.scene
         taught.on_screen = self.scene
-        for checker in taught.watchers:
-            self.scene.session.world.remove_observer(checker.observe)  # A live run attaches them itself.
-        super().__init__(self.scene.session, taught.log, pace, watchers=taught.watchers, monitor=taught.monitor)
+        super().__init__(self.scene.session, taught.log, pace, monitor=taught.monitor)
 
         self.story = taught
         self.actor = "step"  # The narration must not attribute the lesson's commands to the reader.
@@ -373,9 +369,7 @@ class LessonRun(LiveRun):
         past.log = ScreenLog.of(session.spec)
         past.session = Session(session.spec, session.seed, (past.log,))
         past.log.world = past.session.world
-        past.watchers = watching(past.session, None)
-        past.monitor = Monitor(past.session.world, session.spec, past.watchers)
-        past.monitor.follow(past.session)
+        past.monitor = Monitor(LiveRecorder(past.session))
         past.readings = HealthCache(past.monitor, past.session.world)
         past.session.kept = session.kept
         past.following = None

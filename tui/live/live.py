@@ -35,11 +35,10 @@ from playground.debugger.time_travel.branches import Branches
 from playground.debugger.time_travel.chronicle import Chronicle
 from playground.debugger.time_travel.journal import NO_PAST, Journal, past_of
 from playground.language import Command, write
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 from playground.narration.live.steps import NextStep
-from playground.narration.live.watchers import watching
 from playground.system_api.running import Done
-from playground.system_api.system import Watcher
 from tui.capture.log import ScreenLog
 from tui.live.breakpoints import Breakpoints
 from tui.live.finale import Finale
@@ -94,32 +93,27 @@ class LiveRun:
         log: ScreenLog,
         pace: Pace,
         paused: bool = False,
-        watchers: list[Watcher] | None = None,
         monitor: Monitor | None = None,
         defers_host: bool = False,
     ) -> None:
         """Attach to a session, and start running its world.
 
-        If the session is not new, pass the `watchers` (invariant checkers) and the `monitor` (narrator) that have
-        observed it so far. `defers_host` postpones starting the pump, so that the first frame appears sooner. The
-        caller must then run the world directly, and call `catch_up` afterwards.
+        If the session is not new, pass the `monitor` (narrator) that is observing it. `defers_host` postpones starting
+        the pump, so that the first frame appears sooner. The caller must then run the world directly, and call
+        `catch_up` afterwards.
         """
         self.session = session
         self.log = log
         """The run's event log. It has observed the session from the start."""
         log.world = session.world
 
-        self.watchers = watching(session, watchers)
-        """The invariant checkers, which report a violation as soon as it happens."""
         if past_of(session) is NO_PAST:
             Journal(session)
-        self.monitor = Monitor(session.world, session.spec, self.watchers) if monitor is None else monitor
-        self.monitor.follow(session)
-        self.monitor.attach()
+        self.monitor = Monitor(LiveRecorder(session)) if monitor is None else monitor
 
         self.runner = WorldRunner(session.world, self._new_pump)
         self.pacing = Pacing(session.world, log, self.monitor, pace)
-        self.keyframe_saver = KeyframeSaver(session, log, self.watchers, self.monitor)
+        self.keyframe_saver = KeyframeSaver(session, log, self.monitor)
         self.requests = UserRequests(session)
         self.branches = Branches(session.spec)
         self.readings = self.pacing.pacer.readings
@@ -166,6 +160,11 @@ class LiveRun:
         """Whether breakpoints are active. They are ignored during a jump."""
 
     @property
+    def recorder(self) -> LiveRecorder:
+        """The meters of the session, and the watchers of its invariants."""
+        return self.monitor.recorder
+
+    @property
     def pace(self) -> Pace:
         """The speed that the user has chosen or, at the automatic pace, the latest one."""
         return self.pacing.pace
@@ -194,7 +193,7 @@ class LiveRun:
     @property
     def verdict(self) -> Verdict:
         """The result of the invariant checks so far."""
-        return verdict_of(self.watchers)
+        return verdict_of(self.recorder.watchers)
 
     @property
     def expects_failure(self) -> bool:
@@ -210,7 +209,7 @@ class LiveRun:
     @property
     def violation_count(self) -> int:
         """The number of invariant violations so far."""
-        return sum(len(watcher.violations) for watcher in self.watchers)
+        return sum(len(watcher.violations) for watcher in self.recorder.watchers)
 
     @property
     def now(self) -> int:

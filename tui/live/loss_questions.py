@@ -22,7 +22,7 @@ def loss_questions(run: LiveRun, services: Sequence[str]) -> Iterator[Question]:
     responses = Responses(run)
     for service in responses.with_columns(services):
         watched = run.monitor.services[service]
-        if not (responses.columns[service].has_acks and watched.harm.lost and watched.losses.found_at):
+        if not (responses.columns[service].has_acks and watched.harm.lost and watched.recorder.lost_at):
             continue
         settings = _settings_of_lost_writes(run, service)
         spec = run.session.timelines[service].spec
@@ -32,7 +32,7 @@ def loss_questions(run: LiveRun, services: Sequence[str]) -> Iterator[Question]:
         if weaker is None:
             continue
 
-        lost_at = watched.losses.found_at[-1]
+        lost_at = watched.recorder.lost_at[-1]
         fault = last_fault(
             [command for command in run.session.interventions if command.at <= lost_at], run.session.spec
         )

@@ -218,7 +218,7 @@ def _recorded_cause(run: LiveRun, response: Response) -> Cause | None:
     if response.started_at is None:
         return None
     wanted = response.client, response.started_at, response.is_read
-    for incident in incidents_since(run.session, run.monitor, response.service, response.started_at):
+    for incident in incidents_since(run.recorder, response.service, response.started_at):
         for request in incident.requests:
             if (request.client, request.began, request.is_read) == wanted:
                 return _longest_cause(request, incident)

@@ -18,7 +18,6 @@ from collections import deque
 
 from msgspec.structs import replace
 
-from nodes.observation import Watch
 from playground.cluster.origin import Origin
 from playground.cluster.recording import Recording
 from playground.cluster.session import Session, play_again
@@ -33,7 +32,7 @@ from playground.scripts.files.scenario import Scenario
 from playground.scripts.steps.script import Script
 from tui.capture.log import ScreenLog
 from tui.live.finale import Finale
-from tui.live.keyframe_saver import FEWEST_TURNS, QUICK_REPLAY
+from tui.live.keyframe_saver import FEWEST_TURNS, QUICK_REPLAY, restore
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.story import Remembered, Scripted
@@ -291,15 +290,6 @@ def _keep_keyframe_for_jump(run: LiveRun, target: int) -> None:
 
 def _restore_run(keyframe: Keyframe, branch: Branch, at: int, pace: Pace) -> LiveRun:
     """Restore a keyframe, replay `branch` up to `at` without the host, and return the result as a paused run."""
-    # The screen's observers were saved with the session, and must be attached again to see the replay.
-    session, (log, watchers, monitor) = keyframe.restore()
-    session.world.add_observer(log)
-    for service, watcher in zip(session.spec.services, watchers, strict=True):
-        session.world.add_observer(Watch(watcher.observe, service.name))
-    monitor.follow(session)
-    monitor.attach()
-
+    session, log, monitor = restore(keyframe)
     play_again(session, branch.recording(session.seed), at)
-    for watcher in watchers:  # From here on, the `LiveRun` is in charge of the watchers.
-        session.world.remove_observer(watcher.observe)
-    return LiveRun(session, log, pace, paused=True, watchers=watchers, monitor=monitor)
+    return LiveRun(session, log, pace, paused=True, monitor=monitor)

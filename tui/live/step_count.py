@@ -6,9 +6,9 @@ from contextlib import closing
 
 from playground.cluster.session import Session, play_again
 from playground.io.job import Job
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.follow.walk import Walk, replay
 from playground.narration.live.monitor import Monitor
-from playground.narration.live.watchers import watching
 from tui.live.live import LiveRun
 
 FARTHEST = 200_000_000
@@ -28,10 +28,9 @@ def count_steps(run: LiveRun, number: int | None, service: str, began: int) -> J
         if keyframe is None:
             session = Session(recording.spec, recording.seed)
             session.kept = kept
-            monitor = Monitor(session.world, session.spec, watching(session, None))
+            monitor = Monitor(LiveRecorder(session))
         else:
-            session, (_, watchers, monitor) = keyframe.restore()
-            watching(session, watchers)
+            session, (_, monitor) = keyframe.restore()
             monitor.attach()
         play_again(session, recording, max(0, began - 1))
         with closing(Walk(session, number, service, began, monitor)) as walk:

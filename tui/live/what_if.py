@@ -129,8 +129,8 @@ def _seen_episode(run: LiveRun, service: str, cost: Cost) -> SeenEpisode:
     watched = run.monitor.services[service]
     # An episode can begin with an action that is no fault, such as a change of the load.
     first = first_fault(run.session.interventions, run.session.spec, cost.since)
-    history = replace(watched.measurement.history(run.now), until=run.monitor.episode.until or run.now)
-    return SeenEpisode(first, cost, history, incidents_since(run.session, run.monitor, service, cost.since))
+    history = replace(watched.recorder.measurement.history(run.now), until=run.monitor.episode.until or run.now)
+    return SeenEpisode(first, cost, history, incidents_since(run.recorder, service, cost.since))
 
 
 def concerned(one: Spec, other: Spec, shown: Sequence[str]) -> list[str]:

@@ -233,7 +233,7 @@ def _last_shared_keyframe(one: Side, other: Side) -> Keyframe | None:
 def _live_figures(run: Replay, services: Sequence[str]) -> RunFigures:
     """Return the metrics of `services` that the dashboard's meters have collected during a replay."""
     monitored = [name for name in run.monitor.services if name in services]
-    overview = overview_so_far(run.session, run.monitor, monitored)
+    overview = overview_so_far(run.recorder, monitored)
     down_at_start = tuple(filter(overview.is_down_at_start, overview.figures))
     return RunFigures(overview.figures, starting=down_at_start)
 

@@ -36,7 +36,7 @@ class Halt:
 
 
 class Halts:
-    """Observes a session from now on, and lists its halts in `found`."""
+    """Observes a session once it is attached, and lists its halts in `found`."""
 
     def __init__(self, session: Session) -> None:
         self._world = session.world
@@ -45,15 +45,10 @@ class Halts:
         self._open: list[Halt] = []
         self._startups: dict[str, Halt] = {}
         """The start-ups in progress, by node."""
-        self.attach()
 
     def attach(self) -> None:
-        """Observe the world. A copy of one has no observers."""
+        """Subscribe to the session."""
         self._world.add_observer(Watch(self._observe, NO_SERVICE))
-
-    @property
-    def is_attached(self) -> bool:
-        return self._observe in self._world.observers
 
     def _observe(self, seen: Observation) -> None:
         match seen:

@@ -31,7 +31,7 @@ class Chronicle(Struct, frozen=True):
             until=now,
             losses={name: tuple(service.losses.marks) for name, service in services.items()},
             outcomes=tuple(line for line in monitor.story if line.is_outcome),
-            requests={name: service.measurement.history(now) for name, service in services.items()},
+            requests={name: service.recorder.measurement.history(now) for name, service in services.items()},
         )
 
     def instants_of_outcomes(self, services: Container[str]) -> list[int]:

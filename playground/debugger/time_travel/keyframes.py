@@ -11,7 +11,6 @@ import pickle
 import zlib
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from copy import copy
 from enum import Enum
 from functools import cache, cached_property
 from io import BytesIO
@@ -210,7 +209,6 @@ class Draft:
         self._file = BytesIO()
         self._contents = {} if contents is None else contents
         self._writer = _Writer(self._file, (Record, System, Enum, *constant), self._contents)
-        self._session: Session | None = None
         self.session_end = 0, 0
         """How many bytes and how many shared objects it had after the session."""
 
@@ -218,14 +216,11 @@ class Draft:
         with without_collector():
             self._writer.dump(part)
 
-    def write_session(self, session: Session) -> Session:
-        """Write it once, best before its onlookers, so that it can be read without them. Returns what was written."""
-        if self._session is None:
-            self._session = copy(session)
-            self._session.kept = {}
-            self.write(self._session)
+    def write_session(self, session: Session) -> None:
+        """Write it once, best before its onlookers, so that it can be read without them."""
+        if self.session_end == (0, 0):
+            self.write(session)
             self.session_end = self._file.tell(), len(self._writer.shared)
-        return self._session
 
     def finish(self, whole: object) -> tuple[bytes, list[Any]]:
         """The compressed pickles, of which `whole` is the last, and the objects that they leave out."""
@@ -294,7 +289,8 @@ class Keyframe:
         self._kept = session.kept
         self.past = past_of(session)
         draft = draft or Draft(constant, contents)
-        self._content, self._shared = draft.finish((draft.write_session(session), onlookers))
+        draft.write_session(session)
+        self._content, self._shared = draft.finish((session, onlookers))
         self._session_end = draft.session_end
 
     @property

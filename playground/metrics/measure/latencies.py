@@ -25,12 +25,19 @@ class Latencies:
 
     def __init__(self) -> None:
         self._counts: Counter[int] = Counter()
-        self._shortest_unanswered: int | None = None
+        self._unanswered: Counter[int] = Counter()
 
     def add(self, took: int, is_answered: bool) -> None:
         self._counts[took] += 1
-        if not is_answered and (self._shortest_unanswered is None or took < self._shortest_unanswered):
-            self._shortest_unanswered = took
+        if not is_answered:
+            self._unanswered[took] += 1
+
+    def without(self, earlier: Latencies) -> Latencies:
+        """Return the latencies that have been added since `earlier` was copied from these."""
+        added = Latencies()
+        added._counts = self._counts - earlier._counts
+        added._unanswered = self._unanswered - earlier._unanswered
+        return added
 
     def percentiles(self, percents: Sequence[float], waits: Iterable[int] = ()) -> list[Percentile] | None:
         """The value for each of `percents`, with the `waits` of open requests. None if there is no latency."""
@@ -38,7 +45,7 @@ class Latencies:
         counts = self._counts + still_open if still_open else self._counts
         if not counts:
             return None
-        unanswered = min(filter(None, (self._shortest_unanswered, *still_open)), default=None)
+        unanswered = min(filter(None, (*self._unanswered, *still_open)), default=None)
         values = percentiles_of(counts, percents)
         return [Percentile(value, unanswered is not None and unanswered <= value) for value in values]
 

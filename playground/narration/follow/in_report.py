@@ -12,9 +12,9 @@ from playground.cluster.commands.implied_targets import service_named
 from playground.cluster.recording import Recording
 from playground.cluster.session import Session, play_again
 from playground.language import Ask
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.follow.walk import Walk, replay
 from playground.narration.live.monitor import Monitor
-from playground.narration.live.watchers import watching
 from playground.scripts.steps.follow import FollowedCommand
 from playground.scripts.steps.show import WalkBlock
 
@@ -29,7 +29,7 @@ def walks_in(original: Session, recording: Recording, followed: Sequence[Followe
     """
     session = Session(recording.spec, recording.seed)
     session.kept = original.kept
-    monitor = Monitor(session.world, session.spec, watching(session, None))
+    monitor = Monitor(LiveRecorder(session, only_requests=True))
     given = [command for command in followed if command.number < len(recording.interventions)]
     for command, later in zip(given, (*given[1:], None), strict=False):
         play_again(session, recording.first(command.number), command.at)

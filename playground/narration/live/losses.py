@@ -26,8 +26,6 @@ class Losses:
         self._narrator = narrator
         self.marks: deque[int] = deque(maxlen=MOST_MARKS)
         """The latest instants at which there was a new cause for alarm."""
-        self.found_at: list[int] = []
-        """For each write that counts as lost: the instant at which that became known."""
         self._seen = self._marked = 0
         self._lost = self._stale = self._regained = 0
         self._forbidden = 0
@@ -55,8 +53,6 @@ class Losses:
         if harm.stale > self._stale_count:
             self._stale_count = harm.stale
             self._last_stale_read_at = now
-        del self.found_at[harm.lost :]
-        self.found_at += [now] * (harm.lost - len(self.found_at))
         if harm.alarms > self._marked:
             self._marked = harm.alarms
             self.marks.append(now)

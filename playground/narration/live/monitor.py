@@ -15,24 +15,15 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Sequence
-from functools import partial
 from itertools import groupby
 
 from nodes.agenda import Arrival
 from nodes.faults import Fault, HealLink, Kill, LinkFault, Release, StopService, When
-from nodes.observation import Booted, Crashed, Injected, Observation, Watch
-from nodes.world import World
-from playground.cluster.commands.add_and_remove_nodes import removed_nodes
-from playground.cluster.commands.halts import Halts
+from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from playground.cluster.commands.no_effect import changes_nothing, ends_partition, faults_to_log
-from playground.cluster.session import Session
-from playground.health.timeline import Timeline
 from playground.health.values import Health, Line, LineKind, RequestCounts, Status
-from playground.metrics.balance import BalanceMeter
-from playground.metrics.group_meter import GroupMeter
-from playground.metrics.recovery import RecoveryWork
+from playground.metrics.recorder.live import LiveRecorder
 from playground.model.load import load_of
-from playground.model.spec import Spec
 from playground.narration.live.actions import action_line, attribute_to_trigger, can_share_line
 from playground.narration.live.episode import Episode
 from playground.narration.live.service_monitor import ServiceMonitor
@@ -47,8 +38,8 @@ _CLUSTER_WIDE = ""
 class Monitor:
     """The status and event log of a simulated cluster, from the moment when the monitor is created.
 
-    The constructor subscribes to the world. After unpickling, call `attach` to subscribe again, and repeat any earlier
-    call of `follow`.
+    It narrates what its `recorder` measures. The constructor subscribes both to the world. After unpickling, call
+    `attach` to subscribe them again.
 
     The world calls `_on_fault` before each fault takes effect, and `_end_command` after a command's last fault. Similar
     faults end up in one line in two ways:
@@ -58,31 +49,23 @@ class Monitor:
       by one that includes the new fault.
     """
 
-    def __init__(
-        self, world: World, spec: Spec, watchers: Sequence[object] = (), listener: Callable[[Line], None] | None = None
-    ) -> None:
-        """Start observing `world`.
+    def __init__(self, recorder: LiveRecorder, listener: Callable[[Line], None] | None = None) -> None:
+        """Attach a new `recorder`, and start observing its session.
 
-        `watchers` are the checkers of the spec's services, in the same order. Without them, lost writes go unnoticed.
         If a `listener` is given, it receives every line immediately and the story stays empty, so no lines are merged
         or dropped.
         """
+        session = recorder.session
+        world = session.world
+        spec = session.spec
+        self.recorder = recorder
         self._listener = listener
         self._world = world
         self._spec = spec
         self.is_production = spec.production
         """Whether the cluster is the preset `production`."""
-        self.skips_start = spec.script_rules
-        """Whether the services' metrics omit their startup."""
         self.limits = spec.load
         """The load settings, such as the servers' capacity."""
-        self.first_nodes = world.names
-        """The nodes that existed when the monitor was created."""
-
-        # These three are populated by `follow`: the crashes, and each service's recovery work and data movement.
-        self.halts: Halts | None = None
-        self.recovery: dict[str, RecoveryWork] = {}
-        self.balance: dict[str, BalanceMeter] = {}
 
         self._load_factor = load_of(world, spec)
         """The load after the latest command, as a multiple of the usual load."""
@@ -97,50 +80,22 @@ class Monitor:
         self._last_line_trigger: When | None = None
         """The trigger that fired those faults, if any."""
 
-        # Each `ServiceMonitor` reads `skips_start` and `limits` when it is created, so they must be set by now.
-        names = [service.name for service in spec.services]
-        watcher_by_name = dict(zip(names, watchers, strict=False))
         self.services = {
-            name: ServiceMonitor(self, Timeline.of(world, name), spec.work(name), watcher_by_name.get(name))
-            for name in names
+            name: ServiceMonitor(self, session.timelines[name], service) for name, service in recorder.services.items()
         }
         self.episode: Episode = Episode(world, tuple(self.services.values()))
         self.attach()
 
     def attach(self) -> None:
-        """Subscribe to the world, after all existing observers.
+        """Subscribe to the world, before and after the recorder.
 
-        Running last lets the monitor report a lost write in the same turn in which a watcher detects it.
+        An episode must start before the meters count the impact of its first fault. The services are narrated last,
+        which reports a lost write in the same turn in which a watcher detects it.
         """
-        self._world.remove_observer(self._observe)
-        for monitor in self.services.values():
-            self._world.remove_observer(monitor.observe)
-
-        # With `nodes=()`, the observer gets faults, crashes and boots, but none of the events that nodes handle.
-        self._world.add_observer(Watch(self._observe, nodes=(), after_faults=self._end_command))
+        self._world.add_observer(Watch(self._observe, nodes=self._spec.clients, after_faults=self._end_command))
+        self.recorder.attach()
         for name, monitor in self.services.items():
-            self._world.add_observer(Watch(monitor.observe, service=name, after_faults=monitor.after_faults))
-
-    def follow(self, session: Session) -> None:
-        """Also track the crashes, recovery work and data movement for an overview. Call this again after unpickling."""
-        if self.halts is None:
-            self.halts = Halts(session)
-            self.recovery = {
-                name: RecoveryWork(session, name, monitor.meter) for name, monitor in self.services.items()
-            }
-            for name, monitor in self.services.items():
-                self.balance[name] = BalanceMeter(session, name, monitor.meter, partial(removed_nodes, session))
-                deliveries = monitor.system.inspection.recent_deliveries(session, name)
-                monitor.measurement.groups = GroupMeter(session, name, deliveries)
-        elif not self.halts.is_attached:
-            self.halts.attach()
-            for work in self.recovery.values():
-                work.attach(session)
-            for balance in self.balance.values():
-                balance.attach()
-            for monitor in self.services.values():
-                if monitor.measurement.groups is not None:
-                    monitor.measurement.groups.attach()
+            self._world.add_observer(Watch(monitor.observe, service=name, after_faults=monitor.look))
 
     def status(self, service: str) -> Status:
         """Return the current status of a service."""
@@ -218,9 +173,13 @@ class Monitor:
     # ------------------------------------------------------------ cluster-wide events
 
     def _observe(self, observation: Observation) -> None:
-        """Log an injected fault, a crash or a new node."""
-        if type(observation) is Injected:
+        """Log an injected fault, a crash or a new node. The recorder has not seen the observation yet."""
+        if type(observation) is Turn:  # Only clients' turns arrive here.
+            self.services[observation.service].note_idle_time(observation.at)
+        elif type(observation) is Injected:
             self._on_fault(observation.at, observation.fault)
+            for monitor in self.services.values():
+                monitor.note_idle_time(observation.at)
         elif type(observation) is Crashed:
             self._on_crash(observation)
         elif type(observation) is Booted:

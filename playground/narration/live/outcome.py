@@ -7,18 +7,16 @@ Times are microseconds of true time.
 
 from __future__ import annotations
 
-from copy import copy
 from enum import Enum
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.checks.harm import Harm
 from playground.health.response import Response, Stage
 from playground.metrics.measure.load import PresentLoad
-from playground.metrics.meter import ServiceMeter
-from playground.metrics.record import Cost, ServiceFigures
+from playground.metrics.record import Cost
+from playground.metrics.recorder.live import LiveService
 from playground.text.phrases import as_sentence
 
 
@@ -113,11 +111,11 @@ class Outcome(Record, frozen=True):
 class Account:
     """The cost of one episode to one service. `before` is what its narrator has noted at the first action, if any."""
 
-    def __init__(self, meter: ServiceMeter, harm: Harm, at: int, before: object = None) -> None:
-        self._meter = meter
-        self._harm = harm
-        self._mark = meter.mark(at)
-        self._earlier_harm = copy(harm)
+    def __init__(self, service: LiveService, at: int, before: object = None) -> None:
+        self._service = service
+        self._mark = service.meter.mark(at)
+        self._earlier_stale = service.harm.stale
+        self._earlier_lost = service.harm.lost
         self.before = before
         self._final: Cost | None = None
         self._final_troubles = self._troubles()
@@ -139,20 +137,11 @@ class Account:
         return self._troubles() != self._final_troubles
 
     def _troubles(self) -> tuple[int, ...]:
-        return self._meter.troubled, self._harm.stale, self._harm.lost
+        service = self._service
+        return service.meter.troubled, service.harm.stale, service.harm.lost
 
     def _cost_until(self, now: int) -> Cost:
-        cost = self._meter.cost(self._mark, now)
-        return replace(cost, figures=with_harm(cost.figures, self._meter, self._harm, self._earlier_harm))
-
-
-def with_harm(figures: ServiceFigures, meter: ServiceMeter, harm: Harm, earlier: Harm) -> ServiceFigures:
-    """The figures with the lost writes and the stale reads that have come since the `earlier` count."""
-    stale = harm.stale - earlier.stale
-    lost = max(0, harm.lost - earlier.lost)  # An earlier loss may have come back.
-    return replace(figures, stale_reads=stale if stale or counts_stale_reads(meter, harm) else None, lost_writes=lost)
-
-
-def counts_stale_reads(meter: ServiceMeter, harm: Harm) -> bool:
-    """Whether a count of 0 stale reads says anything."""
-    return meter.has_read and (harm.counts_reads or meter.has_written)
+        cost = self._service.meter.cost(self._mark, now)
+        stale = self._service.stale_reads(self._earlier_stale)
+        lost = max(0, self._service.harm.lost - self._earlier_lost)  # An earlier loss may have come back.
+        return replace(cost, figures=replace(cost.figures, stale_reads=stale, lost_writes=lost))

@@ -12,36 +12,26 @@ from typing import Protocol
 from msgspec.structs import replace
 
 from algorithms.machine import Asked, Note, SetTimer, TimerFired, counted
-from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
-from nodes.observation import Crashed, Injected, Observation, Turn
-from nodes.world import World
-from playground.checks.harm import Harm
+from nodes.observation import Observation, Turn
 from playground.health.backlog import NEVER_READ
 from playground.health.response import Response, Stage, response_of
 from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG
 from playground.health.state import WHOLE, ServiceState
 from playground.health.timeline import Timeline
 from playground.health.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, Status
-from playground.metrics.balance import BalanceMeter
-from playground.metrics.experience import Measurement
 from playground.metrics.measure.load import PresentLoad
 from playground.metrics.measure.requests import End
 from playground.metrics.measure.summary import present_outage
-from playground.metrics.meter import ServiceMeter
-from playground.metrics.recent import RecentRequests
-from playground.metrics.record import Outage, ServiceFigures
+from playground.metrics.record import Outage
+from playground.metrics.recorder.live import LiveService
 from playground.metrics.words.outages import what_is_down
 from playground.model.spec import LoadSpec
-from playground.model.workload import WorkloadSpec
 from playground.narration.live.episode import Episode
 from playground.narration.live.fullness import fullness_words
 from playground.narration.live.losses import Losses
-from playground.narration.live.outcome import Account, Outcome, Totals, counts_stale_reads, with_harm
+from playground.narration.live.outcome import Account, Outcome, Totals
 from playground.system_api.registry import system_of
 from playground.text.phrases import fitted, lasting, listed, they
-
-MAX_REQUESTS = 5_000
-"""How many requests of a service are kept for the counts in its timeline. Its figures and its strip need none."""
 
 OUTAGE = "outage"
 STALLED = "requests stalled"
@@ -65,10 +55,8 @@ class RunMonitor(Protocol):
     """What the monitors of a run's services share."""
 
     is_production: bool
-    skips_start: bool
     limits: LoadSpec
     episode: Episode
-    balance: dict[str, BalanceMeter]
 
     def tell(self, line: Line) -> None:
         """Add a line to the story."""
@@ -77,22 +65,20 @@ class RunMonitor(Protocol):
 class ServiceMonitor:
     """Combines a service's state with what its clients get."""
 
-    def __init__(self, monitor: RunMonitor, timeline: Timeline, workload: WorkloadSpec | None, watcher: object) -> None:
+    def __init__(self, monitor: RunMonitor, timeline: Timeline, recorder: LiveService) -> None:
         servers = timeline.servers
         self._world = servers.world
-        self._name = servers.service
         self._clients = servers.clients
         self.timeline = timeline
         self.system = system_of(timeline.spec.kind)
         self.narrator = self.system.inspection.narrator(timeline, monitor.tell)
-        self.meter = ServiceMeter(timeline, workload, monitor.skips_start, monitor.limits)
-        self.requests = RecentRequests(self.meter)
         self._monitor = monitor
-        self._watcher = watcher
-        self.harm: Harm = getattr(watcher, "harm", None) or Harm()
-        self.measurement = Measurement(self.meter, [self.harm] if self.harm.counts_reads else [], MAX_REQUESTS)
+        self.recorder = recorder
+        self.meter = recorder.meter
+        self.requests = recorder.requests
+        self.harm = recorder.harm
         self.losses = Losses(self.harm, self.narrator)
-        self.account = Account(self.meter, self.harm, self._world.now)
+        self.account = Account(self.recorder, self._world.now)
         self.has_recovered = True
         """Whether the service was well at the last look, and its consumers had caught up."""
         self.latest = Status(Health.DOWN, "starting", "The servers are starting.", is_starting=True)
@@ -106,6 +92,8 @@ class ServiceMonitor:
         self._outage: int | None = None
         """During an outage that has been told: how many requests had succeeded before it."""
         self._faults = self._last_fault = 0
+        self._succeeded = 0
+        """How many requests had succeeded before the present turn."""
         self._unserved_since: int | None = None
         """Since when some client has been unserved at every look."""
         self._has_started = False
@@ -113,22 +101,22 @@ class ServiceMonitor:
         """At the last look. After a leader has stepped down, the next turn may be a whole timeout away."""
         self._remembered = (-1, -1, -1), self.latest
 
-    def observe(self, seen: Observation) -> None:
-        """Take a turn of the service, or something that happened to a node or a link."""
-        if seen.at - self._last_seen > CALM_LOOK and (
-            type(seen) is Injected or (type(seen) is Turn and seen.node in self._clients)
-        ):  # Neither has changed a server yet.
+    def note_idle_time(self, now: int) -> None:
+        """Complete the lane after a pause in the turns, before a fault or a client's turn changes the meters."""
+        if now - self._last_seen > CALM_LOOK:
             for at, health in self.while_idle():
                 self.timeline.note_health(at, health)
+
+    def observe(self, seen: Observation) -> None:
+        """Take a turn of the service, or something that happened to a node or a link, after the recorder has."""
         self._last_seen = seen.at
         if type(seen) is not Turn:
-            self._disturb(seen)
+            self._disturb(seen.at)
             return
-        succeeded = self.requests.succeeded
-        if seen.node in self._clients:
-            self._measure(seen)
-        else:
-            self.meter.observe(seen)
+        succeeded = self._succeeded
+        self._succeeded = self.requests.succeeded
+        if type(seen.event) is Asked and seen.node in self._clients and not self.meter.is_request(seen.event.command):
+            self._monitor.episode.note_action(seen.at)
         if self.losses.has_news:  # The header shows it at once. At the next look, a later command might get the blame.
             self.losses.tell(seen.at)
         for effect in seen.effects:
@@ -142,23 +130,6 @@ class ServiceMonitor:
         if seen.at >= self._next_look or is_served_again or self.timeline.leader != self._leader:
             self.look()
 
-    def _measure(self, seen: Observation) -> None:
-        stale = self.meter.stale_reads
-        for request in self.measurement.take(seen):
-            self.requests.add(request)
-            if balance := self._monitor.balance.get(self._name):
-                balance.take_request(request, seen)
-        if type(seen) is Turn and type(seen.event) is Asked:
-            self.harm.trace_request(seen.event.command)
-            if not self.meter.is_request(seen.event.command):
-                self._monitor.episode.note_action(seen.at)
-        new_stale_reads = self.meter.stale_reads - stale
-        if new_stale_reads and type(seen) is Turn and not self.harm.counts_reads:
-            for _ in range(new_stale_reads):
-                self.harm.read_stale(seen.node)
-            for key in list(self.meter.stale_keys)[-new_stale_reads:]:
-                self.harm.trace_stale_read(key, seen.node, seen.at)
-
     def while_idle(self) -> Iterator[tuple[int, Health]]:
         """The health at the looks that a pause in the turns has left out. Only the clients' waits change in one."""
         if self._disturbed_at is None:
@@ -169,24 +140,13 @@ class ServiceMonitor:
             for at in range(begin, min(self._world.now, begin + longest + 2 * CALM_LOOK), CALM_LOOK):
                 yield at, self._with_clients(state, status, at).health
 
-    def _disturb(self, seen: Observation) -> None:
+    def _disturb(self, at: int) -> None:
         """A fault is reported before it has an effect. The look comes after the command, or with the next turn."""
         self._faults = self._faults + 1
-        self._last_fault = seen.at
-        self._next_look = seen.at + 1
+        self._last_fault = at
+        self._next_look = at + 1
         if self._disturbed_at is None:
-            self._disturbed_at = seen.at
-        self._measure(seen)
-        match seen:
-            case Injected(_, Kill(node) | PowerLoss(node) | Restart(node) | Pause(node)) | Crashed(_, node):
-                self.requests.forget(node)
-            case Injected(_, StopService(node, self._name)):
-                self.requests.forget(node)
-
-    def after_faults(self) -> None:
-        """All faults of a command have been carried out."""
-        self.meter.after_faults()
-        self.look()
+            self._disturbed_at = at
 
     def look(self, turn: Turn | None = None) -> None:
         """Bring the story and the lane up to date. `turn` is the cue, if there is one."""
@@ -194,12 +154,11 @@ class ServiceMonitor:
         state = self.state()
         self.narrator.is_expecting = False
         self._leader = self.timeline.leader
-        if self.measurement.groups is not None:
-            self.narrator.anomalies = self.measurement.groups.anomalies()
+        self.narrator.anomalies = self.recorder.groups.anomalies()
         self.narrator.narrate(state, turn)
         status = self.latest = self._assess(state)
         if not (self._has_started or status.is_starting) and self._monitor.episode.since is None:
-            self.account = Account(self.meter, self.harm, now)  # The start is no outage.
+            self.account = Account(self.recorder, now)  # The start is no outage.
         self._has_started = not status.is_starting
         self._tell_outage(status)
         self._note_unserved(status)
@@ -263,7 +222,7 @@ class ServiceMonitor:
 
     def open_account(self, at: int) -> None:
         """An episode begins."""
-        self.account = Account(self.meter, self.harm, at, self.narrator.note_standing(self.state()))
+        self.account = Account(self.recorder, at, self.narrator.note_standing(self.state()))
 
     def outcome(self) -> Outcome:
         """What the servers are doing now, and what the clients get."""
@@ -339,14 +298,13 @@ class ServiceMonitor:
     def totals(self) -> Totals | None:
         """The failed requests, stale reads and lost writes of the whole run; None if no client has ever asked."""
         meter = self.meter
-        harm = self.harm
         if not meter.client_outages and not meter.ends:
             return None
         skipped = sum(anomaly.records for anomaly in self.narrator.anomalies if anomaly.kind == NEVER_READ)
         return Totals(
             failed=meter.ends[End.FAILED] + meter.ends[End.UNKNOWN],
-            stale=harm.stale if harm.stale or counts_stale_reads(meter, harm) else None,
-            lost=harm.lost if harm.lost or self._sees_losses else None,
+            stale=self.recorder.stale_reads(),
+            lost=self.recorder.lost_writes(),
             skipped=skipped or None,
         )
 
@@ -399,32 +357,14 @@ class ServiceMonitor:
         real = self.system.production if self._monitor.is_production else None
         return real.longest_reaction if real is not None else 0
 
-    def with_harm(self, figures: ServiceFigures) -> ServiceFigures:
-        """The figures of the whole run, with the lost writes and the stale reads that are known so far."""
-        return self._without_unseen_losses(with_harm(figures, self.meter, self.harm, earlier=Harm()))
-
-    def _without_unseen_losses(self, figures: ServiceFigures) -> ServiceFigures:
-        return figures if figures.lost_writes or self._sees_losses else replace(figures, lost_writes=None)
-
-    @property
-    def _sees_losses(self) -> bool:
-        """Whether the watcher counts lost writes, or its passing checks prove that there are none."""
-        if hasattr(self._watcher, "harm"):
-            return not self.harm.misses_losses
-        return self.is_checked and bool(self.system.checking.durability) and not self._has_violations
-
-    @property
-    def _has_violations(self) -> bool:
-        return bool(getattr(self._watcher, "violations", ()))
-
     @property
     def is_checked(self) -> bool:
         """Whether a watcher checks any rule of the service."""
-        return bool(getattr(self._watcher, "rules", 0))
+        return bool(self.recorder.watcher.rules)
 
     def harm_words(self) -> str:
         """What the service has lost or falsified so far, in a few words; empty for nothing."""
-        return self.harm.alarm or ("a check has failed" if self._has_violations else "")
+        return self.harm.alarm or ("a check has failed" if self.recorder.watcher.violations else "")
 
     def state(self) -> ServiceState:
         """The service's state at this instant."""
@@ -530,23 +470,6 @@ def _with_outage(status: Status, outage: Outage, noun: str) -> Status:
     if status.health is Health.DEGRADED:
         words = what_is_down(outage, noun), f"{brief} unavailable", f"{brief} down"
     return replace(status, stalled=outage.length, extent=words)
-
-
-def is_unserved(world: World, service: str) -> bool:
-    """Whether the service is down, or has served nobody since an outage began, even if the clients have given up."""
-    monitor = monitor_of(world, service)
-    if monitor is None:
-        return False
-    return monitor.status().health is Health.DOWN or bool(monitor.meter.outages.full.unfinished(world.now))
-
-
-def monitor_of(world: World, service: str) -> ServiceMonitor | None:
-    """Return the monitor that observes a service, if there is one."""
-    for observer in world.observers:
-        owner = getattr(observer, "__self__", None)
-        if isinstance(owner, ServiceMonitor) and owner.timeline.servers.service == service:
-            return owner
-    return None
 
 
 def _are_cut_off(state: ServiceState, clients: Sequence[str]) -> bool:

@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from playground.metrics.experience import Experience, experience_of_topic
-from playground.metrics.observed.checked_session import CheckedSession
 from playground.metrics.record import ServiceFigures
+from playground.metrics.recorder.full import FullRecorder, full_recorder_of
 from playground.metrics.words.load import of_load
 from playground.metrics.words.moves import balance_sentences
 from playground.metrics.words.sentences import (
@@ -36,13 +36,13 @@ OF_SERVICE: dict[Topic, Callable[[str, ServiceFigures], Iterator[str]]] = {
 def causes_behind(calls: Sequence[Call], session: Session) -> tuple[str, ...]:
     """The sentences on the figures that these questions ask for, as they are now. A bare session has no figures."""
     of_figures = [call for call in calls if call.function in BY_QUESTION]
-    run = CheckedSession.around(session) if of_figures else None  # This may cost a replay.
+    run = full_recorder_of(session) if of_figures else None  # This may cost a replay.
     if run is None:
         return ()
     return tuple(dict.fromkeys(sentence for call in of_figures for sentence in _behind(call, run)))
 
 
-def _behind(call: Call, run: CheckedSession) -> Iterator[str]:
+def _behind(call: Call, run: FullRecorder) -> Iterator[str]:
     figure = BY_QUESTION[call.function]
     words = [argument.text for argument in call.arguments if isinstance(argument, Word)]
     if figure.takes_topic and words and (found := experience_of_topic(run.experiences(), words[0])):
@@ -50,13 +50,15 @@ def _behind(call: Call, run: CheckedSession) -> Iterator[str]:
             yield from of_requests(f"topic {words[0]}", found[1].figures)
         return
 
-    services = [name for name in run.measurements if name in words[:1]] or list(run.measurements)
+    services = [name for name in run.services if name in words[:1]] or list(run.services)
     if figure.topic is Topic.DELIVERY:
-        for service, figures in run.figures(*run.misread(*services)).items():
+        with_groups = [service for service in services if run.services[service].meter.backlog is not None]
+        for service, figures in run.figures(*with_groups).items():
             yield from of_misread(service, figures, figure.field)
     elif figure.topic is Topic.BALANCE:
         for service, experience in run.experiences(*services).items():
-            yield from balance_sentences(service, run.balance[service].added_to(experience.figures), figure.field)
+            figures = run.services[service].balance.added_to(experience.figures)
+            yield from balance_sentences(service, figures, figure.field)
     elif figure.topic in (*OF_SERVICE, Topic.LAG):
         for service, experience in run.experiences(*services).items():
             if figure.topic in (Topic.REQUESTS, Topic.OUTAGES):
@@ -67,7 +69,7 @@ def _behind(call: Call, run: CheckedSession) -> Iterator[str]:
                 yield from _of_groups(service, experience.figures, words)
 
 
-def _recorded_outages(service: str, experience: Experience, run: CheckedSession) -> RecordedOutages:
+def _recorded_outages(service: str, experience: Experience, run: FullRecorder) -> RecordedOutages:
     """Return the outages so far, as the table of a report lists them."""
     from playground.metrics.incidents.building import incidents_of  # Imported lazily, since most conditions hold.
 

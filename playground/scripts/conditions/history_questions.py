@@ -21,9 +21,9 @@ from playground.io.errors import BadInput
 from playground.language.names import no_such
 from playground.language.validity import checks_of, declared_names
 from playground.metrics.experience import Experience, experience_of_topic
-from playground.metrics.observed.checked_session import LOOK, CheckedSession
-from playground.metrics.observed.second_run import SecondRun
 from playground.metrics.record import GroupFigures, ServiceFigures
+from playground.metrics.recorder.full import LOOK, FullRecorder, full_recorder_of
+from playground.metrics.recorder.second_run import SecondRun
 from playground.metrics.topics import percentile_of, shards_by_topic
 from playground.model.metrics import BY_QUESTION, SERVICE_OR_TOPIC, Figure, Topic
 from playground.scripts.conditions.subjects import Subjects
@@ -36,7 +36,7 @@ Answer = Callable[..., Value]
 
 
 def _second(inquiry: Subjects) -> SecondRun:
-    CheckedSession.around(inquiry.session)  # With `measure=False`, this raises if a replay would diverge.
+    full_recorder_of(inquiry.session)  # With `measure=False`, this raises if a replay would diverge.
     return SecondRun.of(inquiry.session)
 
 
@@ -58,12 +58,12 @@ def _requests(inquiry: Subjects, node: str, service: str = "") -> int:
     return sum(operation.client == node for operation in operations)
 
 
-def _run(inquiry: Subjects) -> CheckedSession:
-    return CheckedSession.around(inquiry.session) or _second(inquiry).run
+def _run(inquiry: Subjects) -> FullRecorder:
+    return full_recorder_of(inquiry.session) or _second(inquiry).run
 
 
 def _rate(inquiry: Subjects, service: str) -> int:
-    return _run(inquiry).measurements[inquiry.service(service)].meter.rate(inquiry.world.now)
+    return _run(inquiry).services[inquiry.service(service)].meter.rate(inquiry.world.now)
 
 
 def no_percentile(word: str) -> str:
@@ -78,7 +78,7 @@ def _latency(inquiry: Subjects, service: str, which: str) -> float | None:
     if topic := _topic(inquiry, service):
         own = percentile_of(topic.requests, float(percent[1]), topic.slow_threshold)
         return own.value / MS if own else None
-    meter = _run(inquiry).measurements[inquiry.service(service)].meter
+    meter = _run(inquiry).services[inquiry.service(service)].meter
     found = meter.percentiles(inquiry.world.now, float(percent[1]))
     return found[0].value / MS if found else None
 
@@ -111,7 +111,7 @@ def _is_plain(figure: Figure) -> bool:
 def _worst(figure: Figure, inquiry: Subjects, service: str = "") -> float | None:
     """The figure of one service, or the worst among all. A time is in milliseconds."""
     if figure.topic is Topic.BALANCE or figure.field == "rebalance_time":  # Tables list that one with the load.
-        values = [_run(inquiry).balance[name].fields()[figure.field] for name in inquiry.services(service)]
+        values = [_run(inquiry).services[name].balance.fields()[figure.field] for name in inquiry.services(service)]
     elif figure.takes_topic and (topic := _topic(inquiry, service)):
         values = [getattr(topic.figures, figure.field)]
     else:
@@ -189,8 +189,9 @@ def _misread(kind: str, inquiry: Subjects, name: str = "") -> int | None:
         return None
     name = _service_or_group(inquiry, name)
     is_service = name in inquiry.services()
-    services = _run(inquiry).misread(*inquiry.services(name if is_service else ""))
-    found = (anomaly for misread in services.values() for anomaly in misread if anomaly.kind == kind)
+    recorder = _run(inquiry)
+    meters = (recorder.services[service].groups for service in inquiry.services(name if is_service else ""))
+    found = (anomaly for groups in meters for anomaly in groups.misread() if anomaly.kind == kind)
     return sum(anomaly.count for anomaly in found if is_service or name in ("", anomaly.group))
 
 
@@ -203,7 +204,7 @@ def _lost_writes(inquiry: Subjects, service: str = "") -> int | None:
     return sum(filter(None, counts)) or (0 if counts and None not in counts else None)
 
 
-def _lost_in_topic(run: CheckedSession, topic: str) -> int | None:
+def _lost_in_topic(run: FullRecorder, topic: str) -> int | None:
     found = experience_of_topic(run.experiences(), topic)
     assert found is not None, f"The caller has found the topic {topic}."
     service, _ = found
@@ -222,7 +223,7 @@ def no_such_work(service: str, work: str, counted: Iterable[str]) -> str:
 
 
 def _recovery(inquiry: Subjects, service: str, work: str) -> int:
-    counts = _run(inquiry).recovery[inquiry.service(service)].counts()
+    counts = _run(inquiry).services[inquiry.service(service)].recovery.counts()
     if work not in counts:
         raise BadInput(no_such_work(service, work, counts))
     return counts[work]

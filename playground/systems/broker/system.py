@@ -91,7 +91,7 @@ from playground.systems.broker.safer_settings import caveats, cure
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
 from playground.systems.broker.shorthands import SHORTHANDS, spelt_out
 from playground.systems.broker.state.backlog import GroupBacklog
-from playground.systems.broker.state.deliveries import RECENT_RECORDS, GroupDeliveries
+from playground.systems.broker.state.deliveries import GroupDeliveries
 from playground.systems.broker.state.holders import BrokerHolders
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.state.settling import BrokerSettling, repair_time, replica_lags
@@ -232,10 +232,6 @@ class BrokerInspection(Inspection):
     def recovery_recorded(self, ledger: BrokerLedger | None) -> dict[str, int]:
         """Count the rebalances. A slow consumer causes some without any command."""
         return {"rebalances": ledger.rebalance_count()} if ledger else {}
-
-    def recent_deliveries(self, session: Any, service: str) -> GroupDeliveries:
-        """Create the `deliveries` for a run without an end."""
-        return GroupDeliveries(session, service, most=RECENT_RECORDS)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         """Return one line for each broker and separate controller that is up."""

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import closing
 
 from playground.metrics.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.metrics.observed.second_run import second_run
+from playground.metrics.recorder.second_run import second_run
 from playground.report.groups_so_far import groups_so_far, record_since
 from playground.report.lanes import Panel, as_text, paint_lanes
 from playground.teaching.lessons.lesson import Lesson
@@ -66,7 +66,7 @@ def _clusters(lesson: Lesson, page: int) -> Iterator[list[GroupRecord]]:
                 scene.perform(lesson.pages[number])
             run = second_run(scene.session)
             records = []
-            for service, measurement in run.measurements.items():
-                records += groups_so_far(run.session, service, measurement, since=0)
+            for service in run.services:
+                records += groups_so_far(run, service, since=0)
         yield records
         number = lesson.opening(number) - 1

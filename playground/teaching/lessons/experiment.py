@@ -110,7 +110,7 @@ class Experiment:
 
     def _snapshot(self, service: str) -> Snapshot:
         watched = self._monitor.services[service]
-        balance = self._monitor.balance[service].fields()
+        balance = watched.recorder.balance.fields()
         has_partitions = any(holding.kind is Held.LEADERS for holding in balance["holdings"])
         state = watched.state()
         status = watched.told()

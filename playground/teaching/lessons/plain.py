@@ -19,9 +19,9 @@ from playground.cluster.session import Session
 from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
 from playground.language import write
+from playground.metrics.recorder.live import LiveRecorder
 from playground.model.spec import Spec
 from playground.narration.live.monitor import Monitor
-from playground.narration.live.watchers import watching
 from playground.system_api.client_panel import KEY, column_of
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.experiment import Experiment
@@ -98,8 +98,7 @@ class _Dialogue:
         self.announced: set[int] = set()
         """The ids of the requests that have been put into `requests`."""
         session = Session(spec, seed, (self.log,))
-        monitor = Monitor(session.world, spec, watching(session, None))
-        monitor.follow(session)
+        monitor = Monitor(LiveRecorder(session))
         self.experiment = Experiment(session, monitor, Phrases(self.sitting.lesson.language))
         return session
 

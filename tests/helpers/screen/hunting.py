@@ -20,6 +20,7 @@ from playground.cluster.session import Session
 from playground.config.default_cluster import unlimited_showcase
 from playground.config.set_option import apply_set_options
 from playground.io.errors import BadInput
+from playground.metrics.recorder.live import LiveRecorder
 from playground.model.spec import Spec, service_of
 from playground.narration.follow.follower import Follower
 from playground.narration.live.monitor import Monitor
@@ -69,7 +70,7 @@ class Hunt:
         self.kind, self.chance = kind, random.Random(f"{kind} {seed}")
         self.session = Session(spec_of(kind, tuple(settings.items())), seed)
         self.world, self.facts = self.session.world, Facts(self.session, kind)
-        self.monitor = Monitor(self.world, self.session.spec)
+        self.monitor = Monitor(LiveRecorder.unchecked(self.session))
         self.claims, self.wrong = Counter(), []
         self.follower = self.write = self._standstill = None
         self._steps = self._writes = 0

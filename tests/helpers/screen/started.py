@@ -6,6 +6,7 @@ from contextlib import closing
 from math import inf
 
 from playground.model.spec import Spec
+from tui.live.keyframe_saver import restore
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace
 from tui.live.runs import new_cluster_run, run_until_ready
@@ -22,11 +23,9 @@ def at_work(spec: Spec, seed: int = 1, pace: Pace = AUTOMATIC, paused: bool = Tr
             first.run_to(first.now + then)
             assert first.save_keyframe()
             _KEYFRAMES[key] = first.branches.keyframes.kept[-1]
-    session, (log, watchers, monitor) = _KEYFRAMES[key].restore()
+    session, log, monitor = restore(_KEYFRAMES[key])
     session.kept = {}
-    session.world.add_observer(log)
-    monitor.attach()
-    run = LiveRun(session, log, pace, paused, watchers, monitor)
+    run = LiveRun(session, log, pace, paused, monitor)
     run_until_ready(run)
     return run
 

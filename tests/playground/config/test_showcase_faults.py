@@ -14,6 +14,7 @@ from helpers.tiers import cases
 
 from playground.cluster.session import Session
 from playground.config.default_cluster import APPLICATION, showcase
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 
 SECOND = 1_000_000
@@ -56,7 +57,7 @@ def who_is_served(session, monitor, service, before):
 @pytest.mark.parametrize(("fault", "ring", "majority", "broker"), cases(slow=TABLE))
 def test_each_system_serves_those_whom_its_documents_promise(fault, ring, majority, broker):
     session = started()
-    monitor = Monitor(session.world, session.spec)
+    monitor = Monitor(LiveRecorder.unchecked(session))
     session.do(fault)
     session.run_until(4 * SECOND)
     before = {service: done(session, service) for service in monitor.services}

@@ -11,6 +11,7 @@ from playground.checks.histories.history import HistoryRecorder
 from playground.cluster.session import Session
 from playground.cluster.timelines import state_of
 from playground.health.values import HEADLINE, SENTENCE, Health
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario
@@ -54,7 +55,7 @@ class Watched:
         self.system, world = self.session.system(kind), self.session.world
         self.history = HistoryRecorder(kind, self.session.spec.clients, self.system.requests.reading)
         world.add_observer(self.history.observe)
-        self.monitor = Monitor(world, self.session.spec)
+        self.monitor = Monitor(LiveRecorder.unchecked(self.session))
         self.session.run_until(600 * MS)
         assert self.recovers()
 
@@ -194,7 +195,7 @@ def test_the_report_counts_the_time_in_which_a_keeper_leads_nobody(fault):
 
 def test_a_request_that_has_only_just_begun_continues_no_outage_of_before_the_repair():
     session = Session(read_scenario('title = "t"\n[cluster]\nservices = ["ring"]', "t", "t.toml").spec, 1)
-    monitor = Monitor(session.world, session.spec)
+    monitor = Monitor(LiveRecorder.unchecked(session))
     session.run_until(500 * MS)
     session.do("kill all")
     request_id = session.do("get y").request_id
@@ -226,7 +227,7 @@ def test_an_outage_does_not_end_because_some_partitions_get_a_cause_for_it():
 def test_the_only_client_that_asks_does_not_speak_for_a_store_that_others_reach(kind):
     text = f'title = "t"\n[cluster]\nservices = ["{kind}"]\nclients = 2\n[cluster.{kind}]\n{SETTINGS.get(kind, "")}'
     session = Session(read_scenario(text, "t", "t.toml").spec, 1)
-    monitor = Monitor(session.world, session.spec)
+    monitor = Monitor(LiveRecorder.unchecked(session))
     session.run_until(SECOND)
     session.do("isolate c1")
     session.do("put x 1" if kind == "ring" else "produce orders x 1")
@@ -237,7 +238,7 @@ def test_the_only_client_that_asks_does_not_speak_for_a_store_that_others_reach(
 @pytest.mark.slow
 def test_the_strip_of_requests_has_those_that_no_history_has():
     session = Session(read_scenario('title = "t"\n[cluster]\nservices = ["redis_server"]', "t", "t.toml").spec, 1)
-    monitor = Monitor(session.world, session.spec)
+    monitor = Monitor(LiveRecorder.unchecked(session))
     session.do('redis_server: call "SET stock 10"')
     session.run_until(500 * MS)
     assert [each.ok for each in monitor.served("redis_server", 1, SECOND)] == [1]

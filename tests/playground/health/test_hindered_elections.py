@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from nodes.observation import Watch
 from playground.cluster.session import Session
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.follow.follower import Follower
 from playground.narration.live.monitor import Monitor
 from playground.runner.run import Run
@@ -26,7 +27,7 @@ def story(hunt):
 
 def story_of_scenario(name):
     run = Run(load(name), 1)
-    monitor = Monitor(run.session.world, run.session.spec)
+    monitor = Monitor(LiveRecorder.unchecked(run.session))
     run.play_to(400 * MS)
     return " ".join(line.text for line in monitor.story)
 
@@ -76,7 +77,7 @@ def test_a_paused_client_does_not_wait_for_the_service():
 
 def test_servers_that_have_missed_a_change_of_members_are_not_counted_as_the_new_members():
     run = Run(load("paxos-reconfiguration"), 1)
-    monitor = Monitor(run.session.world, run.session.spec)
+    monitor = Monitor(LiveRecorder.unchecked(run.session))
     sentences = set()
 
     def note(*_):
@@ -234,7 +235,7 @@ def test_the_time_in_which_no_client_asks_is_no_part_of_an_outage():
 
 def test_a_leader_of_an_idle_cluster_is_said_to_step_down_at_the_instant_at_which_it_does():
     run = Run(load("raft-change-to-a-dead-majority"), 1)
-    monitor = Monitor(run.session.world, run.session.spec)
+    monitor = Monitor(LiveRecorder.unchecked(run.session))
     run.play_to(4_000 * MS)
     ends = [each.since for each in run.session.timelines["raft"].leaderships if not each.node]
     assert [line.at for line in monitor.story if "steps down" in line.text] == ends[1:]
@@ -249,7 +250,7 @@ def test_a_removed_server_gets_no_count_of_votes_among_the_voters_that_it_rememb
 
 def test_the_repair_that_ends_an_outage_is_not_followed_by_news_of_that_outage():
     run = Run(load("raft-deposed-leader-read-index"), 1)
-    monitor = Monitor(run.session.world, run.session.spec)
+    monitor = Monitor(LiveRecorder.unchecked(run.session))
     run.play_to(2_400 * MS)
     assert "not been served" not in " ".join(line.text for line in monitor.story).split("Healed")[1]
 

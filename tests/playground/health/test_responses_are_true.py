@@ -13,6 +13,7 @@ from nodes.observation import Turn
 from playground.cluster.session import Session
 from playground.health.response import SHORTEST, Stage
 from playground.io.errors import BadInput
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 from tui.input.actions import add_machine
 from tui.input.key_commands import CannotNow
@@ -28,7 +29,7 @@ class Span:
         self.kind = kind
         self.session = Session(spec_of(kind, ()), seed)
         self.world = self.session.world
-        self.watched = Monitor(self.world, self.session.spec).services[kind]
+        self.watched = Monitor(LiveRecorder.unchecked(self.session)).services[kind]
         self.session.run_until(1_000 * MS)
         self.before = self.watched.narrator.note_standing(self.watched.state())
         self.winners = {}

@@ -8,6 +8,7 @@ from helpers.tiers import cases
 
 from playground.cluster.session import Session
 from playground.health.servers import Servers
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.live import actions
 from playground.narration.live.monitor import Monitor
 from playground.protocols.redis_server import following as redis
@@ -310,7 +311,7 @@ def test_a_leader_that_still_wears_its_crown_is_not_called_no_leader(fault, head
 
 def test_a_ring_does_not_guess_the_figure_of_a_store_with_hash_mod_n_beside_it():
     session = Session(load("two-designs-ring-and-buckets").spec, 1)
-    monitor = Monitor(session.world, session.spec)
+    monitor = Monitor(LiveRecorder.unchecked(session))
     session.run_until(1_000 * MS)
     session.do("ring: add node n9")
     session.run_until(3_000 * MS)

@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from playground.cluster.session import Session
+from playground.metrics.recorder.live import LiveRecorder
 from playground.model.catalogue import forget_plugins
 from playground.model.spec import Spec, service_of
 from playground.narration.live.monitor import Monitor
@@ -70,7 +71,7 @@ def test_a_fork_has_a_timeline_of_its_own():
 
 def test_a_follower_that_lacks_committed_entries_is_behind():
     session = started("raft")
-    monitor, state = Monitor(session.world, session.spec), session.state("raft")
+    monitor, state = Monitor(LiveRecorder.unchecked(session)), session.state("raft")
     slow = state.in_role("follower")[0]
     session.do(f"slow {state.leader} -> {slow} 2s")
     after(session, "put x 1", 400 * MS)

@@ -15,6 +15,7 @@ from playground.checks.histories.history import HistoryRecorder
 from playground.cluster.session import Session
 from playground.cluster.timelines import state_of
 from playground.metrics.measure.requests import End, Kind
+from playground.metrics.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 from playground.scripts.files.scenario import read_scenario
 from playground.system_api.registry import system_of
@@ -27,7 +28,7 @@ def test_the_counts_agree_with_the_history_in_every_system() -> None:
         HistoryRecorder(each.name, spec.clients, system_of(each.kind).requests.reading) for each in spec.services
     ]
     session = Session(spec, 3, tuple(each.observe for each in recorders))
-    monitor = Monitor(session.world, spec)
+    monitor = Monitor(LiveRecorder.unchecked(session))
     for at, line in ((2_000_000, "kill n1 n2 n3"), (3_000_000, "kill c1"), (4_000_000, "calm"), (8_000_000, "heal")):
         session.run_until(at)
         session.do(line)

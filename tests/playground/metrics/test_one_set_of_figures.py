@@ -13,6 +13,7 @@ from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import Column, differences, measured
 from playground.export.page import chapter
 from playground.language.table import FIGURES
+from playground.metrics.recorder.live import LiveRecorder
 from playground.metrics.words.labels import MEASURES, value_of
 from playground.metrics.words.sentences import sentences_of
 from playground.narration.live.monitor import Monitor
@@ -32,8 +33,7 @@ def on_the_screen(text, *settings):
     """The script's steps, and the monitor that has watched them."""
     scenario = scenario_of(text, *settings)
     steps = Script(Session(scenario.spec, scenario.seed), scenario.lines, scenario.where)
-    monitor = Monitor(steps.session.world, scenario.spec)
-    monitor.follow(steps.session)
+    monitor = Monitor(LiveRecorder(steps.session))
     steps.play()
     return scenario, steps, monitor
 
@@ -52,7 +52,7 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
         live, outage = monitor.services[service].meter.figures(steps.now), value_of(figures, "longest_outage")
         unchecked = plain(figures) | {"lost_writes": None, "stale_reads": None, "recovery": {}}
         unchecked |= {"never_read": None, "read_twice": None, "misread": []}
-        assert plain(monitor.balance[service].added_to(live)) == unchecked
+        assert plain(monitor.recorder.services[service].balance.added_to(live)) == unchecked
         assert (in_json[service], of_diff.services[service]) == (json.loads(json.dumps(plain(figures))), figures)
         assert outage == in_diff[service, "longest outage"]
         assert in_junit[f"{service}.served"] == str(figures.served)

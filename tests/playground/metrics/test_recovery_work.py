@@ -26,7 +26,8 @@ class Watched:
         state = system_of(kind).inspection.state
         self.timelines = {kind: SimpleNamespace(kind=state, elected=list(elected), shards=shards or {})}
         self.ledgers = {}
-        self.work = RecoveryWork(self, kind)
+        self.work = RecoveryWork(self, kind, SimpleNamespace(has_started=True))
+        self.work.attach()
 
     def watch(self, service, observer, only_servers):
         assert only_servers

@@ -309,7 +309,7 @@ def test_unread_for_is_a_lower_bound_if_the_longest_wait_or_a_long_one_goes_on(e
 
 def measured(*requests):
     measurement = Measurement(MadeUp().meter())
-    feed(SimpleNamespace(observe=lambda seen: measurement.observe(seen) or ()), requests)
+    feed(measurement, requests)
     return measurement
 
 

@@ -115,7 +115,7 @@ def test_requests_that_are_all_lost_make_an_outage_whatever_else_is_configured(i
 
 def test_the_extent_counts_only_the_partitions_that_were_down_at_once():
     run, result = script("wait 1s\npause n5\nwait 2s\nkill n4\nwait 2s", BROKER)
-    meter = run.measurements["broker"].meter
+    meter = run.services["broker"].meter
     extent = meter.cost(meter.mark(0), result.overview.until).extent
     intervals = json.loads(as_json(result, 1.0))["intervals"]["broker"]["outages"]
     at_once = max(sum(each["since"] <= one["since"] < each["until"] for each in intervals) for one in intervals)

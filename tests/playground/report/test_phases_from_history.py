@@ -67,7 +67,7 @@ def requests_of(run, service, end, threshold):
     for operation in run.histories[service]:
         sent_at = operation.invoked_at
         # A request that is sent at the very end is the first of the final checks.
-        if operation.f in CONSUMER_OPERATIONS or not run.measurements[service].meter.since <= sent_at < end:
+        if operation.f in CONSUMER_OPERATIONS or not run.services[service].meter.since <= sent_at < end:
             continue
         ended_at = end + 1 if operation.ended_at is None else operation.ended_at
         stops = [at for at, nodes in pauses if operation.client in nodes and sent_at <= at < ended_at]

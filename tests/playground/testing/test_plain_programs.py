@@ -9,7 +9,7 @@ from helpers.tiers import cases
 
 from nodes.faults import Kill
 from playground import BadInput, ChecksFailed, Cluster, Session, Spec, load_scenario, open_cluster, run_simulated
-from playground.metrics.observed.checked_session import CheckedSession
+from playground.metrics.recorder.full import FullRecorder, full_recorder_of
 from playground.testing.markers import read_markers
 from playground.testing.trial import Trial
 
@@ -57,7 +57,7 @@ def test_a_broken_guarantee_raises_only_if_checks_are_asked_for():
 
 def test_the_checkers_look_at_the_world_while_a_program_sleeps(monkeypatch):
     looks = []
-    monkeypatch.setattr(CheckedSession, "look", lambda self: looks.append(self.session.world.now))
+    monkeypatch.setattr(FullRecorder, "look", lambda self: looks.append(self.session.world.now))
     played(lambda cluster: trio.sleep(1.09))
     assert [at // 100_000 for at in looks] == list(range(10))
 
@@ -67,7 +67,7 @@ def test_the_fast_mode_has_no_checker_and_no_meter(monkeypatch):
         await lose_the_leader(cluster)
         await cluster.do("expect leader(raft)")
 
-    monkeypatch.delattr(CheckedSession, "__init__")
+    monkeypatch.delattr(FullRecorder, "__init__")
     played(body, measure=False)
 
 
@@ -135,7 +135,7 @@ def test_one_outage_has_three_units():
     seconds = cluster.figures("raft").longest_outage
     assert seconds > 0
     assert cluster.ask("outage(raft)") == pytest.approx(seconds * 1e3)
-    assert CheckedSession.around(cluster.session).result().figures["raft"].longest_outage == round(seconds * 1e6)
+    assert full_recorder_of(cluster.session).result().figures["raft"].longest_outage == round(seconds * 1e6)
 
 
 @pytest.mark.cluster(services=["ring"], nodes=4)

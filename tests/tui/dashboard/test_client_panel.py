@@ -115,7 +115,7 @@ def test_the_reason_for_a_failure_is_a_cause_in_the_record():
         panel.write("app1", then=5 * SECOND)
         panel.do("calm", then=SECOND)
         (write,) = panel.column("raft")
-        record = overview_so_far(panel.run.session, panel.run.monitor, ["raft"]).incidents["raft"]
+        record = overview_so_far(panel.run.recorder, ["raft"]).incidents["raft"]
         (incident,) = (incident for incident in record.all if incident.requests)
         cause = panel.responses.cause_of(write)
         assert cause in [phase.cause for phase in incident.period.phases]

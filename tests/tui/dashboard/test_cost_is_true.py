@@ -20,7 +20,7 @@ from playground.cluster.commands.standing_faults import StandingFaults
 from playground.config.default_cluster import showcase
 from playground.health.slow_threshold import SLOW_THRESHOLD
 from playground.metrics.incidents.ranking import Weight
-from playground.metrics.observed.checked_session import CheckedSession
+from playground.metrics.recorder.full import FullRecorder
 from playground.report import cost_cells
 from tui.dashboard.cost_rows import MOST_UPDATED
 from tui.live.pace import AUTOMATIC
@@ -37,7 +37,7 @@ class Audit:
     def __init__(self, recording):
         self.wrong = []
         self._stops = []
-        self._checked = CheckedSession(recording.spec, recording.seed, observers=(self._note_stop,))
+        self._checked = FullRecorder(recording.spec, recording.seed, observers=(self._note_stop,))
         self._reports = {}
         """By instant: the report's figures before its commands."""
         self._lost = {}

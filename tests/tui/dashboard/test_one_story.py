@@ -11,7 +11,7 @@ from algorithms.units import SECOND
 from playground.cluster.recording import read, save
 from playground.debugger.saved_runs.saving import OriginRecorder, stored_run_of
 from playground.debugger.time_travel.keyframes import Keyframes
-from playground.narration.live import service_monitor
+from playground.metrics.recorder import live as live_recorder
 from playground.report.figure_table import run_rows
 from playground.report.on_screen.conclusion import conclude
 from playground.report.on_screen.ending import Ending
@@ -43,7 +43,7 @@ def picture(overview):
 
 
 def assert_same_overview(run, overview):
-    live = overview_so_far(run.session, run.monitor, list(overview.figures))
+    live = overview_so_far(run.recorder, list(overview.figures))
     assert results_of(live, verbose=True).timeline == results_of(overview, verbose=True).timeline
     assert picture(live) == picture(overview)
     assert rows(live) == rows(overview)
@@ -52,7 +52,7 @@ def assert_same_overview(run, overview):
 def assert_same_on_tiles(run, overview):
     for name, experience in overview.experiences.items():
         watched = run.monitor.services[name]
-        assert watched.measurement.history(run.now) == experience.history
+        assert watched.recorder.measurement.history(run.now) == experience.history
         figures = overview.figures[name]
         assert watched.totals().failed == figures.failed
         assert (watched.totals().stale or 0) == (figures.stale_reads or 0)
@@ -115,7 +115,7 @@ def test_a_saved_run_opens_before_its_final_healing_which_is_still_to_come():
 
 
 def test_the_overview_goes_on_from_a_keyframe_and_gives_no_count_of_requests_that_it_has_forgotten(monkeypatch):
-    monkeypatch.setattr(service_monitor, "MAX_REQUESTS", 10)
+    monkeypatch.setattr(live_recorder, "MAX_REQUESTS", 10)
     scenario = scenario_of('set services=["ring"]\nwait 1s\ndisk n1 fail\nwait 2s')
     first = Replay(scenario.spec, scenario.seed)
     first.session.run_until(SECOND)
@@ -123,7 +123,7 @@ def test_the_overview_goes_on_from_a_keyframe_and_gives_no_count_of_requests_tha
     run = Replay(scenario.spec, scenario.seed, start=first.branches.keyframes.kept[0])
     run.session.do("disk n1 fail")
     run.session.run_until(3 * SECOND)
-    live = overview_so_far(run.session, run.monitor, ["ring"])
+    live = overview_so_far(run.recorder, ["ring"])
     whole = played(scenario).result().overview
     assert (picture(live), rows(live)) == (picture(whole), rows(whole))
     assert live.figures["ring"].recovery["hints"]

@@ -39,7 +39,7 @@ def line(board, service, size=(120, 20)):
 
 
 def is_load_reported(board, service):
-    return overview_so_far(board.run.session, board.run.monitor, [service]).figures[service].shows_load
+    return overview_so_far(board.run.recorder, [service]).figures[service].shows_load
 
 
 @pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3, 4]))
@@ -163,7 +163,7 @@ def test_keyframes_share_the_samples_of_the_load():
     with board_of("raft", may_go_back=True) as board:
         run = board.run
         run.save_keyframe()
-        _, (_, _, restored) = run.branches.keyframes.kept[-1].restore()
+        _, (_, restored) = run.branches.keyframes.kept[-1].restore()
         now, then = (monitor.services["raft"].meter.load_log(run.now) for monitor in (run.monitor, restored))
         assert then.samples[0] is now.samples[0]
 

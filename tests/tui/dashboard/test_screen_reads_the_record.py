@@ -46,7 +46,7 @@ def disagreements(script, end):
                 outages_on_tile.append((run.now, status.stalled))
         time.advance(run.now, None)
         rows = table.of((service,))
-        overview = overview_so_far(run.session, run.monitor, [service])
+        overview = overview_so_far(run.recorder, [service])
         down = watched.outcome().down
         story = list(run.monitor.story)
 
@@ -105,7 +105,7 @@ def test_a_client_is_not_called_unserved_while_only_some_of_its_requests_wait():
         while run.now < 11 * SECOND:
             run.run_to(run.now + FRAME)
             claims += [(run.now, wording) for wording in watched.outcome().waiting]
-        (outage,) = overview_so_far(run.session, run.monitor, ["raft"]).incidents["raft"].outages
+        (outage,) = overview_so_far(run.recorder, ["raft"]).incidents["raft"].outages
     afterwards = [wording for at, wording in claims if at > outage.period.until]
     assert afterwards
     assert not any("not being served" in wording for wording in afterwards)

@@ -214,9 +214,9 @@ def counted_on_screen(recording, service, effect):
     run = Replay(recording.spec, recording.seed)
     watched = run.monitor.services[service]
     play_again(run.session, recording, effect.since - 1)
-    account = Account(watched.meter, watched.harm, effect.since)
+    account = Account(watched.recorder, effect.since)
     play_again(run.session, recording, effect.history.until)
-    return replace(account.cost(run.now).figures, moves=tuple(run.monitor.balance[service].moves_since(effect.since)))
+    return replace(account.cost(run.now).figures, moves=tuple(watched.recorder.balance.moves_since(effect.since)))
 
 
 def assert_true_of_both_runs(found, seed):

@@ -11,9 +11,9 @@ from algorithms.balancer.balancer import RECENT
 from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BalancerView, WorkerView
 from playground.health.holdings import imbalance
+from playground.health.values import Health
 from playground.metrics.measure.latencies import percentile
 from playground.model.spec import ServiceSpec
-from playground.narration.live.service_monitor import is_unserved
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip
@@ -53,9 +53,11 @@ class PoolFrame(Struct, frozen=True):
     """All balancers, also those that are down."""
 
 
-def pool_frame(moment: Moment, spec: ServiceSpec) -> PoolFrame:
+def pool_frame(scene: Scene) -> PoolFrame:
     """Take the views of this service, and of the balancers and workers of the others."""
-    scores = tuple(_score(moment, service) for service in moment.aim.services if service.kind == spec.kind)
+    moment = scene.moment
+    spec = scene.spec
+    scores = tuple(_score(scene, service) for service in moment.aim.services if service.kind == spec.kind)
     return PoolFrame(spec.name, tuple(_queues(moment, spec)), scores, _policy(spec), _routers(moment, spec))
 
 
@@ -91,10 +93,19 @@ def _queues(moment: Moment, spec: ServiceSpec) -> Iterator[Queue]:
             yield Queue(node, role, view.queue, view.served, view.slow, moment.world.node(node).paused)
 
 
-def _score(moment: Moment, spec: ServiceSpec) -> tuple[str, ...]:
+def _is_unserved(scene: Scene, service: str) -> bool:
+    """Return whether the service is down, or has served no request since an outage began."""
+    if scene.recorder is None:
+        return False
+    in_outage = bool(scene.recorder.services[service].meter.outages.full.unfinished(scene.world.now))
+    return in_outage or scene.session.state(service).status.health is Health.DOWN
+
+
+def _score(scene: Scene, spec: ServiceSpec) -> tuple[str, ...]:
+    moment = scene.moment
     balancers = _balancer_views(moment, spec.name)
     took = sorted(latency for view in balancers for latency in view.latencies)
-    if is_unserved(moment.world, spec.name):
+    if _is_unserved(scene, spec.name):
         took = []  # The answers from before an outage would make it look fast.
     p50, p99 = (f"{latency / 1_000:.0f}" for latency in (median(took), percentile(took, 99))) if took else ("-", "-")
     uneven = imbalance([queue.served + queue.jobs for queue in _queues(moment, spec) if queue.role is Role.WORKER])
@@ -104,7 +115,7 @@ def _score(moment: Moment, spec: ServiceSpec) -> tuple[str, ...]:
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one pool. If not all workers fit, those with the longest queues are shown."""
-    pool = scene.recent(pool_frame)
+    pool = scene.lately(canvas, lambda: pool_frame(scene))
     colors = canvas.colors
     aim = scene.moment.aim
     is_plain = not scene.shows("table")

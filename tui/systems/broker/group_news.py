@@ -17,7 +17,6 @@ from playground.metrics.incidents.group_record import (
     has_open_pause,
     unread_times,
 )
-from playground.narration.live.service_monitor import monitor_of
 from playground.report.group_sentences import unread_phrases
 from playground.text.phrases import at_least, lasting
 from tui.drawing.canvas import Canvas
@@ -55,15 +54,16 @@ class GroupNews(NamedTuple):
 
 
 def news_of(scene: Scene) -> list[GroupNews]:
-    """Return the news of each group; none if no group has any, or if the picture has no monitor."""
-    monitor = monitor_of(scene.world, scene.spec.name)
-    if monitor is None or monitor.measurement.groups is None:
+    """Return the news of each group; none if no group has any, or if the picture has no recorder."""
+    recorder = scene.recorder
+    if recorder is None:
         return []
-    if not any(_may_have_news(history, scene.world.now) for history in monitor.measurement.groups.histories(None)):
+    histories = recorder.services[scene.spec.name].groups.histories(None)
+    if not any(_may_have_news(history, scene.world.now) for history in histories):
         return []
     from playground.report.groups_so_far import groups_so_far, record_since  # A calm group needs no record.
 
-    records = groups_so_far(scene.session, scene.spec.name, monitor.measurement, scene.world.now - RECENT)
+    records = groups_so_far(recorder, scene.spec.name, scene.world.now - RECENT)
     news = []
     for record in records:
         time = _latest_interruptions(record)

@@ -112,10 +112,10 @@ def _why_again(progress: Progress, reader: str) -> str:
 
 
 class GroupDeliveries:
-    """Implements `health.backlog.Deliveries`. With `most`, it forgets all but that many records of each partition."""
+    """Implements `health.backlog.Deliveries`. With `is_bounded`, it keeps the `RECENT_RECORDS` of each partition."""
 
-    def __init__(self, session: Session, service: str, most: int | None = None) -> None:
-        self._most = most
+    def __init__(self, session: Session, service: str, is_bounded: bool) -> None:
+        self._most = RECENT_RECORDS if is_bounded else None
         self._timeline = session.timelines[service]
         self._servers = self._timeline.servers
         self._world = session.world
@@ -139,10 +139,9 @@ class GroupDeliveries:
         self._deletions: dict[TopicPartition, list[Deletion]] = {}
         self._missed: tuple[object, list[DeliveryAnomaly]] = (None, [])
         """The last result of `_missed_records`, after a summary of all that it depends on."""
-        self.attach()
 
     def attach(self) -> None:
-        """Observe the world. A copy of one has no observers."""
+        """Subscribe to the session."""
         self._world.add_observer(Watch(self._observe, self._servers.service))
 
     # ------------------------------------------------------------ observing

@@ -142,7 +142,7 @@ def test_an_answer_has_the_pauses_that_each_run_shows_when_it_is_watched_from_it
     for panel, recording, effect in zip(lane_panels(answer), recordings, answer.effects, strict=True):
         replay = Replay(recording.spec, recording.seed)
         play_again(replay.session, recording, effect.history.until)
-        (group,) = groups_so_far(replay.session, "broker", replay.monitor.services["broker"].measurement, 0)
+        (group,) = groups_so_far(replay.recorder, "broker", 0)
         assert unread_times(panel.pauses) == unread_times(group.pauses)
         assert panel.record.history.lag.peak(panel.time) == group.history.lag.peak(panel.time) > 0
         assert lasting(group.longest_unread) in answer.sentence

@@ -15,8 +15,8 @@ from nodes.observation import Observation, Turn
 from playground.cluster.event_log.faults import fault_line
 from playground.cluster.session import Session
 from playground.language import faults_of, parse
-from playground.metrics.observed.checked_session import CheckedSession
-from playground.metrics.observed.traffic import Traffic
+from playground.metrics.recorder.full import FullRecorder
+from playground.metrics.recorder.traffic import Traffic
 from playground.model.log_line import Sort
 
 
@@ -30,7 +30,7 @@ class SecondRun:
         self.requests: Counter[tuple[str, str]] = Counter()
         """By node and service: the messages from clients, without bare acknowledgements of a channel."""
         self.faults = 0
-        self.run = CheckedSession(session.spec, session.seed, observers=(self.traffic.observe, self._observe))
+        self.run = FullRecorder(session.spec, session.seed, observers=(self.traffic.observe, self._observe))
         self.run.session.given = session.given
         self.run.session.kept = session.kept
 
@@ -57,7 +57,7 @@ class SecondRun:
 _SECOND_RUNS: WeakKeyDictionary[Session, SecondRun] = WeakKeyDictionary()
 
 
-def second_run(session: Session) -> CheckedSession:
+def second_run(session: Session) -> FullRecorder:
     """A run with the history of `session` so far, with its operations and its checkers."""
     return SecondRun.of(session).run
 

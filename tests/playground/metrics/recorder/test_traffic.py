@@ -13,7 +13,7 @@ from algorithms.machine import Record, Send, TimerFired
 from algorithms.raft.messages import AppendEntries, RequestVote
 from nodes.observation import Lost, Turn
 from playground.cli.main import _main
-from playground.metrics.observed.traffic import Traffic
+from playground.metrics.recorder.traffic import Traffic
 from playground.model.spec import service_of
 
 BEAT, VOTE = AppendEntries(3, "n1", 0, 0, (), 0, 1), RequestVote(3, "n1", 0, 0)
