@@ -116,6 +116,19 @@ def write_latency(latency: Latency) -> str:
             assert_never(latency)
 
 
+def latency_words(latency: Latency) -> str:
+    """Format a latency for display: `3 ms`, `1 ms–3 ms`, or `~12 ms` for the mean of an exponential one."""
+    match latency:
+        case Constant(time):
+            return duration(time)
+        case Uniform(shortest, longest):
+            return f"{duration(shortest)}–{duration(longest)}"
+        case Exponential(mean, floor):
+            return f"~{duration(floor + mean)}"
+        case _:
+            assert_never(latency)
+
+
 def read_size(text: str) -> int:
     """Bytes of "64kB" (1 kB is 1,000 bytes), or bytes per second of "64kB/s"."""
     return _read(text, SIZE_UNITS, "size", "64kB", SIZE)

@@ -52,6 +52,13 @@ def write(command: values.Command) -> str:
             assert_never(command)
 
 
+def write_briefly(command: values.Command) -> str:
+    """Format a command as a script would have it, without the ending that its fault implies."""
+    fault = command.fault if isinstance(command, values.OnPoint) else command
+    implied = description_of(fault).implied if isinstance(fault, values.OnNodes | values.OnLinks) else ""
+    return write(command).removesuffix(implied)
+
+
 def _write_link_fault(command: values.OnLinks) -> str:
     """Format a fault on links, as in `cut n1 -> n2 of AppendEntries`."""
     arrow = "--" if command.both else "->"

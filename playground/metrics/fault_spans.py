@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from nodes.faults import Fault, Limit
+from nodes.faults import Fault
 from nodes.touches import Target
 from playground.cluster.commands.descriptions import describe
 from playground.cluster.commands.given_commands import GivenCommand, given_commands
@@ -18,13 +18,13 @@ from playground.cluster.recording import Intervention
 from playground.health.slow_threshold import CLIENT_IDLE_TIME
 from playground.io.errors import BadInput
 from playground.language import Ask, Command, faults_of, parse, write
+from playground.language.write import write_briefly
 from playground.metrics.fault_parts import FaultPart, part_of_halt, parts_of_command
 from playground.metrics.recovery import RecoveryWork, Removal
 from playground.model.requests import nodes_of, verb_of
 from playground.model.sockets import is_socket_line
 from playground.model.values import ZONE, Choice, OnLinks, OnNodes, OnPoint, Partition, Some, names_in
 
-_USUAL_QUEUE = f" queue {Limit('', '', 0).queue}B"
 _CHANGES = ("consume stop", "group remove", "elect", "topic alter", "topic delete")
 """The requests that change a cluster although they name no server."""
 _OF_A_CONSUMER = ("consume", "consume stop", "group remove")
@@ -249,7 +249,7 @@ def command_label(recorded: Intervention, command: Command) -> str:
         original = _as_typed(recorded)
         verb = verb_of(original.request) if isinstance(original, Ask) else ""
         return f"{verb} {command.client}" if verb.endswith("consumer") else write(replace(command, service=None))
-    return write(command).removesuffix(_USUAL_QUEUE).removesuffix(" --whole")
+    return write_briefly(command)
 
 
 def _targets(command: Command) -> tuple[str, ...]:

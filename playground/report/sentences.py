@@ -17,12 +17,13 @@ from playground.cluster.recording import Intervention
 from playground.health.backlog import NEVER_READ, READ_TWICE
 from playground.health.slow_threshold import SLOW_THRESHOLD
 from playground.io.escaping import visible
-from playground.language import write_duration
+from playground.language import parse, write_duration
 from playground.metrics.incidents.group_record import GroupIncidentKind
 from playground.metrics.record import ServiceFigures
 from playground.metrics.words.labels import value_of
 from playground.metrics.words.sentences import of_misread
 from playground.model.line import Claim
+from playground.model.values import HealAll, OnLinks, Partition, names_in
 from playground.nemesis.drawing import AT_THE_BUDGET
 from playground.runner.overview import Overview
 from playground.runner.result import IDLE_CORE, LIVENESS, STEPS, RunResult
@@ -352,22 +353,30 @@ def _one_by_one(faults: Sequence[Intervention]) -> str:
     typed = ", ".join(f"{fault.text} at {seconds(fault.at)}" for fault in faults[:LONGEST_FAULTS])
     if len(typed) > LONGEST_FAULTS:
         return ""
-    said = [f"{_in_words(fault.text)} at {seconds(fault.at)}" for fault in faults]
+    said = [f"{_fault_in_words(fault)} at {seconds(fault.at)}" for fault in faults]
     return ("; " if any(", " in phrase for phrase in said) else ", ").join(said)
 
 
 def _in_words(command: str) -> str:
-    """A simulated client's request, or a plain `partition`, `cut` or `heal`, in words. Others stay as they are."""
-    if request := _REQUEST.fullmatch(command):
-        return f"client {request[3]} sends `{request[2]}` to the {request[1]} service"
-    if re.fullmatch(r"partition( \w+\d)+( \|( \w+\d)+)+", command):
-        sides = command.removeprefix("partition ").split("|")
-        return "partition the network into " + join_with_and([f"({', '.join(side.split())})" for side in sides])
-    if cut := re.fullmatch(r"cut ((?:\w+\d )+)(--|->)((?: \w+\d)+)", command):
-        one = join_with_and(cut[1].split())
-        other = join_with_and(cut[3].split())
-        return f"cut {one} off from {other}" if cut[2] == "--" else f"cut traffic from {one} to {other}"
-    return "heal the network" if command == "heal" else command
+    """Describe a simulated client's request. Any other command stays as it is."""
+    request = _REQUEST.fullmatch(command)
+    return f"client {request[3]} sends `{request[2]}` to the {request[1]} service" if request else command
+
+
+def _fault_in_words(fault: Intervention) -> str:
+    """Describe a request, or a plain `partition`, `cut` or `heal`. Any other command stays as it is."""
+    if fault.is_request:
+        return _in_words(fault.text)
+    match parse(fault.text):
+        case Partition(sides):
+            return "partition the network into " + join_with_and([f"({', '.join(names_in(side))})" for side in sides])
+        case OnLinks("cut", sources, targets, both, message=""):
+            one = join_with_and(names_in(sources))
+            other = join_with_and(names_in(targets))
+            return f"cut {one} off from {other}" if both else f"cut traffic from {one} to {other}"
+        case HealAll():
+            return "heal the network"
+    return fault.text
 
 
 def _by_kind(faults: Sequence[Intervention]) -> str:

@@ -17,9 +17,9 @@ from nodes.agenda import Arrival
 from nodes.node import Fence, Node
 from nodes.observation import Turn
 from nodes.world import World
-from playground.cluster.event_log.faults import latency_words, signed
+from playground.cluster.event_log.faults import signed
 from playground.health.details import Detail
-from playground.io.amounts import duration
+from playground.io.amounts import duration, latency_words
 from playground.io.escaping import visible
 from playground.language.quoting import write_key
 from tui.capture.log import ScreenLog

@@ -7,19 +7,12 @@ from itertools import product
 
 from msgspec.structs import replace
 
-from nodes.faults import Cut, Duplicate, Fault, LinkFault, Partition, kinds_that
-from nodes.touches import Harm, Target
+from nodes.faults import Cut, Fault, LinkFault, OfKind, Partition
 from playground.cluster.event_log.faults import link_words
 from playground.health.values import Line
+from playground.language.faults import wording_of
 from playground.narration.live.actions import action_line, action_lines
 from playground.text.phrases import listed
-
-SHORT_LINK_FAULTS: dict[type, str] = {
-    **dict.fromkeys(kinds_that(Target.LINKS, Harm.SLOWS), "slowed {}"),
-    **dict.fromkeys(kinds_that(Target.LINKS, Harm.LOSES), "packet loss {}"),
-    Duplicate: "duplicates {}",
-}
-"""Phrases without an amount, for a narrow column. `{}` stands for the links."""
 
 
 def names_of_actions(
@@ -140,5 +133,5 @@ def _of_links(faults: Sequence[LinkFault], servers: Collection[str], hidden: Col
     change = link_words(first, is_plural=len(links) > 1)
     for subject in subjects:
         yield f"cut {subject}" if isinstance(first, Cut) else f"{subject} {change}"
-    if template := SHORT_LINK_FAULTS.get(type(first)):
-        yield from map(template.format, subjects)
+    if not isinstance(first, OfKind) and (narrow := wording_of(first).narrow):
+        yield from (narrow.format(links=subject) for subject in subjects)

@@ -18,8 +18,10 @@ from enum import Enum
 from typing import NamedTuple
 
 from playground.cluster.commands.topology import topology_of
+from playground.language import affected_nodes, parse
 from playground.metrics.measure.load import PresentLoad
 from playground.model.load import load_of
+from playground.model.values import names_in
 from playground.system_api.client_panel import Acks
 from tui.capture.sent_requests import reach_of
 from tui.dashboard import client_sights, sights
@@ -258,14 +260,14 @@ class Tour:
 
     def acted(self, command: str, run: LiveRun, at: int) -> None:
         """Record a command that the user gave at the instant `at`. Its node names must already be resolved."""
-        verb, *arguments = command.split()
+        verb = command.partition(" ")[0]
         action = ACTIONS.get(verb, "")
         if verb == "load":
             load = load_of(run.session.world, run.session.spec)
             action = "more_load" if load > self._last_load else "less_load"
             self._last_load = load
         if action == "kill":
-            self._killed += arguments
+            self._killed += names_in(affected_nodes(parse(command)))
 
         if verb.endswith(":") and (row := self._request_at(run, at)) is not None:
             # One key press sends a command to each service, and a read comes from two clients.

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from nodes.network import Link, Network
 from playground.cluster.commands.topology import Topology
-from playground.cluster.event_log.faults import latency_words
+from playground.io.amounts import latency_words
 from playground.language.faults.network import NETWORK
 from playground.text.phrases import MOST_NAMES, listed
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from nodes import faults
-from nodes.touches import Harm, Target
+from nodes.touches import Target
 from playground.cluster.commands.add_and_remove_nodes import adds_node
 from playground.cluster.commands.standing_faults import Part, ended_parts, lasting_parts
 from playground.cluster.recording import Intervention
 from playground.language import Ask, faults_of, parse
+from playground.language.faults import participle_of
 from playground.model.requests import nodes_of, request_of
 from playground.model.sockets import is_socket_line
 from playground.model.spec import Spec
@@ -17,13 +18,9 @@ from playground.model.values import SetLoad, names_in
 from playground.text.phrases import listed
 from tui.systems.what_if import FaultKind, LastFault
 
-STOPS = {faults.Kill: "killed", faults.PowerLoss: "powered off", faults.ShutDown: "shut down", faults.Pause: "paused"}
+STOPS = tuple(kind for kind in faults.KINDS if kind.TOUCH.target is Target.PROCESS and participle_of(kind))
 CUTS = (faults.Partition, faults.Cut)
-ON_LINKS: dict[type, str] = {
-    faults.Cut: "cut",
-    **dict.fromkeys(faults.kinds_that(Target.LINKS, Harm.SLOWS), "slowed"),
-    **dict.fromkeys(faults.kinds_that(Target.LINKS, Harm.LOSES), "made lossy"),
-}
+ON_LINKS = tuple(kind for kind in faults.KINDS if kind.TOUCH.target is Target.LINKS and participle_of(kind))
 OF_CONSUMERS = {"consume": "was added", "consume stop": "was removed"}
 """By the verb of a request: what was done to its client. The group may not have accepted the change yet."""
 
@@ -102,20 +99,20 @@ def _of_parts(
     if kind in STOPS and hit:
         down = tuple(name for name in servers if any((stop, (name,)) in in_force for stop in STOPS))
         if len(down) == 1:
-            return LastFault(FaultKind.KILL, given.at, f"{down[0]} was {STOPS[kind]}", down)
+            return LastFault(FaultKind.KILL, given.at, f"{down[0]} was {participle_of(kind)}", down)
         return LastFault(FaultKind.KILLS, given.at, f"{listed(down)} went down", down)
     ends = list(dict.fromkeys(name for _, place in parts for name in place[:2]))
     if kind in STOPS and (stopped := [name for name in ends if name in consumers]):
         who = f"consumer {stopped[0]} was" if len(stopped) == 1 else f"consumers {listed(stopped)} were"
-        return LastFault(FaultKind.CONSUMER, given.at, f"{who} {STOPS[kind]}")
+        return LastFault(FaultKind.CONSUMER, given.at, f"{who} {participle_of(kind)}")
     if kind in ON_LINKS and len(ends) == 2:
-        return LastFault(FaultKind.LINK, given.at, f"the link between {listed(ends)} was {ON_LINKS[kind]}", hit)
+        return LastFault(FaultKind.LINK, given.at, f"the link between {listed(ends)} was {participle_of(kind)}", hit)
     if kind in CUTS:
         minority = tuple(name for name in servers if _is_cut_off(name, servers, parts))
         words = f"{minority[0]} was cut off" if len(minority) == 1 else "the network was partitioned"
         return LastFault(FaultKind.PARTITION, given.at, words, minority)
     if kind in ON_LINKS:
-        return LastFault(FaultKind.LINK, given.at, f"several links were {ON_LINKS[kind]}", hit)
+        return LastFault(FaultKind.LINK, given.at, f"several links were {participle_of(kind)}", hit)
     return LastFault(FaultKind.OTHER, given.at, f'"{given.text}" was run')
 
 

@@ -5,11 +5,9 @@ The captions of `narration` are full instructions, which are too long for a labe
 
 from __future__ import annotations
 
-from nodes.faults import Latency
-from nodes.work import NO_LIMIT
-from playground.cluster.event_log.faults import latency_words
-from playground.io.amounts import duration, write_bytes, write_share
-from playground.language import Command, write, write_who
+from playground.language import Command, write_who
+from playground.language.faults import label_of
+from playground.language.write import write_briefly
 from playground.model.values import (
     ZONE,
     Calm,
@@ -28,20 +26,6 @@ from playground.model.values import (
 from playground.text.phrases import listed
 
 _EVERYONE = (Some(Choice.EVERYONE),)
-_ON_NODES = {
-    "power-loss": "power loss on {}",
-    "mute": "cut the outbound links of {}",
-    "deafen": "cut the inbound links of {}",
-    "disk fail": "disk write failure on {}",
-    "disk lie": "fake disk syncs on {}",
-    "disk honest": "durable disk syncs on {}",
-    "disk corrupt": "disk corruption on {}",
-    "disk unreadable": "unreadable disk on {}",
-    "disk full": "full disk on {}",
-    "disk wipe": "disk wipe on {}",
-    "disk ok": "disk repair on {}",
-}
-"""The descriptions of the node faults that have no amount."""
 
 
 def describe(command: Command, typed: Command | None = None, is_short: bool = False) -> str:
@@ -52,9 +36,11 @@ def describe(command: Command, typed: Command | None = None, is_short: bool = Fa
     zoned = _restore_zones(command, typed)
     match zoned:
         case OnNodes():
-            description = _on_nodes(zoned)
+            description = label_of(zoned, node=_listed(zoned.nodes))
         case OnLinks():
-            description = _on_links(zoned, is_short)
+            description = label_of(zoned, links=_links(zoned, is_short))
+            if description and zoned.message:
+                description += f" ({zoned.message} only)"
         case Partition((side, others)) if others == _EVERYONE:
             description = f"partition {_listed(side)} from all other nodes"
         case OnPoint(who, trigger, what, fault, always):
@@ -70,7 +56,7 @@ def describe(command: Command, typed: Command | None = None, is_short: bool = Fa
         case _:
             description = ""
     if not description and zoned != command:
-        return write(zoned).removesuffix(" --whole")
+        return write_briefly(zoned)
     return description
 
 
@@ -103,69 +89,6 @@ def _listed(group: Group) -> str:
     if group == _EVERYONE:
         return "all nodes"
     return listed([write_who(who) for who in group], most=len(group))
-
-
-def _on_nodes(command: OnNodes) -> str:
-    nodes = _listed(command.nodes)
-    match command.fault, command.arguments:
-        case "disk slow", (int(latency),):
-            return f"{duration(latency)} disk latency on {nodes}"
-        case "slow-node", (int(time),):
-            return f"{duration(time)} per event on {nodes}"
-        case "slow-node", _:
-            return f"normal speed on {nodes}"
-        case "capacity", (None,):
-            return f"normal capacity on {nodes}"
-        case "capacity", (capacity,):
-            amount = "unlimited capacity" if capacity == NO_LIMIT else f"capacity of {capacity} ops/s"
-            return f"{amount} on {nodes}"
-        case "skew", (int(offset), *monotonic):
-            clocks = "wall and monotonic clocks" if any(monotonic) else "clock"
-            if not offset:
-                return f"{clocks} reset on {nodes}"
-            return f"{clocks} {duration(abs(offset))} {'ahead' if offset > 0 else 'behind'} on {nodes}"
-        case "drift", (int(ppm),):
-            return f"{ppm:+} ppm clock drift on {nodes}" if ppm else f"no clock drift on {nodes}"
-    return _ON_NODES.get(command.fault, "").format(nodes)
-
-
-def _on_links(command: OnLinks, is_short: bool) -> str:
-    effect = _link_effect(command)
-    if not effect:
-        return ""
-    description = f"{effect} {_links(command, is_short)}"
-    if command.message:
-        description += f" ({command.message} only)"
-    return description
-
-
-def _link_effect(command: OnLinks) -> str:
-    match command.fault, command.arguments:
-        case "cut", _:
-            return "network cut"
-        case "heal", _:
-            return "network healed"
-        case "hold", _:
-            return "packets held"
-        case "release", _:
-            return "packets released"
-        case "slow", (int(extra),):
-            return f"{duration(extra) if extra else 'no'} extra latency"
-        case "delay", (latency,):
-            return f"{latency_words(latency) if isinstance(latency, Latency) else 'normal'} latency"
-        case "lose", (float(fraction) | int(fraction),):
-            return f"{_percentage(fraction)} packet loss"
-        case "duplicate", (float(fraction) | int(fraction),):
-            return f"{_percentage(fraction)} packet duplication"
-        case "reorder", (float(fraction) | int(fraction), _):
-            return f"{_percentage(fraction)} packet reordering"
-        case "limit", (int(rate), _):
-            return f"{write_bytes(rate)}/s bandwidth limit" if rate else "no bandwidth limit"
-    return ""
-
-
-def _percentage(fraction: float) -> str:
-    return write_share(fraction) if fraction else "no"
 
 
 def _links(command: OnLinks, is_short: bool) -> str:

@@ -8,17 +8,9 @@ from algorithms.machine import Rule, Words
 from algorithms.wording import value_names
 from nodes import faults
 from nodes.faults import Fault, LinkFault
-from playground.cluster.event_log.faults import LinkSet, fault_line, link_words, values_of, ways_of
-from playground.language.faults import wording_of
+from playground.cluster.event_log.faults import LinkSet, fault_line, link_words, ways_of
+from playground.language.faults import values_of, wording_of
 from playground.text.values import join_with_and
-
-TRIGGERED: dict[type[Fault], str] = {
-    faults.Kill: "will be killed",
-    faults.Restart: "will restart",
-    faults.Pause: "will be paused",
-    faults.PowerLoss: "will lose power",
-}
-"""How the commonest faults read in a trigger that is set. The others keep their own sentence."""
 
 
 def says(sentence: str, /, **values: object) -> Words:
@@ -77,8 +69,8 @@ def _clauses(then: Sequence[Fault]) -> Iterator[str]:
         node = fault_line(fault)[1]
         if isinstance(fault, LinkFault):
             links.setdefault(link_words(fault), []).append(fault)
-        elif type(fault) in TRIGGERED:
-            yield f"{node} {TRIGGERED[type(fault)]}"
+        elif isinstance(fault, faults.LifeFault) and (future := wording_of(fault).future):
+            yield f"{node} {future}"
         else:
             yield _as_clause(fault_words(fault), node)
     for alike in links.values():

@@ -2,25 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from typing import NamedTuple, assert_never
+from collections.abc import Sequence
+from typing import NamedTuple
 
-from msgspec.structs import asdict
-
-from nodes.faults import (
-    Constant,
-    Exponential,
-    Fault,
-    Latency,
-    LinkFault,
-    MessageFault,
-    OfKind,
-    Partition,
-    Uniform,
-    When,
-)
-from playground.io.amounts import duration, write_share
-from playground.language.faults import wording_of
+from nodes.faults import Fault, LinkFault, OfKind, Partition, When
+from playground.io.amounts import duration
+from playground.language.faults import values_of, wording_of
 from playground.model.log_line import Sort
 
 Line = tuple[Sort, str, str]
@@ -42,25 +29,9 @@ def fault_line(fault: Fault) -> Line:
             return sort, getattr(fault, "node", ""), _short(fault)
 
 
-def values_of(fault: Fault, in_words: Callable[[int], str] = duration) -> dict[str, object]:
-    """What the braces in the fault's wording stand for. `in_words` words a time."""
-    values = asdict(fault)
-    field = wording_of(fault).time
-    if field:
-        time = values[field]
-        values["time"] = latency_words(time) if isinstance(time, Latency) else in_words(abs(time))
-    return values | {"share": write_share(values.get("probability", 0))}
-
-
 def _short(fault: Fault, is_plural: bool = False) -> str:
-    wording = wording_of(fault)
-    template = wording.short_plural if is_plural and wording.short_plural else wording.short
-    return template.format_map(values_of(fault))
-
-
-def message_words(fault: MessageFault) -> str:
-    """What happens to a single message."""
-    return _short(fault)
+    agreement = {"s": "", "its": "their"} if is_plural else {"s": "s", "its": "its"}
+    return wording_of(fault).short.format_map(values_of(fault) | agreement)
 
 
 def link_words(fault: LinkFault, is_plural: bool = False) -> str:
@@ -103,18 +74,6 @@ def directions(faults: Sequence[LinkFault]) -> str:
         " ".join((*direction.sources, "⇄" if direction.both_ways else "→", *direction.targets))
         for direction in ways_of(faults)
     )
-
-
-def latency_words(latency: Latency) -> str:
-    match latency:
-        case Constant(time):
-            return duration(time)
-        case Uniform(shortest, longest):
-            return f"{duration(shortest)}–{duration(longest)}"
-        case Exponential(mean, floor):
-            return f"~{duration(floor + mean)}"
-        case _:
-            assert_never(latency)
 
 
 def signed(microseconds: float) -> str:

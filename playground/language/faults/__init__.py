@@ -1,21 +1,23 @@
 """Every kind of fault, described once: its command, its help, and the sentences about it.
 
 Read `description` first; `processes`, `disks`, `network` and `moments` hold the descriptions. The grammar, help,
-completion, captions, the event log, the story and the badges of links are made from them. What a fault does is in
-`nodes`.
+completion, captions, labels, the event log, the story and the badges of links are made from them. What a fault does is
+in `nodes`. Its record there holds its typed arguments, from which every phrase is filled in.
 
 All faults of a command happen at one instant, in the order of its words.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any, assert_never
 
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from nodes import faults
-from nodes.faults import Fault
+from nodes.faults import Fault, Latency
 from nodes.touches import Harm
+from playground.io.amounts import duration, latency_words, write_share
 from playground.language.faults.description import Description, Wording
 from playground.language.faults.disks import DISKS
 from playground.language.faults.moments import MOMENTS
@@ -37,6 +39,7 @@ from playground.model.values import (
     Some,
     name_of,
 )
+from playground.text.phrases import lasting
 
 DESCRIPTIONS = (*PROCESSES, *DISKS, *NETWORK, *MOMENTS)
 """In the order in which help shows them."""
@@ -47,7 +50,7 @@ BY_RULE = {
 }
 """The descriptions that have a grammar, by the alias that it gets in the parser."""
 _BY_NAME = {(description.subject, description.name): description for description in BY_RULE.values()}
-_WORDINGS = {type(description.samples[0]): description.wording for description in DESCRIPTIONS if description.wording}
+_DESCRIBED = {type(description.samples[0]): description for description in DESCRIPTIONS if description.wording}
 _ON_LINKS = {
     description.name: description.touch
     for description in DESCRIPTIONS
@@ -68,9 +71,49 @@ def description_of(command: OnNodes | OnLinks | OnMessage) -> Description:
 
 def wording_of(fault: Fault) -> Wording:
     """Not for `Partition`, `When` and `OfKind`, whose words are put together where they are told."""
-    assert type(fault) in _WORDINGS, f"No description in {__name__} has a wording for {type(fault).__name__}."
-    found = _WORDINGS[type(fault)]
+    found = _DESCRIBED[type(fault)].wording if type(fault) in _DESCRIBED else None
+    assert found, f"No description in {__name__} has a wording for {type(fault).__name__}."
     return found if isinstance(found, Wording) else found(fault)
+
+
+def participle_of(kind: type) -> str:
+    """Return the `participle` of a class of fault, from its first sample; empty if it has none."""
+    return wording_of(_DESCRIBED[kind].samples[0]).participle if kind in _DESCRIBED else ""
+
+
+def values_of(fault: Fault, in_words: Callable[[int], str] = duration) -> dict[str, object]:
+    """Return what the braces in the fault's wording stand for. `in_words` formats a time."""
+    values = asdict(fault)
+    if field := wording_of(fault).time:
+        time = values[field]
+        values["time"] = latency_words(time) if isinstance(time, Latency) else in_words(abs(time))
+    probability = values.get("probability", 0)
+    share = write_share(probability)
+    return values | {"share": share, "share_or_no": share if probability else "no"}
+
+
+def typed_arguments(command: OnNodes | OnLinks | OnMessage) -> Fault | None:
+    """Return the command's fault with blank nodes, so that it need not be resolved; None if it has none yet."""
+    if description_of(command).fault is None:
+        return None
+    if isinstance(command, OnMessage):
+        return _made(command, command.number, *command.arguments)
+    nodes = ("",) if isinstance(command, OnNodes) else ("", "")
+    return _made(command, *nodes, *command.arguments)
+
+
+def caption_of(command: OnNodes | OnLinks | OnMessage, **subject: str) -> str:
+    """Format the command as an instruction. `subject` has the text for its `node` and `s`, or its `messages`."""
+    caption = description_of(command).caption
+    if (fault := typed_arguments(command)) is None:
+        return caption.format_map(subject)
+    return (caption or wording_of(fault).caption).format_map(values_of(fault, lasting) | subject)
+
+
+def label_of(command: OnNodes | OnLinks, **subject: str) -> str:
+    """Format the command for a report, or return "". `subject` has the text for its `node` or its `links`."""
+    fault = typed_arguments(command)
+    return "" if fault is None else wording_of(fault).label.format_map(values_of(fault) | subject)
 
 
 def faults_of(command: Command) -> tuple[Fault, ...]:

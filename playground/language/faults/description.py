@@ -14,24 +14,33 @@ from playground.model.log_line import Sort
 
 
 class Wording(NamedTuple):
-    """What is said when a fault has happened.
+    """All phrases about one case of a fault.
 
-    Each text may name the fault's fields in braces, and `{time}`. The texts of a fault of links, apart from the short
-    one, name them as `{links}`.
+    A phrase may name in braces the fault's fields, `{time}`, and its probability as `{share}`, or as `{share_or_no}`
+    to get "no" for 0%. A fault of links names them as `{links}`, but as `{messages}` in the caption. For agreement in
+    number, `short` has `{s}` and `{its}` for a verb on links, and `caption` has `{s}` for a noun on nodes.
     """
 
     sort: Sort
     """DOWN and TROUBLE break something; UP and HEALED mend it."""
     short: str
-    """The field `what` of its event. Programs match it, because a fault cites no rule."""
+    """The field `what` of its event, without the nodes or links. Programs match it, because a fault cites no rule."""
     event: str
     """For the event log, in the signs of `algorithms/wording.py`. `@` is the node."""
     story: str
-    """For the story and the console's answer, as something that the user did."""
+    """For the story, `why` and the console's answer, as something that the user did."""
+    caption: str = ""
+    """For walkthroughs and the steps of a scenario, as an instruction."""
+    label: str = ""
+    """For the headings, tables and plots of a report. Empty if the command is clear as it is written."""
     time: str = ""
     """The field that `{time}` puts into words, without its sign. It holds microseconds or a `Latency`."""
-    short_plural: str = ""
-    """The `short` text for several links, if it has a verb that must agree with them."""
+    narrow: str = ""
+    """For a fault of links in a narrow column of the dashboard, without its amount."""
+    participle: str = ""
+    """Completes "n1 was" or "the link was", for the faults that the dashboard asks a "what if" about."""
+    future: str = ""
+    """Follows the node in a trigger that is set. Without it, the trigger uses the `event`."""
 
 
 class Undo(NamedTuple):
@@ -71,13 +80,11 @@ class Description(NamedTuple):
     """How it is read, with the rules and terminals of `language.lark`. It has one of `nodes`, `links` and `MESSAGE`,
     and a `NAME` in it is a service. A `key` must become the first argument; `write` gets it with the quotes that it
     needs. Empty for a command that has a rule of its own there."""
-    caption: str | Callable[..., str] = ""
-    """The command as an instruction, or a function of the arguments that returns it. It names what it applies to as
-    `{nodes}`, `{messages}` (on links) or `{number}`, an argument as `{0}`, and the first amount as `{time}`,
-    `{share}`, `{bytes}` or `{latency}`."""
-    fault: Callable[..., Fault] | None = None
-    """Makes the fault from a node, the two ends of a link or a message's number, followed by the arguments. None if
-    `resolve` or `faults_of` takes care of that."""
+    caption: str = ""
+    """As in `Wording`, for a command that has no fault of its own."""
+    make: Callable[..., Fault] | None = None
+    """Makes the fault from a node, the two ends of a link or a message's number, followed by the arguments. Needed only
+    if that is not the class of the `samples`."""
     wording: Wording | Callable[[Any], Wording] | None = None
     """Or a function of the fault that returns it. None if another command has it, or if the words depend on more than
     the fault's fields, as those of a partition and a trigger do."""
@@ -93,6 +100,13 @@ class Description(NamedTuple):
     """For a fault that makes a link `disordered`: a few characters for the screen while it is active, else nothing."""
     undo: Callable[..., Undo] | None = None
     """Says from the arguments what ends the fault, for `for TIME`. None if nothing does."""
+    implied: str = ""
+    """An ending of the written line that a script need not have, and that reports omit."""
+
+    @property
+    def fault(self) -> Callable[..., Fault] | None:
+        """The function that makes its fault; None if `resolve` or `faults_of` takes care of that."""
+        return self.make or (type(self.samples[0]) if self.grammar and self.samples else None)
 
     @property
     def form(self) -> Form:
@@ -114,10 +128,6 @@ class Description(NamedTuple):
         """The line for these nodes or links."""
         verb, *rest = self.name.split()
         return self.write(subject, *arguments) if self.write else " ".join((verb, subject, *rest))
-
-    def instruction(self, *arguments: Any) -> str:
-        """The caption for these arguments, with its braces."""
-        return self.caption if isinstance(self.caption, str) else self.caption(*arguments)
 
 
 _SUBJECTS: tuple[Literal["nodes", "links", "MESSAGE"], ...] = ("nodes", "links", "MESSAGE")

@@ -14,15 +14,21 @@ def _slow(fault: faults.SlowDisk) -> Wording:
         return Wording(Sort.HEALED, "disk as quick as usual", event, "Restored the speed of {node}'s disk.")
     event = "The disk[|s] of @ slow[s] down: each sync now takes {time}."
     story = "Made {node}'s disk take {time} for each sync."
-    return Wording(Sort.TROUBLE, "disk slow: {time} a sync", event, story, time="latency")
+    caption = "make the disk{s} of {node} take {time} for each sync"
+    label = "{time} disk latency on {node}"
+    return Wording(Sort.TROUBLE, "disk slow: {time} a sync", event, story, caption, label, time="latency")
 
 
 def _lying(fault: faults.LyingDisk) -> Wording:
     if fault.lying:
         event = "The disk[|s] of @ start[s] to fake syncs: a sync reports success, but the data is not durable."
-        return Wording(Sort.TROUBLE, "disk lies about syncs", event, "Made {node}'s disk lie about syncs.")
+        story = "Made {node}'s disk lie about syncs."
+        caption = "make the disk{s} of {node} lie about syncs"
+        return Wording(Sort.TROUBLE, "disk lies about syncs", event, story, caption, "fake disk syncs on {node}")
     event = "Syncs on the disk[|s] of @ work normally again."
-    return Wording(Sort.HEALED, "disk is honest", event, "Made {node}'s disk sync correctly again.")
+    story = "Made {node}'s disk sync correctly again."
+    caption = "make the disk{s} of {node} sync correctly again"
+    return Wording(Sort.HEALED, "disk is honest", event, story, caption, "durable disk syncs on {node}")
 
 
 DISKS = (
@@ -32,8 +38,6 @@ DISKS = (
         "make each disk sync take TIME",
         "disk n2 slow 50ms",
         grammar='"disk" nodes "slow" duration',
-        caption="make the disk of {nodes} take {time} for each sync",
-        fault=faults.SlowDisk,
         wording=_slow,
         samples=(faults.SlowDisk("n5", 20_000), faults.SlowDisk("n5", None)),
         write=lambda nodes, latency: f"disk {nodes} slow {write_duration(latency)}",
@@ -45,13 +49,13 @@ DISKS = (
         "make the next disk write fail, which crashes the node",
         "disk n2 fail",
         grammar='"disk" nodes "fail"',
-        caption="make the next write to the disk of {nodes} fail",
-        fault=faults.FailDisk,
         wording=Wording(
             Sort.TROUBLE,
             "disk: the next write fails",
             "The next disk write on @ will fail.",
             "Made the next write to {node}'s disk fail.",
+            caption="make the next write to the disk{s} of {node} fail",
+            label="disk write failure on {node}",
         ),
         samples=(faults.FailDisk("n5"),),
     ),
@@ -61,8 +65,6 @@ DISKS = (
         "make syncs report success without making data durable",
         "disk n2 lie",
         grammar='"disk" nodes "lie"',
-        caption="make the disk of {nodes} lie about syncs",
-        fault=faults.LyingDisk,
         wording=_lying,
         samples=(faults.LyingDisk("n5"), faults.LyingDisk("n5", False)),
         undo=by("disk honest"),
@@ -73,8 +75,7 @@ DISKS = (
         "make syncs durable again after `disk lie`",
         "disk n2 honest",
         grammar='"disk" nodes "honest"',
-        caption="make the disk of {nodes} sync correctly again",
-        fault=lambda node: faults.LyingDisk(node, False),
+        make=lambda node: faults.LyingDisk(node, False),
     ),
     Description(
         "disk corrupt",
@@ -82,13 +83,13 @@ DISKS = (
         "flip a bit in a stored record (for example, in the `log` or `snapshot`), so that the node fails to start",
         "disk n2 corrupt",
         grammar='"disk" nodes "corrupt" [key]',
-        caption="flip a bit on the disk of {nodes}",
-        fault=faults.CorruptDisk,
         wording=Wording(
             Sort.TROUBLE,
             "disk: a bit of a record is flipped",
             "A bit flips in a record on the disk[|s] of @.",
             "Flipped a bit on {node}'s disk.",
+            caption="flip a bit on the disk{s} of {node}",
+            label="disk corruption on {node}",
         ),
         samples=(faults.CorruptDisk("n5"),),
         write=lambda nodes, *place: " ".join((f"disk {nodes} corrupt", *place)),
@@ -102,13 +103,13 @@ DISKS = (
         "make disk reads fail, so that the node cannot start",
         "disk n2 unreadable",
         grammar='"disk" nodes "unreadable"',
-        caption="make the disk of {nodes} unreadable",
-        fault=faults.UnreadableDisk,
         wording=Wording(
             Sort.TROUBLE,
             "disk: reads fail, so no service can start",
             "The disk[|s] of @ become[s] unreadable, so no service can start there.",
             "Made {node}'s disk unreadable.",
+            caption="make the disk{s} of {node} unreadable",
+            label="unreadable disk on {node}",
         ),
         samples=(faults.UnreadableDisk("n5"),),
         undo=by("disk ok"),
@@ -119,13 +120,13 @@ DISKS = (
         "fill the disk: writes block, and a broker in the production preset halts",
         "disk n2 full",
         grammar='"disk" nodes "full"',
-        caption="fill the disk of {nodes}",
-        fault=faults.FullDisk,
         wording=Wording(
             Sort.TROUBLE,
             "disk full: writes wait for room, and are not acknowledged",
             "The disk[|s] of @ [is|are] full, so writes block.",
             "Filled {node}'s disk.",
+            caption="fill the disk{s} of {node}",
+            label="full disk on {node}",
         ),
         samples=(faults.FullDisk("n5"),),
         undo=by("disk ok"),
@@ -136,9 +137,14 @@ DISKS = (
         "erase the disk of a node that is down",
         "disk n2 wipe",
         grammar='"disk" nodes "wipe"',
-        caption="erase the disk of {nodes}",
-        fault=faults.WipeDisk,
-        wording=Wording(Sort.TROUBLE, "disk wiped", "The disk[|s] of @ [is|are] wiped.", "Erased {node}'s disk."),
+        wording=Wording(
+            Sort.TROUBLE,
+            "disk wiped",
+            "The disk[|s] of @ [is|are] wiped.",
+            "Erased {node}'s disk.",
+            caption="erase the disk{s} of {node}",
+            label="disk wipe on {node}",
+        ),
         samples=(faults.WipeDisk("n5"),),
         suits=is_down,
     ),
@@ -148,10 +154,13 @@ DISKS = (
         "clear all disk faults",
         "disk n2 ok",
         grammar='"disk" nodes "ok"',
-        caption="repair the disk of {nodes}",
-        fault=faults.MendDisk,
         wording=Wording(
-            Sort.HEALED, "disk is well again", "The disk[|s] of @ work[s] normally again.", "Repaired {node}'s disk."
+            Sort.HEALED,
+            "disk is well again",
+            "The disk[|s] of @ work[s] normally again.",
+            "Repaired {node}'s disk.",
+            caption="repair the disk{s} of {node}",
+            label="disk repair on {node}",
         ),
         samples=(faults.MendDisk("n5"),),
     ),

@@ -3,39 +3,65 @@
 from __future__ import annotations
 
 from nodes import faults
-from playground.io.amounts import duration, write_duration, write_latency, write_share, write_size
+from playground.io.amounts import duration, write_bytes, write_duration, write_latency, write_share, write_size
 from playground.language.faults.description import Description, Undo, Wording, by
 from playground.model.log_line import Sort
 
 _LINK = ("n1", "n2")
+_USUAL_QUEUE = faults.Limit(*_LINK, 0).queue
 _NORMALLY = "deliver {messages} normally again"
+_RESTORED = "restored {links}"
 
 
 def _slow(fault: faults.Slow) -> Wording:
     if not fault.extra:
         event = "Traffic {links} no longer has an extra delay."
-        return Wording(Sort.HEALED, "no longer slow", event, "Stopped slowing {links}.")
-    event = "Traffic {links} gets an extra delay of {time}."
-    return Wording(Sort.TROUBLE, "slower by {time}", event, "Slowed {links} by {time}.", time="extra")
+        story = "Stopped slowing {links}."
+        label = "no extra latency {links}"
+        return Wording(Sort.HEALED, "no longer slow", event, story, _NORMALLY, label, narrow=_RESTORED)
+    return Wording(
+        Sort.TROUBLE,
+        "slower by {time}",
+        "Traffic {links} gets an extra delay of {time}.",
+        "Slowed {links} by {time}.",
+        caption="delay {messages} by {time}",
+        label="{time} extra latency {links}",
+        time="extra",
+        narrow="slowed {links}",
+        participle="slowed",
+    )
 
 
 def _delay(fault: faults.Delay) -> Wording:
     if fault.latency is None:
         event = "Traffic {links} has its usual latency again."
         story = "Restored the normal latency of {links}."
-        return Wording(Sort.HEALED, "takes its usual time", event, story, short_plural="take their usual time")
-    event = "Traffic {links} now has a latency of {time}."
-    story = "Set the latency of {links} to {time}."
-    return Wording(Sort.TROUBLE, "takes {time}", event, story, time="latency", short_plural="take {time}")
+        label = "normal latency {links}"
+        return Wording(Sort.HEALED, "take{s} {its} usual time", event, story, _NORMALLY, label, narrow=_RESTORED)
+    return Wording(
+        Sort.TROUBLE,
+        "take{s} {time}",
+        "Traffic {links} now has a latency of {time}.",
+        "Set the latency of {links} to {time}.",
+        caption="let {messages} take {time}",
+        label="{time} latency {links}",
+        time="latency",
+        narrow="slowed {links}",
+        participle="slowed",
+    )
 
 
 def _limit(fault: faults.Limit) -> Wording:
     if not fault.bytes_per_second:
         event = "Traffic {links} has its full bandwidth again."
-        return Wording(Sort.HEALED, "no longer limited", event, "Lifted the limit on {links}.")
+        story = "Lifted the limit on {links}."
+        return Wording(Sort.HEALED, "no longer limited", event, story, _NORMALLY, "no bandwidth limit {links}")
+    rate = write_bytes(fault.bytes_per_second)
     event = "Traffic {links} is limited to {bytes_per_second:,} bytes per second."
     story = "Limited {links} to {bytes_per_second:,} bytes per second."
-    return Wording(Sort.TROUBLE, "limited to {bytes_per_second:,} B/s", event, story)
+    caption = f"limit {{messages}} to {rate} per second"
+    label = f"{rate}/s bandwidth limit {{links}}"
+    return Wording(Sort.TROUBLE, "limited to {bytes_per_second:,} B/s", event, story, caption, label)
 
 
 def _write_limit(links: str, rate: int, queue: int) -> str:
@@ -58,7 +84,7 @@ NETWORK = (
         "cut all links to and from other servers; to cut client links too, use `cut NODES -- *`",
         "isolate n1",
         grammar='"isolate" nodes',
-        caption="cut {nodes} off from the other servers",
+        caption="cut {node} off from the other servers",
     ),
     Description(
         "mute",
@@ -66,13 +92,13 @@ NETWORK = (
         "cut all outbound links, so that the nodes can receive but not send",
         "mute n1",
         grammar='"mute" nodes',
-        caption="drop everything that {nodes} would send",
-        fault=faults.Mute,
         wording=Wording(
             Sort.TROUBLE,
             "mute: it hears, and nothing that it sends arrives",
             "@ can no longer send messages.",
             "Cut all outbound links from {node}.",
+            caption="drop everything that {node} would send",
+            label="cut the outbound links of {node}",
         ),
         samples=(faults.Mute("n5"),),
     ),
@@ -82,13 +108,13 @@ NETWORK = (
         "cut all inbound links, so that the nodes can send but not receive",
         "deafen n1",
         grammar='"deafen" nodes',
-        caption="drop everything that is sent to {nodes}",
-        fault=faults.Deafen,
         wording=Wording(
             Sort.TROUBLE,
             "deaf: it sends, and nothing arrives",
             "@ can no longer receive messages.",
             "Cut all inbound links to {node}.",
+            caption="drop everything that is sent to {node}",
+            label="cut the inbound links of {node}",
         ),
         samples=(faults.Deafen("n5"),),
     ),
@@ -98,9 +124,15 @@ NETWORK = (
         "drop all packets: one way with ->, both ways with --",
         "cut n1 -> n2",
         grammar='"cut" links',
-        caption="drop all {messages}",
-        fault=faults.Cut,
-        wording=Wording(Sort.TROUBLE, "cut", "The network blocks all messages {links}.", "Cut {links}."),
+        wording=Wording(
+            Sort.TROUBLE,
+            "cut",
+            "The network blocks all messages {links}.",
+            "Cut {links}.",
+            caption="drop all {messages}",
+            label="network cut {links}",
+            participle="cut",
+        ),
         samples=(faults.Cut(*_LINK),),
         undo=by("heal"),
     ),
@@ -119,7 +151,7 @@ NETWORK = (
         "restore all links to and from these nodes",
         "heal n1",
         grammar='"heal" nodes',
-        caption="restore the links of {nodes}",
+        caption="restore the links of {node}",
     ),
     Description(
         "heal",
@@ -127,9 +159,14 @@ NETWORK = (
         "restore these links",
         "heal n1 -- n2",
         grammar='"heal" links',
-        caption=_NORMALLY,
-        fault=faults.HealLink,
-        wording=Wording(Sort.HEALED, "healed", "Traffic {links} flows normally again.", "Restored {links}."),
+        wording=Wording(
+            Sort.HEALED,
+            "healed",
+            "Traffic {links} flows normally again.",
+            "Restored {links}.",
+            caption=_NORMALLY,
+            label="network healed {links}",
+        ),
         samples=(faults.HealLink(*_LINK),),
     ),
     Description(
@@ -138,14 +175,13 @@ NETWORK = (
         "hold packets, including those in flight, until they are released",
         "hold n1 -> * of TimeoutNow",
         grammar='"hold" links',
-        caption="hold back all {messages}",
-        fault=faults.Hold,
         wording=Wording(
             Sort.TROUBLE,
-            "holds what is sent",
+            "hold{s} what is sent",
             "Traffic {links} is held back until a command releases it.",
             "Held back the messages on {links}.",
-            short_plural="hold what is sent",
+            caption="hold back all {messages}",
+            label="packets held {links}",
         ),
         samples=(faults.Hold(*_LINK),),
         badge=lambda link: "held back" if link.held else "",
@@ -157,10 +193,13 @@ NETWORK = (
         "deliver the held packets and stop holding new ones",
         "release n1 -> *",
         grammar='"release" links',
-        caption="release the {messages}",
-        fault=faults.Release,
         wording=Wording(
-            Sort.HEALED, "released", "Traffic {links} is no longer held back.", "Released the messages on {links}."
+            Sort.HEALED,
+            "released",
+            "Traffic {links} is no longer held back.",
+            "Released the messages on {links}.",
+            caption="release the {messages}",
+            label="packets released {links}",
         ),
         samples=(faults.Release(*_LINK),),
     ),
@@ -170,8 +209,6 @@ NETWORK = (
         "add TIME to the normal latency, replacing any earlier `slow` on these links",
         "slow n1 -> n2 200ms",
         grammar='"slow" links duration_or_off',
-        caption=lambda extra: "delay {messages} by {time}" if extra else _NORMALLY,
-        fault=faults.Slow,
         wording=_slow,
         samples=(faults.Slow(*_LINK, 20_000), faults.Slow(*_LINK, 0)),
         write=lambda links, extra: f"slow {links} {write_duration(extra) if extra else 'off'}",
@@ -185,8 +222,6 @@ NETWORK = (
         "set the latency of these links",
         "delay n1 -- n2 5ms..20ms",
         grammar='"delay" links latency',
-        caption=lambda latency: "let {messages} take {latency}" if latency else _NORMALLY,
-        fault=faults.Delay,
         wording=_delay,
         samples=(faults.Delay(*_LINK, faults.Constant(20_000)), faults.Delay(*_LINK, None)),
         write=lambda links, latency: f"delay {links} {write_latency(latency) if latency else 'off'}",
@@ -198,14 +233,15 @@ NETWORK = (
         "drop this percentage of packets; `of` limits the loss to one message type",
         "lose n1 -> n2 30% of AppendEntries",
         grammar='"lose" links PERCENT',
-        caption="lose {share} of the {messages}",
-        fault=faults.Lose,
         wording=Wording(
             Sort.TROUBLE,
-            "loses {probability:.0%}",
+            "lose{s} {probability:.0%}",
             "The network drops {share} of the messages {links}.",
             "Made {links} lose {share} of the messages.",
-            short_plural="lose {probability:.0%}",
+            caption="lose {share} of the {messages}",
+            label="{share_or_no} packet loss {links}",
+            narrow="packet loss {links}",
+            participle="made lossy",
         ),
         samples=(faults.Lose(*_LINK, 0.3),),
         write=lambda links, share: f"lose {links} {write_share(share)}",
@@ -218,14 +254,14 @@ NETWORK = (
         "deliver this percentage of packets twice",
         "duplicate n1 -- * 10%",
         grammar='"duplicate" links PERCENT',
-        caption="duplicate {share} of the {messages}",
-        fault=faults.Duplicate,
         wording=Wording(
             Sort.TROUBLE,
-            "duplicates {probability:.0%}",
+            "duplicate{s} {probability:.0%}",
             "The network duplicates {share} of the messages {links}.",
             "Made {links} duplicate {share} of the messages.",
-            short_plural="duplicate {probability:.0%}",
+            caption="duplicate {share} of the {messages}",
+            label="{share_or_no} packet duplication {links}",
+            narrow="duplicates {links}",
         ),
         samples=(faults.Duplicate(*_LINK, 0.3),),
         write=lambda links, share: f"duplicate {links} {write_share(share)}",
@@ -238,15 +274,14 @@ NETWORK = (
         "delay this percentage of packets, so that later ones overtake them",
         "reorder n1 -> n2 20% within 30ms",
         grammar='"reorder" links PERCENT "within" duration',
-        caption="reorder {share} of the {messages}",
-        fault=faults.Reorder,
         wording=Wording(
             Sort.TROUBLE,
-            "reorders {probability:.0%} within {time}",
+            "reorder{s} {probability:.0%} within {time}",
             "The network reorders {share} of the messages {links}, by up to {time}.",
             "Made {links} reorder {share} of the messages.",
+            caption="reorder {share} of the {messages}",
+            label="{share_or_no} packet reordering {links}",
             time="window",
-            short_plural="reorder {probability:.0%} within {time}",
         ),
         samples=(faults.Reorder(*_LINK, 0.3, 20_000),),
         write=lambda links, share, window: f"reorder {links} {write_share(share)} within {write_duration(window)}",
@@ -259,13 +294,12 @@ NETWORK = (
         "limit the bandwidth; packets are dropped while the queue is full",
         "limit n1 -> n2 10kB/s queue 64kB",
         grammar='"limit" links bandwidth',
-        caption=lambda rate, queue: "limit {messages} to {bytes} per second" if rate else _NORMALLY,
-        fault=faults.Limit,
         wording=_limit,
         samples=(faults.Limit(*_LINK, 8_000), faults.Limit(*_LINK, 0)),
         write=_write_limit,
         read=lambda bandwidth: bandwidth,
         badge=lambda link: f"{link.limit:,} B/s" if link.limit else "",
         undo=lambda _, queue: Undo("limit", (0, queue)),
+        implied=f" queue {write_size(_USUAL_QUEUE)}",
     ),
 )

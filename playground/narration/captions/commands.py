@@ -5,15 +5,12 @@ from __future__ import annotations
 import re
 from typing import assert_never
 
-from nodes.faults import Latency
-from playground.cluster.event_log.faults import latency_words
-from playground.io.amounts import write_bytes
+from nodes.faults import TimerFault
 from playground.io.escaping import brief
 from playground.language import Command, write
-from playground.language.faults import description_of
+from playground.language.faults import caption_of, typed_arguments
 from playground.model.requests import nodes_of, verb_of
 from playground.model.values import (
-    Argument,
     Ask,
     Calm,
     Choice,
@@ -30,7 +27,6 @@ from playground.model.values import (
     Some,
 )
 from playground.narration.captions.naming import Naming
-from playground.text.phrases import lasting
 
 REQUESTS = {
     "put": "writes {1} = {2}",
@@ -144,8 +140,8 @@ def command_clause(command: Command, naming: Naming) -> str:
             return _on_nodes(command, naming)
         case OnLinks():
             return _on_links(command, naming)
-        case OnMessage(_, number, times):
-            return _described(command, times, number=str(number))
+        case OnMessage():
+            return caption_of(command)
         case OnPoint(who, action, what, fault, always):
             moment = f"{'whenever' if always else 'as soon as'} {naming.who(who)} {action} {what}"
             return f"{moment}, {command_clause(fault, naming)}"
@@ -173,26 +169,11 @@ def _partition(groups: tuple[Group, ...], naming: Naming) -> str:
     return f"cut {sides[0]} off from {sides[1] if sides[1:] else 'the other servers'}"
 
 
-def _described(command: OnNodes | OnLinks | OnMessage, arguments: tuple[Argument, ...], **subject: str) -> str:
-    amount = next((argument for argument in arguments if isinstance(argument, int | float)), 0)
-    latency = next((argument for argument in arguments if isinstance(argument, Latency)), None)
-    template = description_of(command).instruction(*arguments)
-    return template.format(
-        *arguments,
-        **subject,
-        time=lasting(abs(int(amount))),
-        latency=latency_words(latency) if latency else "",
-        share=f"{amount * 100:g}%",
-        bytes=write_bytes(abs(int(amount))),
-    )
-
-
 def _on_nodes(command: OnNodes, naming: Naming) -> str:
-    clause = _described(command, command.arguments, nodes=naming.group(command.nodes))
-    if command.nodes[1:] or command.nodes == (Some(Choice.ALL),):
-        clause = re.sub(r"the (disk|clock) of", r"the \1s of", clause)
-    service = command.arguments[1] if command.fault in ("fire", "postpone") else None
-    return clause + naming.of_service(service if isinstance(service, str) else None, "in")
+    is_plural = len(command.nodes) > 1 or command.nodes == (Some(Choice.ALL),)
+    clause = caption_of(command, node=naming.group(command.nodes), s="s" if is_plural else "")
+    fault = typed_arguments(command)
+    return clause + naming.of_service(fault.service if isinstance(fault, TimerFault) else None, "in")
 
 
 def _on_links(command: OnLinks, naming: Naming) -> str:
@@ -207,7 +188,7 @@ def _on_links(command: OnLinks, naming: Naming) -> str:
         way = f"from {sources} to {targets}, and back"
     if command.fault == "cut" and command.both and not command.message:
         return f"cut {sources} off from {targets}"
-    return _described(command, command.arguments, messages=f"{command.message} messages {way}".lstrip())
+    return caption_of(command, messages=f"{command.message} messages {way}".lstrip())
 
 
 def is_operation(ask: Ask) -> bool:

@@ -18,9 +18,9 @@ from msgspec.structs import replace
 
 from nodes import faults
 from nodes.faults import Fault, LinkFault
-from playground.cluster.event_log.faults import fault_line, values_of
+from playground.cluster.event_log.faults import fault_line
 from playground.health.values import Health, Line
-from playground.language.faults import wording_of
+from playground.language.faults import values_of, wording_of
 from playground.model.log_line import Sort
 from playground.text.phrases import lasting, listed
 
