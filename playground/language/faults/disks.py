@@ -31,6 +31,14 @@ def _lying(fault: faults.LyingDisk) -> Wording:
     return Wording(Sort.HEALED, "disk is honest", event, story, caption, "durable disk syncs on {node}")
 
 
+def _corrupt(fault: faults.CorruptDisk) -> Wording:
+    event = "A bit flips in a record on the disk[|s] of @."
+    story = "Flipped a bit on {node}'s disk."
+    caption = f"flip a bit {'in the {place} ' if fault.place else ''}on the disk{{s}} of {{node}}"
+    label = "disk corruption on {node}"
+    return Wording(Sort.TROUBLE, "disk: a bit of a record is flipped", event, story, caption, label)
+
+
 DISKS = (
     Description(
         "disk slow",
@@ -83,14 +91,7 @@ DISKS = (
         "flip a bit in a stored record (for example, in the `log` or `snapshot`), so that the node fails to start",
         "disk n2 corrupt",
         grammar='"disk" nodes "corrupt" [key]',
-        wording=Wording(
-            Sort.TROUBLE,
-            "disk: a bit of a record is flipped",
-            "A bit flips in a record on the disk[|s] of @.",
-            "Flipped a bit on {node}'s disk.",
-            caption="flip a bit on the disk{s} of {node}",
-            label="disk corruption on {node}",
-        ),
+        wording=_corrupt,
         samples=(faults.CorruptDisk("n5"),),
         write=lambda nodes, *place: " ".join((f"disk {nodes} corrupt", *place)),
         read=lambda place: (place,) if place else (),

@@ -59,7 +59,8 @@ def _limit(fault: faults.Limit) -> Wording:
     rate = write_bytes(fault.bytes_per_second)
     event = "Traffic {links} is limited to {bytes_per_second:,} bytes per second."
     story = "Limited {links} to {bytes_per_second:,} bytes per second."
-    caption = f"limit {{messages}} to {rate} per second"
+    queue = "" if fault.queue == _USUAL_QUEUE else f", with a queue of {write_bytes(fault.queue)}"
+    caption = f"limit {{messages}} to {rate} per second{queue}"
     label = f"{rate}/s bandwidth limit {{links}}"
     return Wording(Sort.TROUBLE, "limited to {bytes_per_second:,} B/s", event, story, caption, label)
 

@@ -50,8 +50,9 @@ def _skew(fault: faults.Skew) -> Wording:
     clocks = "The wall and monotonic clocks of @ are" if fault.monotonic else "The wall clock[|s] of @ [is|are]"
     short = f"{'both clocks' if fault.monotonic else 'clock'} set {'+' if fault.offset >= 0 else '-'}{{time}} off"
     story = f"Set {{node}}'s clock {how}{', and the monotonic clock too' if fault.monotonic else ''}."
-    caption = f"set the clock{{s}} of {{node}} {{time}} {'ahead' if fault.offset >= 0 else 'back'}"
     subject = "wall and monotonic clocks" if fault.monotonic else "clock"
+    change = "{time} back" if fault.offset < 0 else how
+    caption = f"set the {subject if fault.monotonic else 'clock{s}'} of {{node}} {change}"
     label = f"{subject} {how if fault.offset else 'reset'} on {{node}}"
     return Wording(Sort.TROUBLE, short, f"{clocks} set {how}.", story, caption, label, time="offset")
 
