@@ -94,12 +94,12 @@ def values_of(fault: Fault, in_words: Callable[[int], str] = duration) -> dict[s
 
 def typed_arguments(command: OnNodes | OnLinks | OnMessage) -> Fault | None:
     """Return the command's fault with blank nodes, so that it need not be resolved; None if it has none yet."""
-    if description_of(command).fault is None:
+    if (make := description_of(command).fault) is None:
         return None
     if isinstance(command, OnMessage):
-        return _made(command, command.number, *command.arguments)
+        return make(command.number, *command.arguments)
     nodes = ("",) if isinstance(command, OnNodes) else ("", "")
-    return _made(command, *nodes, *command.arguments)
+    return make(*nodes, *command.arguments)
 
 
 def caption_of(command: OnNodes | OnLinks | OnMessage, **subject: str) -> str:
