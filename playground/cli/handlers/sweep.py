@@ -206,6 +206,8 @@ def hired(asked: int | None, dask: str | None, runs: float) -> Workers:
         raise BadInput("a sweep uses all of the Dask scheduler's workers; omit --jobs")
     if find_spec("distributed") is None:
         raise BadInput(f"--dask requires Dask; {how_to_install('dask')}")
+    if dask == "local" and find_spec("cryptography") is None:
+        raise BadInput(f"--dask local requires the package cryptography; {how_to_install('dask')}")
     from playground.experiments.sweeps.dask_workers import DaskWorkers
 
     return DaskWorkers(dask, jobs)

@@ -39,6 +39,8 @@ QUIET = {
     "distributed.admin.system-monitor.interval": "10s",
 }
 """For a local cluster: nobody looks at these measurements, and they take processor time from the runs."""
+NO_PAGES = {"distributed.scheduler.http.routes": (), "distributed.worker.http.routes": ()}
+"""For a local cluster: Dask's HTTP ports cannot be closed, and would show its tasks and logs to every local user."""
 
 
 def versions() -> dict[str, str]:
@@ -106,12 +108,14 @@ class DaskWorkers(Workers):
     def _cluster(self, stack: ExitStack, jobs: int) -> Any:
         if self._address != LOCAL:
             return self._address
-        stack.enter_context(dask.config.set(QUIET))
+        stack.enter_context(dask.config.set(QUIET | NO_PAGES))
         return stack.enter_context(
             LocalCluster(
                 n_workers=jobs,
                 threads_per_worker=1,
                 host="127.0.0.1",
+                # Mutual TLS with a temporary key. Without it, any local user could submit code that runs as this one.
+                security=True,
                 dashboard_address=None,
                 scheduler_kwargs={"dashboard_address": "127.0.0.1:0"},  # It serves HTTP even without a dashboard.
                 silence_logs=logging.CRITICAL,

@@ -10,6 +10,7 @@ import sqlite3
 import subprocess
 import sys
 from contextlib import closing
+from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
@@ -74,6 +75,24 @@ def test_a_sweep_over_dask_equals_the_local_one_although_a_worker_dies() -> None
     assert (report["workers"], len(report["runs"])) == ("2 Dask workers", 24)
     assert digests(report) == digests(swept("good.toml --seeds 12 --jobs 1"))
     assert b"has died or left; rerunning its seeds" in ran.stderr
+
+
+@pytest.mark.slow
+def test_a_local_dask_cluster_serves_nobody_without_its_key() -> None:
+    from distributed import Client
+
+    from playground.experiments.sweeps.dask_workers import DaskWorkers
+
+    with DaskWorkers("local", 1) as workers:
+        scheduler = workers._client.scheduler_info()
+        (worker,) = scheduler["workers"].values()
+        addresses = scheduler["address"], *scheduler["workers"], worker["nanny"]
+        assert all(address.startswith("tls://") for address in addresses)
+        with pytest.raises(OSError):  # noqa: PT011 - Dask reports a closed connection or a timeout.
+            Client(scheduler["address"].replace("tls", "tcp"), timeout=1, set_as_default=False)
+        with closing(HTTPConnection("127.0.0.1", scheduler["services"]["dashboard"])) as connection:
+            connection.request("GET", "/json/identity.json")
+            assert connection.getresponse().status == 404
 
 
 def test_a_worker_with_another_version_is_refused() -> None:
