@@ -61,7 +61,7 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
         if node is None and not (sandbox or lockstep or real_time or varied):
             return command(*arguments, **others)
         from playground.config.own_code import OPTIONS, NodeOptions
-        from playground.config.sandboxing import sandboxed, without_secret
+        from playground.config.sandboxing import sandboxed
 
         if node == "" or ((sandbox or lockstep) and node is None):
             raise BadInput('specify your program with --node, as in --node "python3 my_node.py"')
@@ -69,7 +69,7 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
             raise BadInput(_number_for_a_program(node))
         before = OPTIONS.set(NodeOptions(node or "", lockstep, ",".join(varied), real_time))
         try:
-            with without_secret(), sandboxed() if sandbox else nullcontext():
+            with sandboxed() if sandbox else nullcontext():
                 return command(*arguments, **others)
         finally:
             OPTIONS.reset(before)

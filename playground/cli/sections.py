@@ -80,7 +80,9 @@ class Sectioned(click.Command):
         self.argument_help = argument_help
 
     def invoke(self, ctx: click.Context) -> Any:
-        with running_command(ctx.command_path):
+        from playground.config.sandboxing import without_secret
+
+        with running_command(ctx.command_path), without_secret():
             return super().invoke(ctx)
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:

@@ -42,7 +42,10 @@ class Hosting(Protocol):
         """Whether this is a file with a class, which the sandbox can confine. Nothing is run."""
 
     def confined(self, path: str) -> AbstractContextManager[Callable[[Spec], Spec]]:
-        """Like `with_node`, for a class that is not trusted: it runs in a sandbox, until the end of the block."""
+        """Like `with_node`, for a class that is not trusted: it runs in a sandbox, until the end of the block.
+
+        It needs consent if the sandbox cannot filter system calls here.
+        """
 
     def declared(self, node: str, changes: str = "") -> tuple[str, str]:
         """The built-in scenario that this file or command asks for, and its changes to it.

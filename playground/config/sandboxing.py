@@ -4,14 +4,19 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
+from pathlib import Path
+
+from playground.io import consent
 
 SECRET = "PLAYGROUND_LAB_SECRET"
 """The environment variable from which labs derive their hidden seeds. Without it they are fixed."""
 SANDBOX = "PLAYGROUND_SANDBOX"
 """The environment variable that is set within `sandboxed`, so that worker processes follow the same rule."""
+UNFILTERED = "PLAYGROUND_UNFILTERED_SANDBOX"
+"""The environment variable that records `allow_without_filter`, for the copies and workers that the command makes."""
 
 _withheld = ContextVar("_withheld", default="")
 
@@ -33,6 +38,29 @@ def is_sandboxed() -> bool:
     return os.environ.get(SANDBOX) == "1"
 
 
+def allow_without_filter(name: str, files: Iterable[Path] = (), content: str = "") -> None:
+    """Obtain consent for the code `name`, if this computer cannot filter system calls. Raises BadInput without it.
+
+    Audit hooks alone do not confine code. The answer holds until the `files` or the `content` change.
+    """
+    from playground.io.sandbox import can_filter
+
+    if not can_filter():
+        where = "the sandbox needs Linux on x86-64 or ARM64 with seccomp, so this command"
+        consent.allow([consent.Access("start", name, tuple(files))], where, content)
+        os.environ[UNFILTERED] = "1"
+
+
+def require_sandbox(path: str) -> None:
+    """Raise BadInput unless the class in this file can be confined, or the user allows it to run nevertheless."""
+    from playground.io.python_sources import own_sources
+    from playground.io.sandbox import can_filter
+
+    if not (can_filter() or os.environ.get(UNFILTERED)):
+        imported = [source.path for source in own_sources([Path(path)])]
+        allow_without_filter(path, [Path(path), *imported])
+
+
 def lab_secret() -> str:
     """Return the secret, also within `without_secret`; empty if there is none."""
     return os.environ.get(SECRET) or _withheld.get()
@@ -40,7 +68,10 @@ def lab_secret() -> str:
 
 @contextmanager
 def without_secret() -> Iterator[None]:
-    """Remove the secret from the environment for the block, so that no program or worker inherits it."""
+    """Remove the secret from the environment for the block, so that no program or worker inherits it.
+
+    Every command runs within it. A worker that grades must get `lab_secret()` as an argument.
+    """
     secret = os.environ.get(SECRET)
     if not secret:
         yield

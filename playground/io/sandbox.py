@@ -15,7 +15,7 @@ import sys
 import sysconfig
 from collections.abc import Callable, Iterable
 from contextlib import suppress
-from errno import EPERM
+from errno import EFAULT, EPERM
 from pathlib import Path
 from typing import Any
 
@@ -87,15 +87,20 @@ FINISH = 0x06
 REFUSE = (FINISH, 0, 0, 0x00050000 | EPERM)  # SECCOMP_RET_ERRNO: the call fails, and the process lives on.
 TRAP = (FINISH, 0, 0, 0x00030000)  # SECCOMP_RET_TRAP: instead of the call, the thread gets SIGSYS.
 ALLOW = (FINISH, 0, 0, 0x7FFF0000)  # SECCOMP_RET_ALLOW
+# The arguments of prctl(2).
+SET_NO_NEW_PRIVILEGES = 38
+SET_SECCOMP = 22
+WITH_FILTER = 2
 
 
-def confine(paths: Iterable[str | Path], seconds: int = SECONDS) -> bool:
+def confine(paths: Iterable[str | Path], seconds: int = SECONDS) -> None:
     """Confine this process for good; Python's libraries and these files and directories stay readable.
 
-    Returns whether the kernel has taken the filter of system calls.
+    Raises OSError if the kernel rejects the filter although `can_filter` is true, since nobody has consented to that.
     """
     _limit_resources(seconds)
-    is_filtered = refuse_system_calls()
+    if can_filter() and not refuse_system_calls():
+        raise OSError("the kernel rejected the filter of system calls")
     readable = [os.path.realpath(path) for path in (*paths, *LIBRARIES)]
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
@@ -108,7 +113,6 @@ def confine(paths: Iterable[str | Path], seconds: int = SECONDS) -> bool:
             raise PermissionError(f"a submission may not use {event}")
 
     sys.addaudithook(audit)
-    return is_filtered
 
 
 def _limit_resources(seconds: int = SECONDS) -> None:
@@ -138,13 +142,22 @@ def refuse_system_calls() -> bool:
     return filter_system_calls(rules)
 
 
+def can_filter() -> bool:
+    """Return whether this computer can filter system calls. No filter is installed."""
+    if sys.platform != "linux" or platform.machine() not in ARCHITECTURES or sys.maxsize < 2**32:
+        return False
+    # A kernel that has filters fails on the null pointer. Any other rejects the request before it looks there.
+    ctypes.CDLL(None, use_errno=True).prctl(SET_SECCOMP, ctypes.c_ulong(WITH_FILTER), None)
+    return ctypes.get_errno() == EFAULT
+
+
 def filter_system_calls(rules: Callable[[int], list[Instruction]]) -> bool:
     """Install a filter in classic BPF, as seccomp(2) describes. Returns whether this system has taken it.
 
     `rules` gets this computer's column in `CALLS`. Its instructions begin with the number of the call in the register,
     and a call that gets past them is allowed.
     """
-    if sys.platform != "linux" or platform.machine() not in ARCHITECTURES or sys.maxsize < 2**32:
+    if not can_filter():
         return False
     column, architecture = ARCHITECTURES[platform.machine()]
     program = [
@@ -157,10 +170,7 @@ def filter_system_calls(rules: Callable[[int], list[Instruction]]) -> bool:
     ]
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *instruction) for instruction in program))
     prctl = ctypes.CDLL(None).prctl
-    no_new_privileges = 38
-    seccomp = 22
-    with_filter = 2
     # Without root, a process may only install a filter once it has given up gaining privileges. The filter is passed as
     # a `struct sock_fprog`: the number of instructions, and their address.
-    prctl(no_new_privileges, *map(ctypes.c_ulong, (1, 0, 0, 0)))
-    return not prctl(seccomp, ctypes.c_ulong(with_filter), struct.pack("HP", len(program), ctypes.addressof(code)))
+    prctl(SET_NO_NEW_PRIVILEGES, *map(ctypes.c_ulong, (1, 0, 0, 0)))
+    return not prctl(SET_SECCOMP, ctypes.c_ulong(WITH_FILTER), struct.pack("HP", len(program), ctypes.addressof(code)))

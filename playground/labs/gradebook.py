@@ -13,6 +13,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
+from playground.config.sandboxing import lab_secret
 from playground.io.errors import BadInput
 from playground.io.escaping import as_cell, brief, visible
 from playground.io.processes import spread
@@ -99,7 +100,8 @@ class Gradebook:
             if refusal is None
         }
         graded: dict[tuple[File, ...], tuple[str, list[Mark]]] = {}
-        tasks = spread(partial(_graded, self._lab, self._part), list(ready.values()), min(jobs, len(ready) or 1))
+        grade_copy = partial(_graded, self._lab, self._part, lab_secret())
+        tasks = spread(grade_copy, list(ready.values()), min(jobs, len(ready) or 1))
         with closing(marks for marks in tasks) as done:
             for submission, refusal, report in zip(self.submissions, refusals, self.report_names, strict=True):
                 if refusal is None:
@@ -120,14 +122,14 @@ def _copied(submission: Submission, path: Path) -> BadInput | None:
     return None
 
 
-def _graded(lab: Lab, part: str | None, path: str) -> tuple[str, list[Mark]]:
+def _graded(lab: Lab, part: str | None, secret: str, path: str) -> tuple[str, list[Mark]]:
     """The status and the marks. These name the file as the student knows it, and not by the path of the copy."""
 
     def plain(text: str) -> str:
         return text.replace(os.path.dirname(path) + os.sep, "")
 
     try:
-        marks = list(grade(lab, path, part))
+        marks = list(grade(lab, path, part, secret=secret))
     except LabError as error:
         return _unmarked(lab, part, plain(str(error)))
     except BadInput:

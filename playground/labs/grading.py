@@ -22,7 +22,7 @@ from algorithms.machine import counted
 from playground.checks.decision import decide
 from playground.checks.verdict import CheckResult
 from playground.config.own_code import NO_OPTIONS, OPTIONS, NodeOptions, hosting, node_options
-from playground.config.sandboxing import lab_secret, sandboxed
+from playground.config.sandboxing import lab_secret, require_sandbox, sandboxed
 from playground.experiments.own_nodes import SIZES, can_search, search_node
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
@@ -132,12 +132,12 @@ def _raise_lab_errors(lab: Lab, failed: Sequence[CheckResult], where: str) -> No
             raise LabError(f"no mark, because the lab's own code failed in {where}: {cause}")
 
 
-def grade(lab: Lab, submission: str | None, part: str | None = None, jobs: int = 1) -> Iterator[Mark]:
+def grade(lab: Lab, submission: str | None, part: str | None = None, jobs: int = 1, secret: str = "") -> Iterator[Mark]:
     """The marks of all tests, or of those of one part. They do not depend on `jobs`. Raises BadInput.
 
     `submission` is a file, or a folder with a file named like the skeleton. It runs in a sandbox, and if it is missing
     from the folder or is not Python, every test fails. With None, the code of `--node` is graded. A class
-    runs in the sandbox too, and a program needs consent.
+    runs in the sandbox too, and a program needs consent. A worker process needs the `secret` passed in.
     """
     parts = lab.chosen(part)
     if submission is not None and not os.path.exists(submission):
@@ -147,9 +147,12 @@ def grade(lab: Lab, submission: str | None, part: str | None = None, jobs: int =
     if path is None and hosting().is_class(node):
         path = node
     validate(lab)
+    if path is not None and os.path.isfile(path):
+        require_sandbox(path)  # A worker cannot ask, and a refusal must not cost the student any points.
+    secret = secret or lab_secret()
     was_unsafe = False
     # A worker would not know of `--node`, and programs that run in real time should not compete for the processor.
-    for marks in spread(partial(grade_part, lab, path, lab_secret()), parts, min(jobs, len(parts)) if path else 1):
+    for marks in spread(partial(grade_part, lab, path, secret), parts, min(jobs, len(parts)) if path else 1):
         for mark in marks:
             # One mistake may make many tests unsafe, and only the first of them is about its rule.
             yield mark._replace(hint="") if was_unsafe and mark.is_unsafe and not mark.story else mark

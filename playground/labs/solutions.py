@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from playground.config.sandboxing import lab_secret
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.io.notices import warn
@@ -75,12 +76,12 @@ def _entries(folder: Path) -> list[Path]:
 def check(lab: Lab, solutions: Sequence[Solution], jobs: int = 1) -> Iterator[Outcome]:
     """Grade each solution exactly as a submission. Raises BadInput."""
     validate(lab)
-    return spread(partial(_outcome, lab), solutions, min(jobs, len(solutions)))
+    return spread(partial(_outcome, lab, lab_secret()), solutions, min(jobs, len(solutions)))
 
 
-def _outcome(lab: Lab, solution: Solution) -> Outcome:
+def _outcome(lab: Lab, secret: str, solution: Solution) -> Outcome:
     try:
-        marks = list(grade(lab, str(solution.path), solution.part))
+        marks = list(grade(lab, str(solution.path), solution.part, secret=secret))
     except LabError as error:
         return Outcome(solution, False, str(error))
     score = reports.summary(marks)

@@ -18,7 +18,6 @@ from playground.checks.decision import EXIT_CODES, Outcome, decide
 from playground.checks.invariants import INVARIANTS
 from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, local_jobs, read_seeds
 from playground.cli.handlers.sweep_files import as_case
-from playground.config.sandboxing import without_secret
 from playground.config.timings import cluster_line, short_timeouts
 from playground.config.variation import as_options, format_for_title
 from playground.experiments.compare.comparison_table import ComparisonTable
@@ -156,7 +155,7 @@ class Comparison:
             return ""
 
         runner = partial(run_seed, with_fault_phase=self.with_impact, with_incidents=True)
-        with without_secret(), hired(self._request.jobs, self._request.dask, progress.total) as workers:
+        with hired(self._request.jobs, self._request.dask, progress.total) as workers:
             return follow(Sweep(scenarios, self._seeds, workers, runner=runner), workers, progress, take) != INTERRUPTED
 
     def _keep(self, result: SeedResult) -> SeedResult:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from algorithms.machine import counted
 from playground.checks.decision import decide
 from playground.cluster.saved_files import keep_new
 from playground.config.own_code import OPTIONS
+from playground.config.sandboxing import allow_without_filter
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_lines
 from playground.io.output_file import Output, outputs
@@ -69,8 +71,10 @@ def grade_work(
         export = None if gradebook is None else read_export(gradebook, column)
         folder = reports or f"{ARCHIVE.sub('', Path(os.path.abspath(solution)).name)}-reports"
         if not is_lesson or not (course or Course().has(name)):  # An unknown name is more likely a lab's.
-            return _grade_class(Gradebook(find(name), solution, part, folder, layout), folder, export, force)
-        lesson = _lesson(name, course, part)
+            lab = find(name)
+            allow_without_filter(solution, _files_at(solution))
+            return _grade_class(Gradebook(lab, solution, part, folder, layout), folder, export, force)
+        lesson = _lesson(name, solution, course, part)
         return _grade_class(LessonGradebook(lesson, solution, edition, folder, layout), folder, export, force)
     if not is_lesson:
         return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope}, full, force)
@@ -82,16 +86,25 @@ def grade_work(
     return _grade_lesson(name, solution, course, json, edition)
 
 
-def _lesson(name: str, course: str | None, part: str | None = None) -> Lesson:
+def _files_at(path: str) -> Iterator[Path]:
+    """Yield this file, or everything below this directory."""
+    yield Path(path)
+    yield from Path(path).rglob("*")
+
+
+def _lesson(name: str, solution: str, course: str | None, part: str | None = None) -> Lesson:
+    """Load the lesson, and obtain the consent that grading the solution needs."""
     lesson = Course(course).load(name)
     if part:
         raise BadInput("--part applies to labs, not lessons")
     lesson.require_consent()
+    if lesson.exercises:
+        allow_without_filter(solution, _files_at(solution))
     return lesson
 
 
 def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool, edition: str | None) -> int:
-    result = grading.grade(_lesson(name, course), solution, edition)
+    result = grading.grade(_lesson(name, solution, course), solution, edition)
     say_json(msgspec.json.encode(result).decode()) if as_json else say(result.report())
     return result.code
 
@@ -100,6 +113,7 @@ def _check_lab(name: str, folder: str, part: str | None) -> int:
     lab = find(name)
     expected = 0
     found = solutions.solutions_in(Path(folder), lab, part)
+    allow_without_filter(folder, _files_at(folder))
     for outcome in solutions.check(lab, found, cores()):
         expected += outcome.is_as_expected
         say(f"{'✓' if outcome.is_as_expected else '✗'} {visible(outcome.solution.name)}: {outcome.text}")

@@ -17,7 +17,6 @@ from playground.cli.habits import read_seconds
 from playground.cli.handlers.sweep_files import Files, as_case
 from playground.config.own_code import NodeOptions, node_options
 from playground.config.production import product_names
-from playground.config.sandboxing import without_secret
 from playground.experiments.causes import refuse_empty
 from playground.experiments.own_nodes import can_search
 from playground.experiments.sweeps.batch import SeedResult
@@ -118,8 +117,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     failing = None
     if options.is_default and len(scenarios) == 1 and can_search(scenarios[0]):
         began = time.monotonic()
-        with without_secret():
-            failing, doubts = _searched(experiments[0], options, limit, files)
+        failing, doubts = _searched(experiments[0], options, limit, files)
         evidence = [evidence[0].plus(doubts)]
         if failing is not None:
             scenarios = [failing]
@@ -127,7 +125,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
             is_endless = False
         limit = math.inf if failing else max(limit / 2, limit - (time.monotonic() - began))
     total = math.inf if is_endless else (seeds.stop - seeds.start) * len(scenarios)
-    with without_secret(), open_store(path, is_optional=path == usual_path()) as store:
+    with open_store(path, is_optional=path == usual_path()) as store:
         trouble = None
         with hired(options.jobs, options.dask, total) as workers:
             store.begin(scenarios, str(workers))

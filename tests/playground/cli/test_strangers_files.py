@@ -14,8 +14,6 @@ from pathlib import Path
 import pytest
 
 from playground.cli.main import _main
-from playground.cluster.session import Session
-from playground.config.own_code import hosting
 from playground.config.sandboxing import SECRET
 from playground.experiments.sweeps.batch import SeedResult, pack
 from playground.experiments.sweeps.store import open_store, usual_path
@@ -27,7 +25,6 @@ from playground.scripts.files.scenario import load
 from playground.teaching.lessons import library
 from playground.teaching.lessons.progress import LessonSession, as_csv
 from playground.teaching.lessons.scene import scene_at
-from playground.usercode.hosts.maelstrom.guests import sandbox
 
 CLUSTER = """
 [cluster]
@@ -101,27 +98,14 @@ def test_the_environment_can_give_consent(monkeypatch):
     assert Path("MARK").exists()
 
 
-def test_the_secret_of_labs_reaches_no_worker(monkeypatch):
+@pytest.mark.parametrize("line", ["sweep s.toml --seeds 1 --jobs 1", "run s.toml"])
+def test_the_secret_of_labs_reaches_no_worker_and_no_program(line, monkeypatch):
     monkeypatch.setenv(RUN_PROGRAMS, "1")
     monkeypatch.setenv(SECRET, "hidden")
     assert SECRET not in pickle.loads(pack(load("s.toml")))[2]
-    assert playground("sweep s.toml --seeds 1 --jobs 1") == 0
+    assert playground(line) == 0
     assert set(Path("MARK").read_text(encoding="utf-8")) == {"."}
     assert os.environ[SECRET] == "hidden"
-
-
-@pytest.mark.slow
-@pytest.mark.skipif(not hasattr(os, "fork"), reason="there is no sandbox here")
-def test_a_sandbox_without_its_filter_says_so(tmp_path, monkeypatch):
-    """The sandbox's Python believes that it runs on a processor for which there is no filter."""
-    Path("site").mkdir()
-    Path("site/sitecustomize.py").write_text("import platform\nplatform.machine = lambda: 'riscv64'", encoding="utf-8")
-    Path("echo.py").write_text("from playground import Node\nclass Mute(Node): pass", encoding="utf-8")
-    usual = sandbox._environment()
-    environment = usual | {"PYTHONPATH": f"{tmp_path / 'site'}{os.pathsep}{usual['PYTHONPATH']}"}
-    monkeypatch.setattr(sandbox, "_environment", lambda: environment)
-    with hosting().confined("echo.py") as admit, pytest.warns(RuntimeWarning, match="could not install its filter"):
-        Session(admit(load("maelstrom-echo").spec), 1).run_until(100_000)
 
 
 # ---------------------------------------------------------------- texts

@@ -4,12 +4,20 @@ from __future__ import annotations
 
 import json
 import os
+import platform
 import shlex
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
+
+from playground.cli.main import _main
+from playground.config.sandboxing import UNFILTERED
+from playground.io import consent
+from playground.io.sandbox import can_filter
+from playground.labs import gradebook
+from playground.teaching.lessons.library import HOME
 
 SECRET = "PLAYGROUND_LAB_SECRET"
 STUDENT = f"""
@@ -31,7 +39,7 @@ PROGRAM = """#!/bin/sh
 { env; cat /proc/$PPID/environ; } > seen
 """
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(os.name != "posix", reason="the programs are shell scripts")]
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not can_filter(), reason="it needs the whole sandbox")]
 
 
 @pytest.fixture(autouse=True)
@@ -91,3 +99,66 @@ def test_a_program_needs_consent_and_never_gets_the_secret(monkeypatch):
     assert playground(*words).returncode == 1
     assert b"PATH=" in Path("seen").read_bytes()
     assert b"private-phrase" not in Path("seen").read_bytes()
+
+
+def test_the_workers_that_grade_a_class_get_the_secret_only_as_an_argument(monkeypatch):
+    """Where workers are spawned, as on macOS and Windows, the hidden seeds would otherwise be the fixed ones."""
+    seen = []
+
+    def spread(work, items, jobs):
+        seen.append((os.environ.get(SECRET), "private-phrase" in work.args))
+        return (("graded", gradebook.unearned(work.args[0], "correct", "failed")) for _ in items)
+
+    monkeypatch.setattr(gradebook, "spread", spread)
+    write_script("class/ada/echo.py", STUDENT)
+    assert _main(["grade", "echo-lab", "class", "--csv"]) == 0
+    assert seen == [(None, True)]
+
+
+# ---------------------------------------------------------------- a computer that cannot filter system calls
+
+
+@pytest.fixture
+def _without_filter(tmp_path, monkeypatch):
+    monkeypatch.setattr(platform, "machine", lambda: "riscv64")
+    monkeypatch.setattr("playground.cli.handlers.grade.cores", lambda: 1)
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    monkeypatch.setenv(consent.APPROVED, "")
+    monkeypatch.setenv(UNFILTERED, "")
+    for name in ("mine/echo.py", "class/ada/echo.py", "class/bob/echo.py"):
+        write_script(name, STUDENT)
+    write_script("theirs.md", (HOME / "your-own-server.md").read_text(encoding="utf-8"))
+
+
+@pytest.mark.usefixtures("_without_filter")
+@pytest.mark.parametrize(
+    "line",
+    [
+        "grade echo-lab mine",
+        "grade echo-lab --node mine/echo.py",
+        "grade echo-lab class --csv",
+        "grade your-own-server mine/echo.py",
+        "grade your-own-server class --csv",
+        "run echo-lab/1-correct/1-echo --node mine/echo.py --sandbox",
+        "learn theirs.md --check",
+    ],
+)
+def test_without_a_filter_no_code_runs_and_nobody_gets_a_mark_before_consent(line, capsys):
+    assert _main(line.split()) == 2
+    printed = capsys.readouterr()
+    assert (printed.out, "PLAYGROUND_RUN_PROGRAMS=1" in printed.err) == ("", True)
+
+
+@pytest.mark.usefixtures("_without_filter")
+def test_without_a_filter_one_answer_holds_for_a_class_until_a_submission_changes(monkeypatch, capsys):
+    def questions():
+        asked = []
+        os.environ.update({consent.APPROVED: "", UNFILTERED: ""})  # As in a new process.
+        monkeypatch.setattr(consent, "confirm", lambda sentence: not asked.append(sentence))
+        assert _main(["grade", "echo-lab", "class", "--csv", "--part", "correct"]) == 0
+        assert capsys.readouterr().out.count("['denied', 'denied', 'denied']") == 2
+        return len(asked)
+
+    assert [questions(), questions()] == [1, 0]
+    write_script("class/bob/echo.py", f"{STUDENT}# edited")
+    assert questions() == 1

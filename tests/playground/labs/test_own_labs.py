@@ -123,7 +123,7 @@ def test_an_attribute_of_the_skeleton_is_the_students_to_keep():
 def test_a_class_gets_a_row_with_the_cause_and_without_a_mark(culprit, monkeypatch, capsys):
     write({"lab/rules.py": RULES + rule("{}[0]")})
     if culprit == "playground":
-        monkeypatch.setattr(gradebook, "grade", lambda *given: {}[0])
+        monkeypatch.setattr(gradebook, "grade", lambda *given, secret: {}[0])
     assert _main(["grade", "lab", "class", "--csv"]) == 0
     (row,) = csv.DictReader(capsys.readouterr().out.splitlines())
     assert (row["status"], row["score"], row["count"], f"{culprit} failed" in row["note"]) == ("error", "", "", True)

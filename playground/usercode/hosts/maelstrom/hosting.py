@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import OWN, WORKLOADS
 from playground.config.own_code import OPTIONS, NodeOptions, node_options
-from playground.config.sandboxing import is_sandboxed, sandboxed
+from playground.config.sandboxing import is_sandboxed, require_sandbox, sandboxed
 from playground.io import consent
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument, visible, written
@@ -100,6 +100,7 @@ def confined(path: str) -> Iterator[Callable[[Spec], Spec]]:
 
     with sandboxed():
         code = CODE[visible(path)] = Code(path, read_text(path))
+    require_sandbox(path)
     with closing(Sandbox(code)) as sandbox:
         CONFINED.add(visible(path))
         try:

@@ -28,7 +28,6 @@ import msgspec
 
 from algorithms.maelstrom.protocol import MALFORMED
 from playground.io.input_file import MB, read_text
-from playground.io.notices import warn
 from playground.io.run_limits import NO_RETURN, NO_TIME_LEFT
 from playground.io.sandbox import SECONDS, confine
 from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output
@@ -45,14 +44,8 @@ ALLOWANCE = 300.0
 LONGEST = 16 * MB
 """Bytes of one turn's output."""
 
-# The first byte from a confined process. It is sent before any of the stranger's code runs.
-FILTERED = b"+"
-UNFILTERED = b"-"
-
-NO_FILTER = (
-    "the sandbox could not install its filter of system calls, which needs Linux on x86-64 or ARM64 with seccomp; "
-    "only Python's audit hooks confine the code, so run strangers' code in {}"
-)
+READY = b"+"
+"""The first byte from a confined process. It is sent before any of the stranger's code runs."""
 SPARES = 2
 """Without `fork`, this many processes start ahead of their use."""
 
@@ -180,7 +173,7 @@ class _Confined(Guest):
     def __init__(self, sandbox: Sandbox, connection: socket.socket | _Pipes) -> None:
         self._sandbox = sandbox
         self._connection = connection
-        self._has_reported = False
+        self._has_started = False
         weakref.finalize(self, connection.close)
 
     def react(self, given: Input) -> Output:
@@ -188,8 +181,8 @@ class _Confined(Guest):
         reply = bytearray()
         if sandbox.seconds_left <= 0:
             return Output(end=f"was not run, because the submission {NO_TIME_LEFT}")
-        if not self._has_reported:
-            self._hear_report()
+        if not self._has_started:
+            self._wait_for_start()
         began = time.monotonic()
         try:
             self._connection.sendall(msgspec.json.encode(given) + b"\n")
@@ -208,13 +201,12 @@ class _Confined(Guest):
         sandbox.seconds_left -= sandbox.allowance / 3 if has_hung else took
         return output
 
-    def _hear_report(self) -> None:
+    def _wait_for_start(self) -> None:
         """The time that a process takes to start is not the submission's."""
-        self._has_reported = True
+        self._has_started = True
         with suppress(OSError):  # The turn then finds the connection closed.
             self._connection.settimeout(TURN_TIMEOUT)
-            if self._connection.recv(1) == UNFILTERED:
-                warn(NO_FILTER.format("WSL" if sys.platform == "win32" else "a container"))
+            self._connection.recv(len(READY))
         self._connection.settimeout(self._sandbox.timeout)
 
 
@@ -265,7 +257,8 @@ def _readable(code: Code) -> list[Path]:
 def _live(code: Code, kind: Callable[[Code], Guest], seconds: int, inputs: IO[bytes], outputs: IO[bytes]) -> None:
     TURN_LIMIT.prepare()
     SUPERVISOR.allows_long_turns = False  # A whole life has less time than a long computation.
-    outputs.write(FILTERED if confine(_readable(code), seconds) else UNFILTERED)
+    confine(_readable(code), seconds)
+    outputs.write(READY)
     outputs.flush()
     guest = kind(code)
     for line in inputs:
