@@ -36,7 +36,7 @@ SCENARIO = 'title = "Zoë"\nsteps = """\nwait 1s\nput "größe" 1\nkill leader(r
 
 @pytest.fixture(scope="module")
 def windows():
-    with wine.running(), closing(wine.Playground(PLAYGROUND_DEBUG="1")) as playground:
+    with wine.running(), closing(wine.Playground(PLAYGROUND_DEBUG="1", PLAYGROUND_RUN_PROGRAMS="1")) as playground:
         yield playground
 
 
@@ -147,12 +147,11 @@ def test_a_node_in_python_has_the_same_run_and_its_endless_loop_is_ended(windows
     assert "no return after" in output(windows(*arguments[:3], "loop.py"), 1)
 
 
-def test_a_lab_is_graded_in_a_sandbox_that_says_it_is_weaker(windows):
+def test_a_lab_is_graded_with_consent(windows):
     assert 'playground grade echo-lab "my labs"' in output(windows("lab", "echo-lab", "my labs"))
     Path("my labs/echo.py").write_text(ECHO, encoding="utf-8-sig", newline="\r\n")
     ran = windows("grade", "echo-lab", "my labs", "--part", "correct")
     assert "50 of 50 points" in output(ran)
-    assert ran.stderr.count(b"WSL") == 1
 
 
 CLIENT = """
