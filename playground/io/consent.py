@@ -4,9 +4,9 @@ An `Access` is allowed if the user named it, if an environment variable allows i
 agrees on a terminal. The code that finds one calls `require`. A file's reader wraps its work in `reading`, so that the
 user gets one question for the whole file.
 
-Consent is remembered as digests: one of the file's text, and one for each access, which covers a program's source
-files. All of them must be known, so a changed file or program needs consent again. Each digest is an empty file in the
-state directory. It is also in the variable `APPROVED`, which worker processes inherit.
+Consent is remembered as digests: one of the file's text, one for each access, which covers a program's source files,
+and one for each interpreter. All of them must be known, so a changed file or program needs consent again. Each digest
+is an empty file in the state directory. It is also in the variable `APPROVED`, which worker processes inherit.
 """
 
 from __future__ import annotations
@@ -48,6 +48,8 @@ class Access(NamedTuple):
     """Other spellings of the command line, under which settings and saved runs store it."""
     prepare: Callable[[], object] | None = None
     """Work that must wait for consent, such as querying a program's interpreter. It may raise BadInput."""
+    interpreters: tuple[Path, ...] = ()
+    """The executables that may be started for the program. One can come with it, as in a `.venv` beside its script."""
 
 
 _collected: ContextVar[list[Access] | None] = ContextVar("_collected", default=None)
@@ -64,7 +66,7 @@ def require(access: Access, where: str, alternative: str = "") -> None:
     `where` names what wants the access. `alternative` is another way to allow it, for the error message.
     """
     if _is_named.get():
-        _by_user[_digest_of(access)] = None
+        _by_user.update(dict.fromkeys(_digests_of(access)))
         grant([access])
     elif (accesses := _collected.get()) is not None:
         accesses.append(access)
@@ -77,7 +79,7 @@ def require(access: Access, where: str, alternative: str = "") -> None:
 def allow(accesses: Sequence[Access], where: str, content: str | bytes, alternative: str = "") -> None:
     """Obtain consent for all accesses of the file `where`, which has this content. Raises BadInput without consent."""
     if open_accesses := [access for access in accesses if not _is_allowed_by_environment(access)]:
-        access_digests = [_digest_of(access) for access in open_accesses]
+        access_digests = [digest for access in open_accesses for digest in _digests_of(access)]
         digests = [_digest_of_content(content), *access_digests]
         if not all(map(_is_known, digests)):
             _ask(open_accesses, where, alternative)
@@ -195,7 +197,14 @@ def _digest_of_content(content: str | bytes) -> str:
     return _digest("content", sha256(data.rstrip()).hexdigest())
 
 
-def _digest_of(access: Access) -> str:
+def _digests_of(access: Access) -> Iterator[str]:
+    """Hash an access. Its interpreters count separately, because a saved run no longer names the one that was typed."""
+    yield _digest_of_target(access)
+    for path in access.interpreters:
+        yield _digest("interpreter", os.path.abspath(path), _hash_of_file(path))
+
+
+def _digest_of_target(access: Access) -> str:
     """Hash what an access refers to on this computer. The arguments of a program are part of the file's content."""
     if access.action == "read":
         return _digest("file", os.path.realpath(access.text))

@@ -91,10 +91,24 @@ def environment_of(script: Path, interpreter: str = "") -> Environment | None:
     active = _python_in(Path(os.environ["VIRTUAL_ENV"])) if os.environ.get("VIRTUAL_ENV") else None
     if active and interpreter != "uv" and (found := _asked(active)):
         return found
-    nearest = next(filter(None, map(_python_in, _usual_places(script))), None)
+    nearest = _nearest_python(script)
     found = _asked(nearest) if nearest else None
     # Whoever has activated our environment, as tox does, means its versions of the libraries.
     return _if_needed(script, found) if active and interpreter != "uv" else found
+
+
+def interpreters_for(script: Path, interpreter: str = "") -> tuple[Path, ...]:
+    """Return the Pythons that `environment_of` may start, other than the active one and ours. Nothing is run."""
+    named = interpreter if os.path.dirname(interpreter) else None
+    return tuple(Path(python) for python in (named, _nearest_python(script)) if python and not _is_ours(python))
+
+
+def _nearest_python(script: Path) -> str | None:
+    return next(filter(None, map(_python_in, _usual_places(script))), None)
+
+
+def _is_ours(python: str) -> bool:
+    return os.path.realpath(os.path.dirname(python)) == os.path.realpath(os.path.dirname(sys.executable))
 
 
 def _if_needed(script: Path, environment: Environment | None) -> Environment | None:
@@ -121,7 +135,7 @@ def _python_in(venv: Path) -> str | None:
 @cache
 def _asked(python: str) -> Environment | None:
     """None for our own Python, and for one that does not start."""
-    if os.path.realpath(os.path.dirname(python)) == os.path.realpath(os.path.dirname(sys.executable)):
+    if _is_ours(python):
         return None
     with suppress(OSError, ValueError, IndexError, subprocess.TimeoutExpired):
         answer = subprocess.run([python, "-I", "-c", QUESTION], input=b"", capture_output=True, timeout=30, check=False)

@@ -116,6 +116,19 @@ def test_a_programs_interpreter_does_not_start_before_consent(line):
 
 
 @needs_posix
+@pytest.mark.parametrize("line", ["mark.py", ".venv/bin/python mark.py"])
+def test_a_new_or_changed_interpreter_needs_consent_again(line, monkeypatch):
+    monkeypatch.delenv("VIRTUAL_ENV", raising=False)
+    assert questions(lambda: load("theirs.toml")) == 1
+    Path("theirs.toml").write_text(FILES["theirs.toml"].replace('"mark.py"', f'"{line}"'), encoding="utf-8")
+    Path(".venv/bin").mkdir(parents=True)
+    Path(".venv/pyvenv.cfg").touch()
+    for version in (1, 2):
+        Path(".venv/bin/python").write_text(f"#!/bin/sh\n# {version}\n", encoding="utf-8")
+        assert [questions(lambda: load("theirs.toml")) for _ in range(2)] == [1, 0]
+
+
+@needs_posix
 @pytest.mark.slow
 def test_a_program_on_the_command_line_needs_no_consent_and_neither_does_its_recording(monkeypatch):
     Path("plain.chaos").write_text(f"{SCRIPT_HEADER}wait 10ms\n", encoding="utf-8")

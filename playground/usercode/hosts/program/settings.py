@@ -17,7 +17,7 @@ from algorithms.machine import Microseconds, Record
 from playground.config.own_code import ONLY_READING
 from playground.io import consent
 from playground.io.browser import IN_BROWSER
-from playground.io.environments import use_environment
+from playground.io.environments import interpreters_for, use_environment
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.io.fresh.commands import command_called
@@ -162,11 +162,13 @@ def _located(table: Table, key: str, line: str, path: str) -> str:
     with _errors_at(table, key):
         given = start_line(line)
         found = _with_paths(given, folder)
+        interpreters = interpreters_for(*_script_and_interpreter(given, folder))
 
     located = str(found)
     shown = f"{given.interpreter} {located}" if os.path.dirname(given.interpreter) else located
     prepare = partial(_prepare, table, key, line, folder)
-    access = consent.Access("start", shown, sources_of(located, path), (located, portable_line(located)), prepare)
+    aliases = located, portable_line(located)
+    access = consent.Access("start", shown, sources_of(located, path), aliases, prepare, interpreters)
     with consent.named(is_typed):
         consent.require(access, table.where)
     return located
@@ -226,15 +228,21 @@ def _prepare(table: Table, key: str, text: str, folder: Path) -> None:
 
             curl.parse(line.words[1:])
         else:
-            _prepare_script(line.words, line.interpreter, folder)
+            use_environment(*_script_and_interpreter(line, folder))
+            _validate_script(line.words, folder)
     if table.source and line.remark:
         (warn if line.ignored else inform)(visible(f"in the command line {brief(text, 200)}, {line.remark}"))
 
 
-def _prepare_script(words: tuple[str, ...], interpreter: str, folder: Path) -> None:
-    if os.path.dirname(interpreter):
-        interpreter = _script(interpreter, folder)
-    use_environment(folder / (words[:2][-1] if words[0] == "-m" else words[0].partition("::")[0]), interpreter)
+def _script_and_interpreter(line: StartLine, folder: Path) -> tuple[Path, str]:
+    """Return the script, module or command that decides the environment, and the named Python. Raises BadInput."""
+    words = line.words
+    script = words[:2][-1] if words[0] == "-m" else words[0].partition("::")[0]
+    interpreter = _script(line.interpreter, folder) if os.path.dirname(line.interpreter) else line.interpreter
+    return folder / script, interpreter
+
+
+def _validate_script(words: tuple[str, ...], folder: Path) -> None:
     if words[0] == "-m":
         if len(words) < 2 or not MODULE.fullmatch(words[1]):
             raise BadInput('the name of a module must follow -m, as in "-m uvicorn app:app"')

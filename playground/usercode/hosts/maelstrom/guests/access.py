@@ -6,6 +6,7 @@ import os
 from pathlib import Path
 
 from playground.io.consent import Access
+from playground.io.environments import interpreters_for
 from playground.io.escaping import visible
 from playground.io.python_sources import own_sources
 
@@ -20,4 +21,9 @@ def files_of(command: str) -> list[Path]:
 
 def access_to(command: str) -> Access:
     """Return the access that running this file or command outside the sandbox amounts to."""
-    return Access("start", command, tuple(files_of(command)), aliases=(visible(command),))
+    from playground.usercode.hosts.maelstrom.guests.python_program import PythonProgram, invocation_of
+
+    interpreters: tuple[Path, ...] = ()
+    if invocation := invocation_of(command):
+        interpreters = interpreters_for(Path(PythonProgram(command, invocation).script), invocation.interpreter)
+    return Access("start", command, tuple(files_of(command)), aliases=(visible(command),), interpreters=interpreters)
