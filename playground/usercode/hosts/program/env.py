@@ -6,6 +6,7 @@ A value from `playground test --env` may be a secret, so the files and commands 
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterable, Sequence
 from typing import Any
 
@@ -15,6 +16,10 @@ from playground.text.values import join_with_and
 
 SHORTEST_MASKED = 8
 """Characters. A shorter value, such as `1` or `billing`, is rarely a secret, and often occurs in unrelated text."""
+SECRET_NAME = re.compile(
+    r"(PASSWORD|PASSWD|SECRET|TOKEN|(API|SECRET|ACCESS)_?KEY|(\b|_)(PASS|PWD|PIN))$", re.IGNORECASE
+)
+"""The variables whose values are masked however short they are."""
 
 
 def with_values(entries: Iterable[str]) -> tuple[str, ...]:
@@ -43,11 +48,14 @@ def replay_reminder(entries: Iterable[str]) -> str:
 
 
 def masked(text: str, entries: Iterable[str]) -> str:
-    """Replace each long value in `text` with `$NAME`, since a program may print it, as in an error message."""
+    """Replace each value that may be a secret with `$NAME`, since a program may print it, as in an error message."""
     pairs = [entry.partition("=") for entry in with_values(entries)]
     for name, _, value in sorted(pairs, key=lambda pair: -len(pair[2])):  # One value may contain another.
         if len(value) >= SHORTEST_MASKED:
             text = text.replace(value, f"${name}")
+        elif value and value != text and SECRET_NAME.search(name):  # A whole text may be a field: the verdict "pass".
+            as_word = rf"(?<![\w./$-]){re.escape(value)}(?![\w/-]|\.\w)"  # It is not part of a path or a number.
+            text = f"${name}".join(re.split(as_word, text))
     return text
 
 

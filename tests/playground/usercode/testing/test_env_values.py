@@ -67,6 +67,13 @@ def test_a_failure_that_was_saved_with_the_value_still_runs():
     assert playground("run", saved).code == 1
 
 
-def test_only_long_values_are_masked_and_the_longest_first():
+def test_long_values_are_masked_and_the_longest_first():
     entries = ["DEBUG=1", "KEY=abcdefgh", "URL=redis://abcdefgh@n1"]
     assert masked("1 redis://abcdefgh@n1 abcdefgh", entries) == "1 $URL $KEY"
+
+
+def test_a_short_value_is_masked_as_a_word_if_its_name_is_that_of_a_secret():
+    entries = ["DB_PASSWORD=pass", "API_TOKEN=1", "MAX_TOKENS=5", "SECRET="]
+    assert masked("rejected db://me:pass@n1 and 1.", entries) == "rejected db://me:$DB_PASSWORD@n1 and $API_TOKEN."
+    for text in ("pass", "5 checks passed in pass.py at 0.1 s"):
+        assert masked(text, entries) == text
