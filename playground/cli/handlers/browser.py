@@ -6,6 +6,8 @@ import os
 from importlib.util import find_spec
 
 from playground.cli.handlers.opening import opened
+from playground.cluster.session import Session
+from playground.config.own_code import node_of
 from playground.debugger.sharing.links import address_in
 from playground.debugger.sharing.sharing import LINE
 from playground.experiments.stored_story import story_of
@@ -49,7 +51,9 @@ def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str |
 def serve_screen(scenario: str | None, seed: int | None, port: int) -> None:
     """Serve the screen until Ctrl-C."""
     if scenario is not None:
-        load(scenario)  # A mistake should show here, and not in the browser.
+        spec = load(scenario).spec  # A mistake should show here, and not in the browser.
+        if node_of(spec):
+            Session(spec, 0)  # This asks for consent to the servers' code, which a tab cannot do.
     if find_spec("textual_serve") is None:
         raise BadInput('"playground web" requires the [web] extra: pip install textual-serve')
     from playground.export.film.server import ScreenServer

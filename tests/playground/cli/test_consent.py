@@ -83,6 +83,14 @@ def test_one_answer_holds_until_the_file_or_its_program_changes(file, changed):
     assert questions(lambda: load(file)) == 1
 
 
+def test_web_needs_consent_for_a_node_before_it_serves_since_a_tab_cannot_ask(monkeypatch, capsys):
+    monkeypatch.setattr("playground.cli.handlers.browser.find_spec", lambda name: None)  # It could not serve anyway.
+    cluster = '[cluster]\nservices = ["maelstrom"]\nmaelstrom.node = "mark.py"\n'
+    Path("node.toml").write_text(f'title = "t"\n{cluster}', encoding="utf-8")
+    assert playground("web node.toml") == 2
+    assert RUN_PROGRAMS in capsys.readouterr().err
+
+
 def test_neither_a_no_nor_the_variable_is_remembered(monkeypatch):
     assert questions(lambda: playground("run theirs.toml"), "\n") == 1
     assert not Path("ran").exists()
