@@ -6,6 +6,9 @@ import os
 import sys
 from contextlib import suppress
 
+CONTAINER_LIMITS = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
+"""The files in which a container sees its own memory limit, under cgroup v2 and v1."""
+
 
 def peak_memory() -> int:
     """The most bytes that this process has had."""
@@ -19,12 +22,16 @@ def peak_memory() -> int:
 
 
 def physical_memory() -> int:
-    """Return the bytes of memory that this computer has."""
+    """Return the bytes of memory that this computer has, or the limit of the container if that is lower."""
     if sys.platform == "win32":
         from playground.io.windows import installed_memory
 
         return installed_memory()
-    return os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    for path in CONTAINER_LIMITS:
+        with suppress(OSError, ValueError), open(path, "rb") as limit:  # Without a limit, cgroup v2 has "max".
+            memory = min(memory, int(limit.read()))
+    return memory
 
 
 def memory_of(pid: int) -> int:

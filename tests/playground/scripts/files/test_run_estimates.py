@@ -1,6 +1,7 @@
 """The cost of a run is read from its text, so a run that is too large is rejected before anything is simulated."""
 
 import re
+import sys
 from pathlib import Path
 
 import pytest
@@ -11,6 +12,7 @@ from playground.cli.handlers.opening import opened
 from playground.cli.main import _main
 from playground.cluster import session
 from playground.debugger.sharing.script_links import linked_scenario, pack
+from playground.io import memory
 from playground.io.notices import listening
 from playground.io.run_limits import MEMORY_VARIABLE
 from playground.runner.run import played
@@ -139,3 +141,12 @@ def test_share_names_the_limit_and_the_alternative_without_simulating(no_simulat
 def test_the_length_includes_random_faults():
     scenario = read(f"{RAFT}wait 1s").with_profile("uniform")
     assert estimate_of(scenario).length == scenario.chaos.start + scenario.chaos.duration > 2 * SECOND
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no cgroups")
+@pytest.mark.parametrize("limit", ["536870912", "max"])
+def test_the_limit_of_a_container_is_all_the_memory_that_a_run_can_have(monkeypatch, limit):
+    monkeypatch.setattr(memory, "CONTAINER_LIMITS", ["memory.max"])
+    of_computer = memory.physical_memory()
+    Path("memory.max").write_text(f"{limit}\n", encoding="utf-8")
+    assert memory.physical_memory() == (of_computer if limit == "max" else 2**29)
