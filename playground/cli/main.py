@@ -199,7 +199,7 @@ RUN_EXIT_CODES = (
     "--each-fault",
     is_flag=True,
     help="Shut down, kill, pause and isolate each server and zone in separate runs. Exits with code 1 if a "
-    "service stays unavailable, requests keep failing, or data is lost.",
+    "service stays unavailable, requests keep failing, consumers keep lagging, or data is lost.",
 )
 @click.option("--show-script", is_flag=True, help="Print the source of a built-in scenario and exit.")
 @click.option("--show-settings", is_flag=True, help="Print the effective settings as `set` lines and exit.")

@@ -145,6 +145,11 @@ class EachFault(Comparison):
                 for effect in survey.harmful
                 if effect.keeps_failing
             ],
+            "kept_lagging": [
+                {"fault": str(effect.fault), "seed": effect.run.seed, "service": effect.service, "group": group}
+                for effect in survey.harmful
+                for group in dict.fromkeys(lag.group for lag in effect.lasting_lags)
+            ],
             "cure": self._cure and self._cure.facts(),
             "watch": report.watch,
         }
@@ -169,7 +174,7 @@ class EachFault(Comparison):
         legend = [
             f"Each fault was injected in a separate run, for {lasting(fault_duration(self._spec))}.",
             "Faults with similar effects share a row. A range covers all faults in its row.",
-            '"Remain unavailable" and "keep failing" mean for as long as the fault lasts.',
+            '"Remain unavailable", "keep failing" and "keep lagging" mean for as long as the fault lasts.',
             '"Lost writes" counts acknowledged writes that were lost; "-" means not measured.',
         ]
         assumptions = [f"{warning.text}." for warning in report.assumptions()]

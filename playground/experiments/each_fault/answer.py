@@ -9,7 +9,7 @@ from playground.experiments.each_fault.effects import Effect, Results, effects_o
 from playground.experiments.each_fault.table import (
     either,
     grouped,
-    lasting_troubles,
+    skipped_records,
     targets_in_words,
     worst_of,
 )
@@ -79,12 +79,11 @@ class Survey:
     def reservations(self) -> str:
         """The harm that lasts although the design survives, as a clause; empty if there is none."""
         clauses = []
-        for own in grouped(
-            (effect for effect in self.effects if any(lasting_troubles([effect]))), lambda effect: effect.service
-        ):
+        skipping = (effect for effect in self.effects if effect.figures.never_read)
+        for own in grouped(skipping, lambda effect: effect.service):
             place = f" in {self.name_of(own[0].service)}" if self.has_several else ""
             kinds = either(list(dict.fromkeys(NOUNS[effect.fault.kind] for effect in own)))
-            clauses.append(f"{join_with_and(list(lasting_troubles(own)))}{place} during {kinds}")
+            clauses.append(f"{skipped_records(own)}{place} during {kinds}")
         if any(effect.figures.stale_reads for effect in self.effects):
             clauses.append("reads can be stale")
         return ", and ".join(clauses)
@@ -128,6 +127,8 @@ class Survey:
                 break
         if failing := [effect for effect in self.harmful if effect.keeps_failing]:
             yield from self._clauses("requests", "keep failing", failing)
+        if lagging := [effect for effect in self.harmful if effect.strands_consumers]:
+            yield from self._clauses("consumers", "keep lagging", lagging)
 
     def _clauses(self, subject: str, verb: str, effects: Sequence[Effect]) -> Iterator[str]:
         """One for the services that suffer under the same faults."""

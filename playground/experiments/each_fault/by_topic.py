@@ -23,11 +23,14 @@ def _outcome(name: str, effects: Sequence[Effect]) -> str:
     down = {effect.fault for effect in effects if _stays_down(effect.figures.topics[name], effect)}
     losing = {effect.fault for effect in effects if effect.figures.topics[name].lost_writes}
     failing = {effect.fault for effect in effects if effect.keeps_failing_in(name)} - down
+    lagging = {effect.fault for effect in effects if _lags(effect.figures.topics[name], effect)}
     clauses = []
     if down:
         clauses.append(f"remains unavailable under {len(down):,} of {tried:,} faults")
     if failing:
         clauses.append(f"has requests that keep failing under {len(failing):,} of {tried:,} faults")
+    if lagging:
+        clauses.append(f"has consumers that keep lagging under {len(lagging):,} of {tried:,} faults")
     if losing:
         clauses.append(f"loses writes under {len(losing):,} of {tried:,} faults")
     if clauses:
@@ -39,6 +42,11 @@ def _outcome(name: str, effects: Sequence[Effect]) -> str:
         return "always has the required servers, but some clients had not recovered when a run ended"
     longest = max(effect.figures.topics[name].longest_outage for effect in effects)
     return f"survives every fault, with {f'outages of up to {lasting(longest)}' if longest else 'no outages'}"
+
+
+def _lags(topic: TopicFigures, effect: Effect) -> bool:
+    """Return whether a consumer group lags on some partition of the topic for as long as the fault lasts."""
+    return any(lag.shard in topic.shards for lag in effect.lasting_lags)
 
 
 def _stays_down(topic: TopicFigures, effect: Effect) -> bool:

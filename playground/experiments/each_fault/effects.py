@@ -14,6 +14,7 @@ from playground.config.production import parts_of
 from playground.experiments.compare.differences import RunFigures
 from playground.experiments.compare.unserved_requests import WHOLE_SERVICE
 from playground.experiments.sweeps.batch import SeedResult
+from playground.health.backlog import LONG_UNREAD, Unread
 from playground.health.unavailability import MissingResource, Unavailability, Work
 from playground.io.escaping import visible
 from playground.metrics.incidents.group_record import GroupIncidentKind, GroupRecord
@@ -85,16 +86,37 @@ class Effect(NamedTuple):
         return max(1, ceil(self.run.unserved[self.service][WHOLE_SERVICE].percent)) if self.keeps_failing else 0
 
     @property
-    def is_harmful(self) -> bool:
+    def harms_requests(self) -> bool:
+        """Whether writes are lost, or requests are not served for as long as the fault lasts."""
         return bool(self.lost or self.unavailabilities) or self.keeps_failing
+
+    @property
+    def is_harmful(self) -> bool:
+        return self.harms_requests or self.strands_consumers
 
     @property
     def outage(self) -> int:
         return self.figures.longest_outage or 0
 
     @property
+    def lasting_lags(self) -> list[Unread]:
+        """The lags of consumer groups that span the `FINAL_PART` of the fault, the longest first.
+
+        There are none if something stays down, which is then the harm to report.
+        """
+        if self.unavailabilities:
+            return []
+        waits = [wait for record in self.groups for wait in record.waits]
+        for group in self.figures.groups.values():
+            waits += filter(None, (group.longest, group.behind, group.held_back))
+        shortest = max(LONG_UNREAD, self.duration * FINAL_PART)
+        lasting = (wait for wait in waits if wait.is_open and wait.length >= shortest)
+        return sorted(lasting, key=lambda wait: -wait.length)
+
+    @property
     def strands_consumers(self) -> bool:
-        return not self.unavailabilities and any(group.is_behind for group in self.figures.groups.values())
+        """Whether a consumer group lags for as long as the fault lasts, although enough servers are available."""
+        return bool(self.lasting_lags)
 
     @property
     def groups(self) -> list[GroupRecord]:
@@ -128,7 +150,7 @@ class Effect(NamedTuple):
     @property
     def impact(self) -> Impact:
         """The impact on the service. What stays down counts for the whole `duration`, even if the run ended early."""
-        if self.is_harmful:
+        if self.harms_requests:
             return Impact(lost_writes=self.lost, downtime=self._lasting_downtime())
         summary = self.run.incidents.get(self.service)
         return summary.impact if summary else Impact(downtime=self.outage, errors=self.figures.failed)
@@ -151,7 +173,7 @@ class Effect(NamedTuple):
     @property
     def gravity(self) -> tuple[object, ...]:
         """A key by which the worst effect is the greatest: its verdict, and then the severity of its `impact`."""
-        return (self.is_harmful, self.is_undecided, self.impact.severity, len(self.stopped))
+        return (self.harms_requests, self.is_harmful, self.is_undecided, self.impact.severity, len(self.stopped))
 
     def complaints(self) -> Iterator[str]:
         """Why the design does not pass, if it does not."""
@@ -162,6 +184,8 @@ class Effect(NamedTuple):
             yield f"{self.service}: {work} remain unavailable: {visible(unavailability.cause)}"
         if self.keeps_failing:
             yield f"{self.service}: requests keep failing throughout the fault ({self.failing_percent}% not served)"
+        for group in dict.fromkeys(lag.group for lag in self.lasting_lags):
+            yield f'{self.service}: the group "{visible(group)}" keeps lagging until the end of the fault'
         if self.is_undecided:
             yield f"{self.service}: not recovered yet, although all required servers are available"
 

@@ -29,7 +29,7 @@ from playground.health.cause_words import in_words
 from playground.health.unavailability import MissingResource, Unavailability, Work
 from playground.io.escaping import visible
 from playground.language import write_step
-from playground.metrics.words.sentences import of_requests, of_unread
+from playground.metrics.words.sentences import of_requests
 from playground.model.line import Line
 from playground.report.layout import assumption_lines, wrapped
 from playground.runner.assumptions import CLIENT_LINKS, first_of_each_topic
@@ -240,14 +240,14 @@ class FaultReport:
                 yield f"{_subject(alike)}{place} are unavailable: {alike[0].cause}."
             if failing := [effect for effect in own if effect.keeps_failing]:
                 yield self._why_failing(worst_of(failing), place)
+            if lagging := [effect for effect in own if effect.strands_consumers]:
+                yield self._why_lagging(worst_of(lagging), place)
         if not harmful and not survey.failed:
             worst = survey.worst
             fault = faults_in_words([worst.fault], survey.tried)
             outages = worst.run.outages_of(worst.service)
             subject = f"Worst case for {survey.name_of(worst.service)} ({fault})"
             yield from islice(of_requests(subject, worst.figures, outages), 1)
-            if worst.strands_consumers and (unread := worst.figures.unread):
-                yield of_unread(survey.name_of(worst.service), unread, worst.figures)
 
     def _why_failing(self, effect: Effect, place: str) -> str:
         """Describe one run in which requests keep failing, with the cause if it is known."""
@@ -255,6 +255,13 @@ class FaultReport:
         fact = f"Requests{place} keep failing although enough servers are available ({fault})"
         cause = effect.run.incidents[effect.service].last_cause
         return f"{fact}: {in_words(cause)}." if cause else f"{fact}."
+
+    def _why_lagging(self, effect: Effect, place: str) -> str:
+        """Describe one run in which a consumer group keeps lagging, with the cause if it is known."""
+        lag = effect.lasting_lags[0]
+        fault = faults_in_words([effect.fault], self._survey.tried)
+        fact = f'The group "{lag.group}"{place} keeps lagging ({fault})'
+        return f"{fact}: {lag.cause}." if lag.cause else f"{fact}."
 
     @property
     def watch(self) -> str:

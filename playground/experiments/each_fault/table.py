@@ -81,7 +81,8 @@ def _merged(effects: Sequence[Effect], detail: Detail) -> list[list[Effect]]:
         stopped = effect.stopped[:1] if detail is Detail.BRIEF else effect.stopped
         # Without this, a zone's outage would be blamed on any server.
         sort = (effect.servers > 1, effect.contacts > 0) if effect.has_recovered else None
-        return effect.service, stopped, bool(effect.lost), effect.keeps_failing, effect.is_undecided, sort
+        harms = (bool(effect.lost), effect.keeps_failing, effect.strands_consumers)
+        return effect.service, stopped, harms, effect.is_undecided, sort
 
     def likeness(own: Sequence[Effect]) -> Hashable:
         # How long a recovery takes is what tells one harmless kind from another.
@@ -154,7 +155,10 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
         yield "nothing remains unavailable"
         return
     yield f"unavailable for {time}" if (time := outages_in_words(effects)) else "no outage"
-    yield from lasting_troubles(effects)
+    if any(effect.strands_consumers for effect in effects):
+        yield "consumers keep lagging"
+    if skipped := skipped_records(effects):
+        yield skipped
     if any(failed := [metrics.failed for metrics in figures]):
         yield f"{_range(failed)} {'request fails' if {*failed} == {1} else 'requests fail'}"
     if any(stale := [metrics.stale_reads or 0 for metrics in figures]):
@@ -165,7 +169,7 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
 
 
 def _consumer_troubles(effects: Sequence[Effect]) -> Iterator[str]:
-    """Yield what consumer groups go through until they recover. A lag that lasts is among the `lasting_troubles`."""
+    """Yield what consumer groups go through until they recover."""
     if any(pauses := [effect.longest_unread for effect in effects]):
         yield f"partitions are not consumed for {_times_in_words(pauses)}"
     recovered = [effect for effect in effects if not effect.strands_consumers]
@@ -177,12 +181,12 @@ def _consumer_troubles(effects: Sequence[Effect]) -> Iterator[str]:
         yield f"{_range(duplicates)} {'duplicate' if max(duplicates) == 1 else 'duplicates'}"
 
 
-def lasting_troubles(effects: Sequence[Effect]) -> Iterator[str]:
-    """Yield the problems of consumers that no failover ends."""
-    if any(effect.strands_consumers for effect in effects):
-        yield "a consumer group keeps lagging"
-    if any(missed := [effect.figures.never_read or 0 for effect in effects]):
-        yield f"consumers never receive {_range(missed)} {'record' if max(missed) == 1 else 'records'}"
+def skipped_records(effects: Sequence[Effect]) -> str:
+    """Describe the records that consumers never receive, as a clause; empty if there are none."""
+    missed = [effect.figures.never_read or 0 for effect in effects]
+    if not any(missed):
+        return ""
+    return f"consumers never receive {_range(missed)} {'record' if max(missed) == 1 else 'records'}"
 
 
 def outages_in_words(effects: Sequence[Effect]) -> str:

@@ -1,4 +1,4 @@
-"""The smallest usual change with which brokers survive each single fault: controllers, replicas and acks."""
+"""The smallest usual change with which brokers survive each single fault: controllers, replicas and clients."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Record
 from playground.health.unavailability import Work
+from playground.language import write_duration
 from playground.model.spec import ServiceSpec
 from playground.system_api.cures import Cure, Exposure, for_all_clients
 from playground.systems.broker.language.consumers import client_settings
@@ -105,6 +106,7 @@ def _with_enough_replicas(service: ServiceSpec, settings: BrokerSettings, exposu
     proposed = replace(settings, min_insync_replicas=minimum, **factors)
     # With fewer acks, an isolated leader goes on acknowledging records that its successor never gets.
     acks = for_all_clients(service, "acks", "all")
+    refresh = _timely_refresh(service, settings)
     cured: dict[str, DeclaredTopic] = {}
     values = {"controllers": settings.controllers, **factors, "min_insync_replicas": minimum}
     has_more_replicas = any(factor > getattr(settings, name) for name, factor in factors.items())
@@ -119,10 +121,22 @@ def _with_enough_replicas(service: ServiceSpec, settings: BrokerSettings, exposu
             values[f"topic.{topic.name}.replicas"] = needed
             has_more_replicas = True
     return Cure(
-        settings=(*(f"{service.name}.{name}={value}" for name, value in values.items()), *acks),
+        settings=(*(f"{service.name}.{name}={value}" for name, value in values.items()), *acks, *refresh),
         requests=dict(_own_topics(proposed, cured, replication, exposure)),
         remark="Existing topics need a reassignment." if has_more_replicas else "",
     )
+
+
+def _timely_refresh(service: ServiceSpec, settings: BrokerSettings) -> tuple[str, ...]:
+    """Return the settings with which consumers find a new leader about as soon as it is elected.
+
+    An isolated leader responds to fetches without an error, so only a metadata refresh makes its consumers leave it.
+    They need two within a failover, since one may go to that broker itself.
+    """
+    interval = settings.broker_session_timeout // 2
+    if all(client.metadata_max_age <= interval for client in client_settings(service)):
+        return ()
+    return for_all_clients(service, "metadata_max_age", write_duration(interval))
 
 
 def _own_topics(

@@ -21,6 +21,7 @@ from playground.scripts.files.single_fault import fault_duration
 ETCD = 'use production\nset services=["raft"]\nset workload.rate=1\n'
 KAFKA = 'set services=["broker"]\n'
 RETRYING = "raft.client.round_robin=false"
+REFRESHING = "metadata.max.age.ms=350"
 CASSANDRA = 'use production\nset services=["ring"]\nset workload.rate=1\n'
 
 
@@ -49,13 +50,16 @@ def header(settings):
             (CASSANDRA + header("nodes=3 replication_factor=2"), "replication_factor=3"),
             (
                 KAFKA + header("nodes=1 default.replication.factor=1 offsets.topic.replication.factor=1"),
-                "nodes=3 default.replication.factor=3 offsets.topic.replication.factor=3",
+                f"nodes=3 default.replication.factor=3 offsets.topic.replication.factor=3 {REFRESHING}",
             ),
-            (KAFKA + header("nodes=3 min.insync.replicas=3"), "min.insync.replicas=2"),
-            (KAFKA + header("nodes=3 offsets.topic.replication.factor=1"), "offsets.topic.replication.factor=3"),
+            (KAFKA + header("nodes=3 min.insync.replicas=3"), f"min.insync.replicas=2 {REFRESHING}"),
+            (
+                KAFKA + header("nodes=3 offsets.topic.replication.factor=1"),
+                f"offsets.topic.replication.factor=3 {REFRESHING}",
+            ),
             (
                 KAFKA + header("nodes=3 acks=1 controllers=1") + "topic create payments --partitions 3 --replicas 1",
-                "controller.quorum.voters=3 acks=all",
+                f"controller.quorum.voters=3 acks=all {REFRESHING}",
             ),
         ],
     ),
@@ -72,6 +76,7 @@ def test_a_weak_design_fails_and_gets_the_textbook_cure_on_one_screen(run, scrip
     assert sum(1 + (len(line) > 80) for line in lines) < 24
     assert report["rows"][0]["effect"] in Path("t.html").read_text(encoding="utf-8")
     failing = {(each["fault"], each["seed"]) for each in (*report["stayed_down"], *report["kept_failing"])}
+    failing |= {(lag["fault"], lag["seed"]) for lag in report["kept_lagging"]}
     assert int(ElementTree.parse("t.xml").getroot().get("failures")) == len(failing)
 
     _, _, *arguments = shlex.split(report["watch"])

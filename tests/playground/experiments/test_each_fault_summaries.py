@@ -41,6 +41,17 @@ def test_a_paused_member_of_three_keeps_a_third_of_the_requests_so_neither_a_des
         assert "survives" not in sentence
 
 
+@pytest.mark.parametrize(("max_age", "survives"), [("300s", False), ("4500ms", True)])
+def test_consumers_stay_with_an_isolated_leader_until_they_refresh_their_metadata(max_age, survives):
+    """An isolated broker still responds to fetches, so its consumers get no error and no records."""
+    settings = f'services=["broker"] nodes=3 broker.client.metadata_max_age={max_age}'
+    survey = survey_of(settings, SingleFault("isolate", "n2"))
+    (effect,) = survey.effects
+    assert not effect.harms_requests
+    assert survey.survives == survives
+    assert any(effect.complaints()) != survives
+
+
 @pytest.mark.parametrize("timeout", ["1s", "2500ms", "30s"])
 def test_requests_keep_failing_whatever_the_timeout_of_a_client_with_little_traffic(timeout):
     settings = f"{ETCD} workload.rate=1 raft.client.request_timeout={timeout}"
