@@ -28,6 +28,12 @@ MARKS: dict[Outcome, str] = {"pass": "✓", "fail": "✗", "undecided": "?"}
 
 NO_WORK = Remark("no-work", "no request succeeded")
 NO_FAULT = Remark("no-fault", "faults were requested, but none were injected")
+NO_PROPERTY = Remark(
+    "no-property",
+    "no properties were checked",
+    'add an "expect" step, or a setting such as "progress", "ends" or "never" under [cluster.program]; '
+    'to check only for crashes, set may_fail = ["exercised"] under [expect]',
+)
 
 
 class Decision(NamedTuple):
@@ -110,6 +116,8 @@ def _gaps_in(evidence: Evidence) -> Iterator[Remark]:
         yield NO_WORK
     if evidence.wants_faults and not evidence.injected:
         yield NO_FAULT
+    if evidence.wants_property and not evidence.has_property:
+        yield NO_PROPERTY
 
 
 def _broken_off_gap(evidence: Evidence) -> Remark:

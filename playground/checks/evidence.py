@@ -127,6 +127,10 @@ class Evidence(Record, frozen=True):
     """How often a user's server has saved state, which shows that it is built for restarts."""
     pending: int = 0
     """The requests that had no known outcome when the counting ended."""
+    wants_property: bool = False
+    """Whether a pass needs a property of the user's programs, because a deadlocked program does not crash either."""
+    has_property: bool = False
+    """Whether something other than the absence of crashes was required of those programs."""
 
     def plus(self, other: Evidence) -> Evidence:
         faults = Counter(dict(self.faults))
@@ -146,12 +150,14 @@ class Evidence(Record, frozen=True):
             remarks=_first_of_each_kind((*self.remarks, *other.remarks)),
             saves=self.saves + other.saves,
             pending=self.pending + other.pending,
+            wants_property=self.wants_property or other.wants_property,
+            has_property=self.has_property or other.has_property,
         )
 
     def without_needs(self) -> Evidence:
         """For a scenario that means to serve nothing. Doubts still count."""
         seen = tuple(replace(part, if_never=None) for part in self.seen)
-        return replace(self, seen=seen, wants_faults=False, wants_work=False)
+        return replace(self, seen=seen, wants_faults=False, wants_work=False, wants_property=False)
 
     @property
     def injected(self) -> Mapping[str, int]:

@@ -11,8 +11,9 @@ from playground.cluster.origin import Origin
 from playground.cluster.recording import Recording
 from playground.io.errors import BadInput, NothingFails
 from playground.io.escaping import brief
+from playground.runner.expectations import expectations_for_replay
 from playground.runner.result import STEPS
-from playground.runner.run import Run, allowed_to_fail, played
+from playground.runner.run import Run
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.text.values import join_with_and
 
@@ -25,17 +26,20 @@ NO_EXPECTATIONS = Expectations()
 def expectations_of(run: Recording | Scenario, origin: Origin | None = None) -> Expectations:
     """What the run's checks may do without failing it. A recording has that from the `origin` in its file."""
     if isinstance(run, Scenario):
-        return replace(run.expect, may_fail=allowed_to_fail(run))
+        return expectations_for_replay(run)
     saved = origin.checks if origin is not None else ()
     fails, may_fail = (tuple(check.name for check in saved if check.expected == kind) for kind in ("fail", "either"))
     return Expectations(fails=fails, may_fail=may_fail)
 
 
-def checked(run: Recording | Scenario) -> Run:
-    """The run at its end. A scenario's expectations are left out, so a check that is meant to fail does."""
-    if isinstance(run, Scenario):
-        run = replace(run, expect=Expectations(run.expect.settle))
-    return played(run)
+def checked(run: Recording | Scenario, expect: Expectations = NO_EXPECTATIONS) -> Run:
+    """The run at its end. `fails` and `may_fail` are left out, so a check that is meant to fail does.
+
+    For a recording that was made from a scenario, `expect` has that scenario's expectations.
+    """
+    own = run.expect if isinstance(run, Scenario) else expect
+    with Run.guarded(run, expect=Expectations(own.settle, conditions=own.conditions)) as running:
+        return running.play()
 
 
 def violation(running: Run, name: str = "", expect: Expectations = NO_EXPECTATIONS) -> CheckResult:
@@ -86,8 +90,9 @@ def fatal_moment(
     run: Recording | Scenario, name: str = "", expect: Expectations | None = None
 ) -> tuple[Recording, CheckResult]:
     """The run up to its `violation`, and that; the whole run if the violation has no single moment."""
-    running = checked(run)
-    check = violation(running, name, expect or expectations_of(run))
+    expect = expect or expectations_of(run)
+    running = checked(run, expect)
+    check = violation(running, name, expect)
     whole = running.recording
     first = check.violations[0]
     return whole if first.at is None or first.lasting else whole.up_to(first.at), check

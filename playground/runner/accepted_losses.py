@@ -43,7 +43,7 @@ def accepts_loss(scenario: Scenario, check: CheckResult) -> bool:
     """Return whether the scenario accepts the lost writes that this failed check reports."""
     if scenario.expect.tabulates_loss or check.name in scenario.expect.may_fail:
         return True
-    conditions = list(_required_conditions(scenario))
+    conditions = list(required_conditions(scenario))
     if any(_name_asked(condition, "broken") == check.name for condition in conditions):
         return True
     if harm_of_check(check.name) != LOST:  # The check does not count writes, so no condition on their number covers it.
@@ -56,7 +56,9 @@ def accepts_loss(scenario: Scenario, check: CheckResult) -> bool:
     return all(finding.topic in subjects for finding in check.violations)
 
 
-def _required_conditions(scenario: Scenario) -> Iterator[Condition]:
+def required_conditions(scenario: Scenario) -> Iterator[Condition]:
+    """Yield the conditions that the scenario's steps require, or those of the script that it replays."""
+    yield from scenario.expect.conditions
     for line in scenario.lines:
         if isinstance(line.step, Expect | ExpectFor | WaitUntil | Sometimes):
             yield from _conjuncts(line.step.condition)

@@ -19,6 +19,7 @@ from playground.model.load import busy_clients
 from playground.model.spec import Spec
 from playground.nemesis.subject import program_services
 from playground.nemesis.tally import countable, injected
+from playground.runner.accepted_losses import required_conditions
 from playground.runner.result import EXERCISED, RunResult
 from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario
@@ -129,7 +130,17 @@ def evidence_of(
     for check in result.checks:
         if check.seen is not None:
             evidence = evidence.plus(check.seen)
+    evidence = evidence.plus(_property_evidence(run, result))
     return evidence.without_needs() if EXERCISED in run.scenario.expect.may_fail else evidence
+
+
+def _property_evidence(run: Run, result: RunResult) -> Evidence:
+    """Find out whether the user's programs need a property, and whether the scenario or a check has given them one."""
+    scenario = run.scenario
+    is_wanted = bool(programs_of(scenario.spec)) and scenario.expect.needs_property
+    by_scenario = any(required_conditions(scenario)) or bool(scenario.expect.fails)
+    by_check = any(check.seen.has_property for check in result.checks if check.seen is not None)
+    return Evidence(wants_property=is_wanted, has_property=by_scenario or by_check or bool(result.clients))
 
 
 def _real_nodes(spec: Spec) -> set[str]:
@@ -151,20 +162,27 @@ def with_evidence_verdict(result: RunResult, evidence: Evidence | None) -> RunRe
     return replace(result, effort=evidence, verdict="fail", checks=(check, *result.checks), gaps=decision.gaps)
 
 
-def requires_evidence(run: Run) -> bool:
+def requires_evidence(run: Run, result: RunResult) -> bool:
     """Whether a single run passes only with evidence.
 
-    Users' code must be seen to work. But a scenario that scripts every fault and request may mean to serve nothing.
+    Users' code must be seen to work. But a scenario that scripts every fault and request may mean to serve nothing,
+    as long as it checks a property.
     """
+    properties = _property_evidence(run, result)
+    if properties.wants_property and not properties.has_property:
+        return True
+
     scenario = run.scenario
     spec = run.scenario.spec
     is_scripted = not scenario.chaos and not busy_clients(spec) and bool(run.recording_before_settling.interventions)
     return bool(node_of(spec) or programs_of(spec)) and not is_scripted
 
 
-def earned(run: Run, result: RunResult) -> RunResult:
+def earned(run: Run, result: RunResult, programs: ProgramWatcher | None = None) -> RunResult:
     """The result of a single run, in which a user's code passes only if it was seen to work."""
-    return with_evidence_verdict(result, evidence_of(run, result)) if requires_evidence(run) else result
+    if not requires_evidence(run, result):
+        return result
+    return with_evidence_verdict(result, evidence_of(run, result, programs))
 
 
 def run_scenario(

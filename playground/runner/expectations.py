@@ -19,10 +19,11 @@ from playground.language.validity import checks_of
 from playground.model.line import Line
 from playground.model.spec import Spec
 from playground.model.steps import Expect, ExpectFor, Show
+from playground.runner.accepted_losses import required_conditions
 from playground.runner.result import EXERCISED, LIVENESS, STEPS, expected
 from playground.runner.weaknesses import DesignFinding
 from playground.scripts.conditions.evaluation import calls_in
-from playground.scripts.files.scenario import SETTLE, Scenario
+from playground.scripts.files.scenario import SETTLE, Expectations, Scenario
 from playground.scripts.steps.evaluated_steps import parts_of
 
 
@@ -60,6 +61,14 @@ def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
     if scenario.chaos and scenario.chaos.unfair:
         allowed.append(LIVENESS)
     return tuple(allowed)
+
+
+def expectations_for_replay(scenario: Scenario) -> Expectations:
+    """Return all that the scenario accepts, including what follows from its steps and its random faults.
+
+    A run that repeats only the recorded commands needs these to reach the scenario's verdict on each check.
+    """
+    return replace(scenario.expect, may_fail=allowed_to_fail(scenario), conditions=tuple(required_conditions(scenario)))
 
 
 def against_expectations(

@@ -53,8 +53,7 @@ from playground.runner.account import account_of
 from playground.runner.assumptions import assumptions
 from playground.runner.background import in_background
 from playground.runner.easing import ease_after_early_end, lift_capacity, lower_load
-from playground.runner.expectations import against_expectations, closing_expectations, has_overtime
-from playground.runner.expectations import allowed_to_fail as allowed_to_fail
+from playground.runner.expectations import against_expectations, allowed_to_fail, closing_expectations, has_overtime
 from playground.runner.expectations import check_names as check_names
 from playground.runner.expectations import refuse_unknown_checks as refuse_unknown_checks
 from playground.runner.overview import Overview, overview_of
@@ -67,7 +66,7 @@ from playground.runner.setup import setup_of
 from playground.runner.shortcuts import SteadyStateDetector
 from playground.runner.weaknesses import DesignFinding, ExposedWeaknesses, reports_loss, with_weaknesses
 from playground.scripts.files.estimate import reject_oversized
-from playground.scripts.files.scenario import Scenario
+from playground.scripts.files.scenario import Expectations, Scenario
 from playground.scripts.hints.for_load import load_lines
 from playground.scripts.steps.claims import failed_steps
 from playground.scripts.steps.script import Script
@@ -119,8 +118,6 @@ class Run(FullRecorder):
         self.seed = scenario.seed if seed is None else seed
         scenario = scenario.drawn_for_seed(self.seed)
         self.scenario = scenario
-        self._expecting_lines = scenario.lines
-        """The steps whose expectations count. A replay runs commands instead, and gets them from `reconsider`."""
         self.given = given
 
         # The observers must exist before the cluster boots, which it does in the base class.
@@ -163,15 +160,18 @@ class Run(FullRecorder):
         observers: Iterable[Observer | Watch] = (),
         given: str = "",
         settle: int | None = None,
+        expect: Expectations | None = None,
     ) -> Run:
         """Create a run and boot its cluster, stopping at time 0.
 
-        `seed` and `settle` (the time allowed for the settle phase) default to the source's own values.
+        `seed`, `expect` and `settle` (the time allowed for the settle phase) default to the source's own values.
 
         For a recording, `play` replays it to its end, without a settle phase. If it was made with a planted bug, the
         caller must plant that bug. A spec has no steps, so the caller sends commands to `session`.
         """
         scenario = source if isinstance(source, Scenario) else Scenario.of_spec(_spec_of(source))
+        if expect is not None:
+            scenario = replace(scenario, expect=expect)
         if settle is not None:
             scenario = replace(scenario, expect=replace(scenario.expect, settle=settle))
 
@@ -190,10 +190,11 @@ class Run(FullRecorder):
         observers: Iterable[Observer | Watch] = (),
         given: str = "",
         settle: int | None = None,
+        expect: Expectations | None = None,
     ) -> Iterator[Run]:
         """Create a run like `of`, with a `guard` around both the boot and the `with` block."""
         with crash_handler(_spec_of(source), _seed_of(source, seed)):
-            run = cls.of(source, seed, observers=observers, given=given, settle=settle)
+            run = cls.of(source, seed, observers=observers, given=given, settle=settle, expect=expect)
         with run.guard():
             yield run
 
@@ -295,7 +296,6 @@ class Run(FullRecorder):
 
         This is needed because a write may turn out to be lost only once the faults are healed.
         """
-        self._expecting_lines = lines
         for line in closing_expectations(lines):
             self._script.reconsider(line)
 
@@ -460,7 +460,7 @@ class Run(FullRecorder):
         weaknesses = ExposedWeaknesses(spec, commands, {service.name: service.checkers for service in self._checked})
         checks = [weaknesses.with_unexplained_first(check) for check in checks]
         failed = list(filter(self._needs_explanation, checks))
-        accepts = partial(accepts_loss, replace(scenario, lines=self._expecting_lines))
+        accepts = partial(accepts_loss, scenario)
         return checks, tuple(weaknesses.findings(failed, figures, accepts, scenario.syntax))
 
     def _needs_explanation(self, check: CheckResult) -> bool:

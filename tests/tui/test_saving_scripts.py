@@ -164,7 +164,7 @@ async def test_no_key_is_lost_while_a_run_is_being_saved(monkeypatch):
     typed = threading.Event()
     monkeypatch.setattr(Waiting, "after", 0.0)
     monkeypatch.setattr(
-        "playground.debugger.saved_runs.saving.origin_of", lambda *run: typed.wait(60) and origin_of(*run)
+        "playground.debugger.saved_runs.saving.origin_of", lambda *run, **how: typed.wait(60) and origin_of(*run, **how)
     )
     async with opened() as (app, pilot):
         await press(pilot, "S", "colon", *"heal", "enter")

@@ -48,8 +48,9 @@ MOST_EVENTS = 8
 def explain(run: Recording | Scenario, subject: str, at: str | None, expect: Expectations | None = None) -> Explanation:
     """`subject` is one that `why` takes, the name of a check, or `VIOLATION`. Raises BadInput."""
     if subject == VIOLATION or subject in check_names(run.spec):
-        running = checked(run if at is None else moment_of(run, at))
-        check = violation(running, "" if subject == VIOLATION else subject, expect or expectations_of(run))
+        expect = expect or expectations_of(run)
+        running = checked(run if at is None else moment_of(run, at), expect)
+        check = violation(running, "" if subject == VIOLATION else subject, expect)
         return of_violation(Graph.of(running.recording), check)
     return why(moment_of(run, at), subject)
 
@@ -139,10 +140,11 @@ def blamed(
     run: Recording | Scenario, name: str, plant: str | None, futures: int, jobs: int, expect: Expectations | None = None
 ) -> Iterator[str]:
     """The lines of the report, each as soon as it is known. Raises BadInput."""
+    expect = expect or expectations_of(run)
     with with_bug(plant):
-        running = checked(run)
+        running = checked(run, expect)
         try:
-            check = violation(running, name, expect or expectations_of(run))
+            check = violation(running, name, expect)
         except NothingFails as nothing:
             if name or not is_simulated(run.spec):
                 raise

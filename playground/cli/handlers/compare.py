@@ -154,7 +154,7 @@ class Comparison:
                 previewed = finished
             return ""
 
-        runner = partial(run_seed, with_fault_phase=self.with_impact, with_incidents=True)
+        runner = partial(run_seed, with_fault_phase=self.with_impact, with_incidents=True, stands_alone=True)
         with hired(self._request.jobs, self._request.dask, progress.total) as workers:
             return follow(Sweep(scenarios, self._seeds, workers, runner=runner), workers, progress, take) != INTERRUPTED
 

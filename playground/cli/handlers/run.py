@@ -322,7 +322,7 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     run, result, programs, interrupted = _simulate(scenario, options, outputs, recorders)
 
     # Add the analyses that only a report needs.
-    if not interrupted and (options.tells_effort or requires_evidence(run)):
+    if not interrupted and (options.tells_effort or requires_evidence(run, result)):
         # `with_evidence_verdict` withholds a pass from a run that has had too little activity to prove anything.
         result = with_evidence_verdict(result, evidence_of(run, result, programs))
     result = run.with_overview(result)

@@ -11,6 +11,7 @@ from statistics import median
 from typing import NamedTuple
 
 import tomli_w
+from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.cluster.failure import EXCEPTION, Crash, crash_handler
@@ -33,6 +34,8 @@ from playground.io.signals import interrupts_noted
 from playground.io.terminal import say_file, tell
 from playground.language import write_step
 from playground.runner.result import STEPS
+from playground.runner.run import Run
+from playground.runner.weaknesses import reports_loss
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.system_api.planted_bugs.catalogue import planted_bug, with_bug
 from playground.usercode.testing.options import Limits
@@ -60,17 +63,28 @@ def shrinker_of(
 ) -> Shrinker:
     """A scenario is played first, so that its steps and its random faults become commands. Raises BadInput."""
     expect = expect or expectations_of(run)
-    if isinstance(run, Recording):
+    if isinstance(run, Recording) and not expect.conditions:
         return Shrinker(run, expect.settle, check, plant, expect, play)
     try:
         with with_bug(plant):
-            running = checked(run)
+            running = checked(run, expect)
             if expect.fails:  # Raises if only steps have failed the run. The shrinker does not see those.
                 violation(running, check, expect)
-        recording = running.recording_before_settling
+            if expect.conditions:
+                expect = _with_accepted_losses(expect, running)
+        recording = run if isinstance(run, Recording) else running.recording_before_settling
     except Crash as crash:  # The shrinker meets it again, as the failure to keep.
         recording = crash.recording
     return Shrinker(recording, expect.settle, check, plant, expect, play)
+
+
+def _with_accepted_losses(expect: Expectations, running: Run) -> Expectations:
+    """Let the checks fail whose losses the run's steps accept, since a shrunk scenario has none of those steps."""
+    result = running.result()
+    spec = running.scenario.spec
+    excused = (check for check in result.checks if check.name in result.excused)
+    accepted = [check.name for check in excused if reports_loss(check.name, check.service, spec)]
+    return replace(expect, may_fail=(*expect.may_fail, *accepted))
 
 
 def _shrink(shrinker: Shrinker, used: Callable[[], float], show: Callable[[str], object]) -> list[bool]:

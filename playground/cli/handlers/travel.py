@@ -62,7 +62,7 @@ def share(
         say(prefix + as_line(played.recording, played.origin))
     else:
         moment = moment_of(run, at)
-        say(prefix + as_line(moment, origin_of(moment, whole=False)))
+        say(prefix + as_line(moment, origin_of(moment, whole=False, expect=found.expect)))
     return found.code
 
 

@@ -36,9 +36,10 @@ from playground.io.release import this_release
 from playground.model.spec import Spec
 from playground.report.json_report import as_json
 from playground.report.junit import complaint_of
+from playground.runner.expectations import check_names
 from playground.runner.result import LIVENESS, STEPS, RunResult, outcome_of
 from playground.runner.run import Run, played
-from playground.scripts.files.scenario import Scenario
+from playground.scripts.files.scenario import Expectations, Scenario
 from playground.system_api.planted_bugs.catalogue import with_bug
 from playground.system_api.registry import system_of
 
@@ -138,15 +139,21 @@ def _packed_events(log: RunLog, checks: Sequence[CheckResult], end: int) -> Pack
     return PackedLines.of([json_lines([line]) for line in lines], wanted)
 
 
-def origin_of(recording: Recording, result: RunResult | None = None, whole: bool = True) -> Origin:
+def origin_of(
+    recording: Recording, result: RunResult | None = None, whole: bool = True, expect: Expectations | None = None
+) -> Origin:
     """Replay a run of this release for its origin. The verdict is that of `result`, or else of the systems' checks.
+
+    `expect` has what the scenario that made the run accepts of those checks; see `expectations_for_replay`.
 
     A run that ends in an exception must still be saved. Its verdict is "fail", unless it did not even start.
     """
     recorder = OriginRecorder(recording.spec, whole)
+    if expect is not None:
+        expect = _only_allowing(expect, recording)
     running: Run | None = None
     try:
-        with with_bug(recording.plant), Run.guarded(recording, observers=recorder.observers) as running:
+        with with_bug(recording.plant), Run.guarded(recording, observers=recorder.observers, expect=expect) as running:
             recorder.follow(running.session)
             running.play()
             if result is not None:
@@ -157,15 +164,26 @@ def origin_of(recording: Recording, result: RunResult | None = None, whole: bool
         return Origin(this_release()) if running is None else recorder.origin_after_error(running, error)
 
 
-def keep_with_record(recording: Recording, result: RunResult | None = None, notes: tuple[SavedNote, ...] = ()) -> Path:
-    """Save a run among the user's files, and return its path. `result` is as in `origin_of`. Raises BadInput.
+def _only_allowing(expect: Expectations, recording: Recording) -> Expectations:
+    """Allow the failures that are required, since the recording may end too early to show them."""
+    may_fail = tuple(name for name in check_names(recording.spec) if name in (*expect.fails, *expect.may_fail))
+    return Expectations(may_fail=may_fail, conditions=expect.conditions)
+
+
+def keep_with_record(
+    recording: Recording,
+    result: RunResult | None = None,
+    notes: tuple[SavedNote, ...] = (),
+    expect: Expectations | None = None,
+) -> Path:
+    """Save a run among the user's files, with the verdict that `origin_of` gives, and return its path. Raises BadInput.
 
     The recipe and the notes are written first, because the replay for the record may be interrupted. A file that
     already has the run keeps its record, which may be that of an earlier release.
     """
     path = keep_recording(recording, Origin(this_release(), notes=notes))
     if not has_events(path):
-        replace_record(path, recording, replace(origin_of(recording, result), notes=notes))
+        replace_record(path, recording, replace(origin_of(recording, result, expect=expect), notes=notes))
     return path
 
 

@@ -43,7 +43,7 @@ from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
 from playground.metrics.record import ServiceFigures
 from playground.report.junit import complaint_of
-from playground.runner.evidence import ProgramWatcher, evidence_of
+from playground.runner.evidence import ProgramWatcher, earned, evidence_of
 from playground.runner.overview import Overview
 from playground.runner.result import RunResult
 from playground.runner.run import Run
@@ -199,15 +199,17 @@ def run_seed(
     on_start: Callable[[Run], None] | None = None,
     with_fault_phase: bool = False,
     with_incidents: bool = False,
+    stands_alone: bool = False,
 ) -> SeedResult:
     """Run and check one seed. A `RunFailed` exception becomes a result with the verdict `error`.
 
     `on_start` is called with the run before its first step. `with_fault_phase` also measures the requests during the
-    faults, and `with_incidents` builds the record of the outages. Only comparisons need these.
+    faults, and `with_incidents` builds the record of the outages. Only comparisons need these. A seed that
+    `stands_alone` needs the evidence of a single run, whereas a sweep decides on the evidence of all its seeds.
     """
     cpu_start = process_time()
     try:
-        result = _run_and_check(scenario, seed, observers, on_start, with_fault_phase, with_incidents)
+        result = _run_and_check(scenario, seed, observers, on_start, with_fault_phase, with_incidents, stands_alone)
     except RunFailed as failure:
         result = _error_result(scenario, seed, failure)
 
@@ -232,6 +234,7 @@ def _run_and_check(
     on_start: Callable[[Run], None] | None,
     with_fault_phase: bool,
     with_incidents: bool,
+    stands_alone: bool,
 ) -> SeedResult:
     """Run one seed, and condense its result.
 
@@ -243,6 +246,8 @@ def _run_and_check(
         if on_start is not None:
             on_start(run)
         result = run.play().result()
+    if stands_alone:
+        result = earned(run, result, programs)
 
     failed = [check for check in result.checks if check.verdict != "pass"]
     has_lost_writes = any(metrics.lost_writes for metrics in result.figures.values())
@@ -250,7 +255,7 @@ def _run_and_check(
         # The printed command takes no shortcuts, and must reproduce exactly the failure that is reported.
         # Without `brief_fault` the run cannot end early again, so this recurses only once.
         full_scenario = msgspec.structs.replace(scenario, is_lean=False, brief_fault=None)
-        return _run_and_check(full_scenario, seed, observers, None, with_fault_phase, with_incidents)
+        return _run_and_check(full_scenario, seed, observers, None, with_fault_phase, with_incidents, stands_alone)
 
     details = _collect_details(run, result, failed, programs)
     if (with_fault_phase or with_incidents) and result.overview is None:

@@ -29,9 +29,10 @@ from playground.report.on_screen.ending import Cell, Ending
 from playground.report.report import RunReport, report_of
 from playground.report.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
 from playground.runner.background import without_background
-from playground.runner.evidence import ProgramWatcher, evidence_of, requires_evidence, with_evidence_verdict
+from playground.runner.evidence import ProgramWatcher, earned
+from playground.runner.expectations import expectations_for_replay
 from playground.runner.result import LIVENESS, STEPS, RunResult, expected
-from playground.runner.run import Run, allowed_to_fail
+from playground.runner.run import Run
 from playground.runner.scoreboard import COLUMNS
 from playground.runner.suspects import with_suspects_tested
 from playground.scripts.steps.show import VALUE_PLACEHOLDER, ReportBlock, WalkBlock
@@ -126,9 +127,7 @@ def _report(result: RunResult) -> RunReport:
 def _played(ending: Ending) -> tuple[Run, RunResult]:
     run = Run(ending.scenario, ending.recording.seed)
     programs = ProgramWatcher(run)
-    result = run.play().result()
-    if requires_evidence(run):
-        result = with_evidence_verdict(result, evidence_of(run, result, programs))
+    result = earned(run, run.play().result(), programs)
     return run, with_suspects_tested(result, ending.scenario)
 
 
@@ -136,7 +135,7 @@ def _replayed(ending: Ending) -> tuple[Run, RunResult]:
     """The commands take the place of the steps, whose outcome the ending has."""
     scenario = ending.scenario
     recording = ending.recording
-    expect = replace(scenario.expect, may_fail=allowed_to_fail(scenario))
+    expect = expectations_for_replay(scenario)
     run = Run(replace(scenario, spec=recording.spec, lines=(), chaos=None, expect=expect), recording.seed)
     run.replay(recording.interventions, recording.until)
     run.script.claims += [

@@ -48,6 +48,7 @@ from playground.io.tables import Table, read_toml
 from playground.language import Ask, write_step
 from playground.migrations import migrate_preset, migrate_scenario, was_saved_by_a_release
 from playground.model.catalogue import INTRODUCTIONS, OWN_CODE, other_names, system_called
+from playground.model.conditions import Condition
 from playground.model.line import Line
 from playground.model.load import reject_excess_traffic
 from playground.model.spec import Spec
@@ -125,6 +126,13 @@ class Expectations(Record, frozen=True):
     """The checks that the scenario is about. A brief report shows their results even if they pass."""
     tabulates_loss: bool = False
     """Whether the run is part of a comparison, which reports the writes that a weakness loses instead of failing."""
+    conditions: tuple[Condition, ...] = ()
+    """What the steps require, some of which may accept a loss. A replay has no steps; see `expectations_for_replay`."""
+    needs_property: bool = True
+    """Whether a run of the user's programs is undecided if it checks only for crashes.
+
+    A saved failure needs none, since it may be about a crash. `playground test` decides that for its whole search.
+    """
 
     def without(self, checks: Collection[str]) -> Expectations:
         """Remove checks from `may_fail`, for a cluster that no longer has their service."""
@@ -517,6 +525,8 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
 
     default_settle = REAL_SETTLE if starts_slowly else time_to_settle(spec, SETTLE)
     expect = _read_expectations(root.table("expect"), default_settle)
+    if was_saved_by_a_release(source):
+        expect = replace(expect, needs_property=False)
     steps_may_fail = "steps" in (*expect.fails, *expect.may_fail)
     if not steps_may_fail:  # Otherwise a step that can never pass may be intended.
         refuse_unevaluable(lines, spec, where)

@@ -26,7 +26,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.checks.decision import Decision, decide
+from playground.checks.decision import NO_PROPERTY, Decision, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.holds import Verdict
 from playground.experiments.causes import cause_of
@@ -67,8 +67,6 @@ GIVEN_UP = "given-up"
 """The kind of remark on a seed whose run was aborted."""
 OVERDUE = "overdue"
 """The kind of doubt about an abandoned seed that was likely to fail."""
-NO_PROPERTY = "no-property"
-"""The kind of doubt about a test that checked nothing, or only that the code does not crash."""
 
 FEW_SEEDS = 20
 """A pass with fewer seeds than this reports the probability of having missed a rare bug."""
@@ -619,7 +617,7 @@ class Examination:
             advice = "to add a property, choose a workload or define a model or an invariant"
         if checked:
             advice += '; to test only for crashes, run "playground test" with --crashes-only'
-        return decide((), Evidence(doubts=(Remark(NO_PROPERTY, "no properties were checked", advice),)))
+        return decide((), Evidence(doubts=(replace(NO_PROPERTY, advice=advice),)))
 
     @property
     def checks_passed(self) -> bool:

@@ -9,9 +9,11 @@ import trio
 from helpers.releases import playground
 
 from playground import ChecksFailed, open_cluster, run_simulated
+from playground.debugger.saved_runs.saving import origin_of
 from playground.debugger.sharing.as_script import as_file
 from playground.io.errors import BadInput
 from playground.report.report import report_of
+from playground.runner.expectations import expectations_for_replay
 from playground.runner.run import played
 from playground.scripts.files.scenario import read_file
 from playground.system_api.planted_bugs.catalogue import with_bug
@@ -123,6 +125,25 @@ def test_every_command_that_gives_a_verdict_fails_the_loss():
 def test_an_option_accepts_the_loss(options):
     ran = command("run", BROKER + ISOLATION, "--set", "expect.may_fail=lost-write", "--set", "acks=1", *options)
     assert (ran.code, ran.out[0]) == (0, "!"), ran.both
+
+
+ACCEPTED = f"{ACKS_1}expect lost-writes() > 0\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("arguments", [["shrink", "--time", "1s"], ["why", "violation", "--at", "2.2s"]])
+def test_a_loss_that_a_step_accepts_is_no_failure_to_investigate(arguments):
+    name, *options = arguments
+    ran = command(name, ACCEPTED, *options)
+    assert (ran.code, "lost-write" in ran.err) == (2, True), ran.both
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("step", ["expect lost-writes() > 0", "expect lost-writes() <= 1"])
+def test_a_replay_has_the_verdict_of_its_script(step):
+    run = played(read_file(f"{ACKS_1}{step}\n", "test.chaos"))
+    origin = origin_of(run.recording, whole=False, expect=expectations_for_replay(run.scenario))
+    assert origin.verdict == run.result().outcome
 
 
 @pytest.mark.slow

@@ -397,6 +397,7 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
 
     # An allowed failure can make other checks fail too. Which of those exist is known only once the scenario is loaded.
     scenario = _load_tables(tables)
+    scenario = replace(scenario, expect=replace(scenario.expect, needs_property=False))
     consequences = [check for check in consequences_of(allowed) if check in check_names(scenario.spec)]
     scenario = allowing(scenario, consequences)
     if scenario.chaos is None or setup.scenario:

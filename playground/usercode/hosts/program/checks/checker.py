@@ -207,6 +207,8 @@ class PromiseChecker:
         """For each node, how often another program or a service had received its messages, as of the last poll."""
 
         # The programs' output.
+        self._has_promised = False
+        """Whether a line has stated something that must hold in every run, as a call of `promises` does."""
         self._tracebacks: dict[str, Tracebacks] = {}
         self._claims_counted: dict[Activity, int] = {}
         """How many leadership claims of each program incarnation have been checked."""
@@ -377,6 +379,8 @@ class PromiseChecker:
         """Apply what a printed line states. `report` identifies the line."""
         kind, subject, holds, detail = statement
         node = report.node
+        if kind != "sometimes":
+            self._has_promised = True
         match kind:
             case "always" if not holds:
                 sentence = f'"{subject}" does not hold'
@@ -763,7 +767,8 @@ class PromiseChecker:
         traces = evidence_in(
             self.lives.all, must_talk=len(self._peers) > 1, may_talk=is_only_service, has_work=has_work
         )
-        return Evidence(seen=tuple(counts)).plus(self._raft.evidence()).plus(traces)
+        has_property = self._settings.states_property or self._has_promised or has_work
+        return Evidence(seen=tuple(counts), has_property=has_property).plus(self._raft.evidence()).plus(traces)
 
     def _pattern_count(self, setting: str, label: str, times: int, kind: str = PROMISE) -> Seen:
         """Return a count for the pattern in `setting`, with a remark for the case that it never matches."""

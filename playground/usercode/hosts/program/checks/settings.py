@@ -99,6 +99,13 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
         return (*checks, DURABLE_OUTPUT) if self.output_files else checks
 
     @property
+    def states_property(self) -> bool:
+        """Whether they require anything of the programs in every run. Deadlocked programs may well keep `talking`."""
+        of_output = (self.never, self.eventually, self.progress, self.leader, self.acquired, self.applied)
+        of_records = (self.acknowledged, self.input, self.exactly_once, self.in_order, self.output_files)
+        return any((*of_output, *of_records, self.ends, self.consensus, self.rules))
+
+    @property
     def rules_path(self) -> str:
         return " ".join(shlex.split(self.rules))
 
