@@ -285,6 +285,61 @@ def test_a_command_and_a_note_in_the_middle_of_a_script_are_saved_with_the_rest_
     assert "pear" in script
 
 
+CHECKED = """\
+set services=["raft"]
+set nodes=3
+set expect.settle=7s
+set expect.may_fail=liveness
+wait 1s
+let old = leader
+expect up(old) for 100ms
+show leader(raft)
+# Next, the leader crashes.
+kill old
+expect not up(old)
+wait until leader(raft) != old within 3s
+# A new leader has taken over.
+show leader(raft)
+sometimes up(old)
+expect up(old)
+expect outage() < 3s
+"""
+
+
+def outcome_of(script):
+    """Return what a script expects of its run, the results of its checks, and the values that it shows."""
+    run = played(read_file(script, "a.chaos"))
+    claims = [(claim.at, claim.held) for claim in run.script.claims]
+    return run.scenario.expect, claims, [block.answer for block in run.script.shown], run.script.sometimes
+
+
+@pytest.mark.parametrize(("opening", "line"), [("play", "note"), ("play", "go 1.2s"), ("open", "note")])
+def test_a_script_that_is_saved_again_checks_and_shows_the_same(user, opening, line):
+    async def actions(app, pilot):
+        answer(app, line)
+        answer(app, "save again.chaos")
+        app.exit(0)
+
+    Path("a.chaos").write_text(CHECKED)
+    user(actions)
+    OPENINGS[opening]()
+    script = Path("again.chaos").read_text()
+    assert outcome_of(script) == outcome_of(CHECKED)
+    assert comments_of(script) == comments_of(CHECKED)
+
+
+def test_the_exit_names_the_file_that_is_missing_the_checks_of_its_script(user, capsys):
+    async def actions(app, pilot):
+        answer(app, "save again.toml")
+        app.exit(0)
+
+    Path("a.chaos").write_text(CHECKED)
+    user(actions)
+    play_file("a.chaos")
+    printed = capsys.readouterr()
+    assert "Omitted from again.toml: 8 steps" in printed.out + printed.err
+
+
 def test_the_recording_of_a_crash_in_the_simulation_has_the_results_up_to_the_crash(user, monkeypatch):
     execute = Session._execute
 

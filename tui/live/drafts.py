@@ -1,31 +1,50 @@
-"""Turns a branch of the dashboard into a script with its notes, for a file or a link."""
+"""Turns a branch of the dashboard into a script with its notes and checks, for a file or a link."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.cluster.recording import Intervention, Recording
+from playground.cluster.recording import Recording
 from playground.cluster.session import Session
 from playground.config.own_code import is_hosted, programs_of
+from playground.debugger.sharing.script_checks import PlacedStep, checks_in, history_of, in_order, placed_steps
 from playground.debugger.sharing.script_notes import Preface, UpcomingCaption
 from playground.debugger.time_travel.branches import Branch, Caption
 from playground.io.errors import BadInput
+from playground.model.spec import Spec
 from playground.scripts.files.chaos_script import is_script
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.steps.script import Script
 from tui.live.live import LiveRun
 
 
-class _RestOfScript(NamedTuple):
-    """A scenario with its captions that are still to come, and the commands that the user has added to its run."""
+class _Source(NamedTuple):
+    """A scenario, with the cluster of one of its branches and the commands that the user has added to that."""
 
     scenario: Scenario
-    upcoming: tuple[UpcomingCaption, ...]
+    spec: Spec
     typed: dict[int, str]
+    is_unfinished: bool = False
+    """Whether the branch has not yet reached some of its captions or checks."""
+    upcoming: tuple[UpcomingCaption, ...] = ()
+
+    def play(self, played: Recording) -> Script:
+        """Run the scenario to its end, with the user's commands in `played`, and at least for as long as that."""
+        scenario = self.scenario
+        session = Session(self.spec, played.seed)
+        script = Script(session, scenario.lines, scenario.where, scenario.fault_schedule(played.seed))
+        for index in sorted(self.typed):
+            command = played.interventions[index]
+            script.play_to(command.at, session.run_until)
+            session.run_until(command.at)
+            with suppress(BadInput):
+                session.repeat(command, "save")
+        script.play()
+        session.run_until(max(session.world.now, played.until))
+        return script
 
 
 class Draft(NamedTuple):
@@ -35,67 +54,86 @@ class Draft(NamedTuple):
     tiles: tuple[str, ...]
     captions: tuple[Caption, ...]
     preface: Preface
-    rest: _RestOfScript | None = None
+    source: _Source | None = None
+    """Set if the draft must be `completed` with the captions or checks of a script."""
+    steps: tuple[PlacedStep, ...] = ()
+    """The script's steps that only read the cluster, once the draft is `completed`."""
 
     @classmethod
     def of_branch(cls, run: LiveRun, branch: Branch, tiles: tuple[str, ...]) -> Draft:
         """Copy a branch as far as it has been played."""
-        return cls(recording_of(run, branch), tiles, tuple(branch.captions), run.branches.preface)
+        preface = run.branches.preface
+        draft = cls(recording_of(run, branch), tiles, tuple(branch.captions), preface)
+        scenario = preface.scenario
+        if scenario is None or runs_user_code(draft.recording) or not (branch.upcoming or checks_in(scenario)):
+            return draft
+        return draft._replace(source=_Source(scenario, branch.spec, dict(branch.typed)))
 
     @classmethod
     def of_screen(cls, run: LiveRun, tiles: tuple[str, ...]) -> Draft:
-        """Copy the current branch up to the moment shown or, if that would omit a note, up to its end."""
+        """Copy the current branch up to the moment shown or, if that would omit a note or a check, up to its end."""
         run.update_branch()
         branch = run.branches.current
-        scenario = run.branches.scenario
         draft = cls.of_branch(run, branch, tiles)
-        if branch.upcoming and scenario is not None and not runs_user_code(draft.recording):
-            return draft._replace(rest=_RestOfScript(scenario, tuple(branch.upcoming), dict(branch.typed)))
+        if draft.source is not None:
+            is_unfinished = bool(branch.upcoming) or (branch.script is not None and not branch.script.has_ended)
+            source = draft.source._replace(is_unfinished=is_unfinished, upcoming=tuple(branch.upcoming))
+            return draft._replace(source=source)
 
         commands = len(run.session.interventions)
         if any(note.at > run.now or note.commands > commands for note in branch.captions):
             return draft
         return draft._replace(recording=run.session.recording())
 
-    def completed(self) -> Draft:
-        """Simulate the rest of the scenario, if some of its captions are still to come. Call this in a job."""
-        if self.rest is None:
-            return self
-        scenario, upcoming, typed = self.rest
-        played = self.recording
-        session = Session(scenario.spec, played.seed)
-        script = Script(session, scenario.lines, scenario.where, scenario.fault_schedule(played.seed))
-        for index in sorted(typed):
-            command = played.interventions[index]
-            script.play_to(command.at, session.run_until)
-            session.run_until(command.at)
-            with suppress(BadInput):
-                session.repeat(command, "save")
-        script.play()
-        session.run_until(max(session.world.now, played.until))
+    @property
+    def has_notes(self) -> bool:
+        """Whether the completed draft will have captions."""
+        return bool(self.captions or (self.source and self.source.upcoming))
 
+    def completed(self) -> Draft:
+        """Simulate the script, to add its checks and the captions that are still to come. Call this in a job."""
+        source = self.source
+        if source is None or not (source.is_unfinished or checks_in(source.scenario)):
+            return self
+        script = source.play(self.recording)
+        draft = self._with_rest(source, script) if source.is_unfinished else self._before_settling(source, script)
+        steps = placed_steps(source.scenario, script, draft.recording, draft.captions)
+        return draft._replace(source=None, steps=tuple(steps))
+
+    def _before_settling(self, source: _Source, script: Script) -> Draft:
+        """Remove the settle phase that a finished run was opened with, since the checks must not see its effect."""
+        count = len(script.session.interventions)
+        settling = self.recording.interventions[count:]
+        if source.typed or not settling or any(note.commands > count for note in self.captions):
+            return self
+        return self._replace(recording=self.recording.first(count).up_to(settling[0].at))
+
+    def _with_rest(self, source: _Source, script: Script) -> Draft:
+        """Extend the draft to the end of the `script`, which has been played from its `source`."""
+        played = self.recording.interventions
+        session = script.session
         # If the user's command chose a node at random, the script's later choices differ, and so does the run.
-        if _history(session.interventions[: len(played.interventions)]) != _history(played.interventions):
-            return self._replace(rest=None)
-        branch = Branch("", scenario.spec, script=script, typed=typed, captions=[*self.captions], upcoming=[*upcoming])
+        if history_of(session.interventions[: len(played)]) != history_of(played):
+            return self
+        branch = Branch("", source.spec, script=script, typed=source.typed)
+        branch.captions += self.captions
+        branch.upcoming += source.upcoming
         branch.extend_to(session)
-        return self._replace(recording=session.recording(), captions=tuple(branch.captions), rest=None)
+        return self._replace(recording=session.recording(), captions=tuple(branch.captions))
 
     def text(self, path: str = "") -> str | None:
         """Format the file at `path`. Without a path, format a script, or return None if none describes the cluster."""
         from playground.debugger.sharing.as_script import as_file, as_script
 
+        scenario = self.preface.scenario
+        inserts = in_order(scenario, self.captions, self.steps) if scenario and self.steps else self.captions
         if path:
-            text: str | None = as_file(self.recording, path, self.tiles, self.captions)
+            text: str | None = as_file(self.recording, path, self.tiles, inserts, scenario)
         else:
-            text = as_script(self.recording, self.tiles, self.captions)
+            text = as_script(self.recording, self.tiles, inserts, scenario)
         if text and is_script(text, path):
             return self.preface.added_to(text, self.tiles)
         return text
-
-
-def _history(commands: Sequence[Intervention]) -> list[tuple[int, str]]:
-    return [(command.at, command.text) for command in commands]
 
 
 def recording_of(run: LiveRun, branch: Branch) -> Recording:

@@ -10,7 +10,7 @@ which runs in a job so that no key is lost. The program finishes all these write
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
@@ -21,6 +21,7 @@ from algorithms.machine import counted
 from playground.cluster.origin import Origin, SavedNote
 from playground.cluster.recording import Recording
 from playground.cluster.saved_files import keep_new, keep_recording
+from playground.debugger.sharing.script_checks import PlacedStep, checks_in
 from playground.debugger.time_travel.branches import Branch, Caption
 from playground.io.browser import IN_BROWSER, download, hint
 from playground.io.errors import BadInput
@@ -29,8 +30,10 @@ from playground.io.folders import state_folder
 from playground.io.job import Cancelled, Job
 from playground.io.output_file import Output
 from playground.io.release import this_release
-from playground.model.steps import Expect, ExpectFor, Show, Sometimes
+from playground.runner.expectations import expectations_for_replay
 from playground.scripts.files.chaos_script import SCRIPT_SUFFIX, is_script
+from playground.scripts.files.scenario import Expectations, Scenario
+from playground.text.values import join_with_and
 from tui.control.controls import Controls
 from tui.control.notes import format_note
 from tui.live.drafts import Draft, recording_of, runs_user_code
@@ -114,6 +117,16 @@ class Saving:
             return chosen
         return view.viewpoint.tiles
 
+    def expectations(self) -> Expectations | None:
+        """Return what the run's scenario accepts, which a recording's verdict must honour; None without a scenario."""
+        scenario = self._scenario()
+        return None if scenario is None else expectations_for_replay(scenario)
+
+    def _scenario(self) -> Scenario | None:
+        """Return the scenario that drives the run, or the script whose finished run was opened."""
+        branches = self._controls.run.branches
+        return branches.scenario or branches.preface.scenario
+
     def record(self, recording: Recording, branch: Branch | None = None) -> Path:
         """Save the recipe and the notes of a branch (default: the current one), and return the path. Raises BadInput.
 
@@ -123,7 +136,7 @@ class Saving:
         commands = len(recording.interventions)
         notes = tuple(SavedNote(*note) for note in captions if note.at <= recording.until and note.commands <= commands)
         path = keep_recording(recording, Origin(this_release(), notes=notes))
-        self._writes.results.setdefault(path, _Write(partial(_add_results, recording, notes)))
+        self._writes.results.setdefault(path, _Write(partial(_add_results, recording, notes, self.expectations())))
         return path
 
     # ------------------------------------------------------------ on request
@@ -161,8 +174,7 @@ class Saving:
         """
         branches = self._controls.run.branches
         all_notes = _count_notes(branches.all)
-        lines = branches.scenario.lines if branches.scenario else ()
-        checks = sum(isinstance(line.step, Expect | ExpectFor | Sometimes | Show) for line in lines)
+        scenario = self._scenario()
 
         def work() -> _Saved:
             complete = draft.completed()
@@ -178,11 +190,12 @@ class Saving:
             is_walkthrough = is_script(text, path)
             captions = complete.captions if is_walkthrough else ()
             _mark_as_saved(captions, branches.unsaved_notes)
-            message = _describe_script(path, is_walkthrough, len(captions), all_notes - len(captions), checks)
+            omitted = _omitted_lines(scenario, complete.steps if is_walkthrough else ())
+            message = _describe_script(path, is_walkthrough, len(captions), all_notes - len(captions), omitted)
             message = saved(path, message + suffix)
             if IN_BROWSER and captions:
                 message += " The button Share copies a link to its walkthrough."
-            return _Saved(message, tuple(_next_steps(path, is_walkthrough)))
+            return _Saved(message, (*_next_steps(path, is_walkthrough), *_reminder(path, omitted)))
 
         # The exit must not repeat a failed request, since the user may have chosen another name by then.
         job = Job(work)
@@ -291,11 +304,14 @@ def _keep_notes(draft: Draft, name: str, unsaved: dict[Caption, Branch]) -> _Sav
     """Write a branch as a script, unless an earlier write has saved all its notes by now. Raises BadInput."""
     if not any(note in unsaved for note in draft.captions):
         return _Saved()
+    draft = draft.completed()
     text = draft.text()
     assert text is not None, "A note is accepted only if a script can describe the cluster."
     path = keep_new(_directory(), "session", SCRIPT_SUFFIX, text.encode())
     _mark_as_saved(draft.captions, unsaved)
-    return _Saved(saved(path, ""), (f"To play {name} with its notes: playground learn {as_argument(str(path))}",))
+    how_to_play = f"To play {name} with its notes: playground learn {as_argument(str(path))}"
+    omitted = _omitted_lines(draft.preface.scenario, draft.steps)
+    return _Saved(saved(path, ""), (how_to_play, *_reminder(str(path), omitted)))
 
 
 def _list_notes(draft: Draft, unsaved: dict[Caption, Branch]) -> list[str]:
@@ -316,7 +332,27 @@ def _mark_as_saved(notes: tuple[Caption, ...], unsaved: dict[Caption, Branch]) -
         unsaved.pop(note, None)
 
 
-def _describe_script(path: str, is_walkthrough: bool, notes: int, omitted_notes: int, omitted_checks: int) -> str:
+def _omitted_lines(scenario: Scenario | None, kept: Sequence[PlacedStep]) -> str:
+    """Name what a saved file is missing of the scenario, apart from its notes; empty if nothing."""
+    if scenario is None:
+        return ""
+    kept_lines = [step.line for step in kept]
+    checks = sum(line not in kept_lines for line in checks_in(scenario))
+    omitted = [f"{counted(checks, 'step')} such as expect or show"] if checks else []
+    if any(line.is_followed for line in scenario.lines):
+        omitted.append('"follow"')
+    if scenario.source and scenario.source.alternatives:
+        omitted.append('"compare"')
+    return join_with_and(omitted) if omitted else ""
+
+
+def _reminder(path: str, omitted_lines: str) -> Iterator[str]:
+    """Yield a line for the exit if something was omitted, since the status line may have been too short to show it."""
+    if omitted_lines:
+        yield f"Omitted from {as_argument(path)}: {omitted_lines}"
+
+
+def _describe_script(path: str, is_walkthrough: bool, notes: int, omitted_notes: int, omitted_lines: str) -> str:
     """Format the message about a saved file with steps. A TOML scenario cannot be played as a walkthrough."""
     file = as_argument(path)
     message = f"saved: playground run {file}"
@@ -328,8 +364,8 @@ def _describe_script(path: str, is_walkthrough: bool, notes: int, omitted_notes:
     if omitted_notes:
         reason = "on another branch or later" if is_walkthrough else "TOML has no captions"
         message += f"; omitted {counted(omitted_notes, 'note')} ({reason})"
-    if omitted_checks:
-        message += f"; omitted {counted(omitted_checks, 'step')} (only commands are saved, not expect or show)"
+    if omitted_lines:
+        message += f"; omitted {omitted_lines}"
     return message
 
 
@@ -342,10 +378,10 @@ def _next_steps(path: str, is_walkthrough: bool) -> Iterator[str]:
         yield f"To send it as a link: playground share {file}"
 
 
-def _add_results(recording: Recording, notes: tuple[SavedNote, ...]) -> _Saved:
+def _add_results(recording: Recording, notes: tuple[SavedNote, ...], expect: Expectations | None) -> _Saved:
     from playground.debugger.saved_runs.saving import keep_with_record
 
-    path = keep_with_record(recording, notes=notes)
+    path = keep_with_record(recording, notes=notes, expect=expect)
     return _Saved(saved(path, f"saved: {path}"))
 
 

@@ -237,14 +237,15 @@ class Tools:
 
         run = self._recording
         draft = self.saving.draft()
-        if draft.captions or draft.rest:
+        if draft.has_notes:
             pack = partial(_packed_walkthrough, draft)
             return self._controls.jobs.work_out("preparing to share", pack, partial(_shared_script, self._screen.app))
 
         def copy(origin: Origin) -> str:
             return shared(self._screen.app, as_line(run, origin))
 
-        return self._controls.jobs.work_out("preparing to share", partial(origin_of, run, whole=False), copy)
+        work = partial(origin_of, run, whole=False, expect=self.saving.expectations())
+        return self._controls.jobs.work_out("preparing to share", work, copy)
 
 
 def _new_file(verb: str, path: str) -> Output:

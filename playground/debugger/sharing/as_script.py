@@ -18,6 +18,7 @@ from playground.config.default_cluster import CLUSTERS, TILES, named_cluster
 from playground.config.table_conversion import differences
 from playground.config.variation import varied
 from playground.debugger.sharing.final_outcomes import final_outcomes
+from playground.debugger.sharing.script_checks import PlacedStep
 from playground.debugger.sharing.sharing import as_scenario, timed_step, timed_steps
 from playground.debugger.time_travel.branches import Caption
 from playground.io.errors import BadInput
@@ -29,24 +30,33 @@ from playground.model.steps import Wait
 from playground.model.values import Choice, Group, Named, OnLinks, Partition, Some
 from playground.scripts.files.scenario import Scenario, read_scenario, script_scenario
 from playground.scripts.files.script_comments import as_comment, tiles_comment
-from playground.scripts.files.script_header import may_fail_line
+from playground.scripts.files.script_header import SETTLE, may_fail_line
 
 TITLE = "A session on the screen"
 ADD_NODE = "add node"
 MARKER = f"{SIGNATURE} {VERSION}"
 """Tells a reader that the steps repeat a recording (see `saved_steps`)."""
 
+Inserts = Sequence[Caption | PlacedStep]
+"""The captions and the steps that go between the commands. They lie within the run, and are in its order."""
 
-def as_script(run: Recording, seen: Collection[str] = (), captions: Sequence[Caption] = ()) -> str | None:
+
+def as_script(
+    run: Recording, seen: Collection[str] = (), captions: Inserts = (), source: Scenario | None = None
+) -> str | None:
     """A script with the same history up to the run's end; None if `use` and `set` cannot describe its cluster.
 
     Its report has at least the services that the user has `seen`. Its walkthrough shows their tiles, and stops at the
-    `captions`, which must lie within the run and be in its order.
+    `captions`. It keeps the `set expect.` lines of the script that is the run's `source`.
     """
     header = header_of(run)
     if not header:
         return None
     steps, may_fail = _steps(run, header, captions)
+    if source is not None:
+        may_fail = tuple(dict.fromkeys((*source.expect.may_fail, *may_fail)))
+        if SETTLE in source.script_text:
+            header = header.removesuffix("\n") + f"set {SETTLE}={write_duration(source.expect.settle)}\n\n"
     header = accepting(header, may_fail)
     if seen and not _has_usual_tiles(run, seen):
         header = header.removesuffix("\n") + tiles_comment(tuple(seen)) + "\n"
@@ -75,10 +85,12 @@ def header_of(run: Recording) -> str:
     return "".join(f"{line}\n" for line in lines) + "\n"
 
 
-def as_file(run: Recording, path: str, seen: Collection[str] = (), captions: Sequence[Caption] = ()) -> str:
-    """A script, unless the path ends in .toml or the cluster needs TOML. Only a script gets the `captions`."""
+def as_file(
+    run: Recording, path: str, seen: Collection[str] = (), captions: Inserts = (), source: Scenario | None = None
+) -> str:
+    """A script, unless the path ends in .toml or the cluster needs TOML. Only a script uses the last two arguments."""
     if not path.lower().endswith(".toml"):
-        return as_script(run, seen, captions) or _as_full_scenario(run)
+        return as_script(run, seen, captions, source) or _as_full_scenario(run)
     if any(service.name in seen for service in run.spec.services[TILES:]):
         return _as_full_scenario(run)  # With a preset, the brief report would omit that service.
     match _cluster_of(run):
@@ -131,7 +143,7 @@ def _settings_for(spec: Spec, base: Spec) -> list[str] | None:
     return None
 
 
-def _steps(run: Recording, header: str, captions: Sequence[Caption] = ()) -> tuple[str, tuple[str, ...]]:
+def _steps(run: Recording, header: str, captions: Inserts = ()) -> tuple[str, tuple[str, ...]]:
     """Return the lines of the steps, and the checks that the script must accept as failing."""
 
     def read(draft: Recording) -> Scenario:
@@ -153,7 +165,7 @@ def _steps(run: Recording, header: str, captions: Sequence[Caption] = ()) -> tup
     return "".join(_captioned_steps(actions, renumbered)).lstrip("\n"), may_fail
 
 
-def _captioned_steps(run: Recording, captions: Sequence[Caption]) -> Iterator[str]:
+def _captioned_steps(run: Recording, captions: Inserts) -> Iterator[str]:
     """Yield the lines of `timed_steps` and the captions, with the waits that make each caption stop at its instant.
 
     A caption stops where the step below it starts. A `wait` starts immediately, but an `at` only at its time.
@@ -162,14 +174,19 @@ def _captioned_steps(run: Recording, captions: Sequence[Caption]) -> Iterator[st
     for place, command in enumerate((*run.interventions, None)):
         end = run.until if command is None else command.at
         own_captions = [caption for caption in captions if caption.commands == place]
+        has_steps = any(isinstance(caption, PlacedStep) for caption in own_captions)
         for caption in own_captions:
-            if command is None or caption.at < end:
+            if command is None or caption.at < end or has_steps:
                 yield _wait(caption.at - now)
                 now = caption.at
             elif own_captions[0].at < end:
                 yield _wait(end - now)
                 now = end
-            yield as_comment(caption.text)
+            if isinstance(caption, PlacedStep):
+                yield f"{caption.text}\n"
+                now += caption.duration
+            else:
+                yield as_comment(caption.text)
 
         if command is None or (own_captions and own_captions[-1].at < end):
             yield _wait(end - now)

@@ -65,12 +65,16 @@ class Preface(NamedTuple):
     title: str = ""
     introduction: tuple[str, ...] = ()
     tiles: tuple[str, ...] = ()
+    scenario: Scenario | None = None
+    """The script itself, whose checks and expectations a saved script keeps too."""
 
     @classmethod
     def of(cls, scenario: Scenario) -> Preface:
         """Read the preface of a scenario. It is empty unless that is a chaos script."""
         text = scenario.script_text
-        return cls(scenario.question, tuple(commentary_of(text).introduction), _services(tiles_in(text), scenario.spec))
+        introduction = tuple(commentary_of(text).introduction)
+        tiles = _services(tiles_in(text), scenario.spec)
+        return cls(scenario.question, introduction, tiles, scenario if text else None)
 
     def added_to(self, script: str, tiles: tuple[str, ...]) -> str:
         """Return a saved script with this preface. `tiles` replace the preface's own, if it has any."""
