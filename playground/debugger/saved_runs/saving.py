@@ -150,7 +150,7 @@ def origin_of(
     """
     recorder = OriginRecorder(recording.spec, whole)
     if expect is not None:
-        expect = _only_allowing(expect, recording)
+        expect = only_allowing(expect, recording)
     running: Run | None = None
     try:
         with with_bug(recording.plant), Run.guarded(recording, observers=recorder.observers, expect=expect) as running:
@@ -164,7 +164,7 @@ def origin_of(
         return Origin(this_release()) if running is None else recorder.origin_after_error(running, error)
 
 
-def _only_allowing(expect: Expectations, recording: Recording) -> Expectations:
+def only_allowing(expect: Expectations, recording: Recording) -> Expectations:
     """Allow the failures that are required, since the recording may end too early to show them."""
     may_fail = tuple(name for name in check_names(recording.spec) if name in (*expect.fails, *expect.may_fail))
     return Expectations(may_fail=may_fail, conditions=expect.conditions)

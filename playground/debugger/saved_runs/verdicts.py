@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from playground.checks.verdict import CheckResult
 from playground.cluster.origin import Origin, SavedCheck, Verdict
 from playground.debugger.saved_runs.saving import of_the_systems, verdict_of
 from playground.debugger.violations import expectations_of
@@ -65,6 +66,12 @@ def todays_verdict(running: Run, saved: Origin) -> TodaysVerdict:
         is_excused = check.expected != "pass"  # By a documented weakness of the system.
         checks.append(check if is_excused else expected(check, expect.fails, expect.may_fail))
     return TodaysVerdict(*verdict_of(checks), saved)
+
+
+def unrepeated_checks(saved: Origin) -> list[CheckResult]:
+    """Return the checks that kept the saved run from passing and that a replay cannot repeat, such as `steps`."""
+    unrepeated = (check for check in saved.checks if check.name in NOT_REPEATED and check.verdict != "pass")
+    return [CheckResult(check.name, check.verdict, check.detail, rule=check.name) for check in unrepeated]
 
 
 def _failed(checks: Iterable[SavedCheck]) -> list[str]:

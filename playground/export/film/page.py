@@ -13,9 +13,11 @@ from playground.checks.verdict import CheckResult
 from playground.cluster.origin import Origin
 from playground.cluster.recording import Recording, StoredRun
 from playground.debugger.replicas import Replicas
-from playground.debugger.saved_runs.saving import OriginRecorder, of_the_systems
+from playground.debugger.saved_runs.saving import OriginRecorder, of_the_systems, only_allowing
 from playground.debugger.saved_runs.telling import about
+from playground.debugger.saved_runs.verdicts import unrepeated_checks
 from playground.debugger.sharing.sharing import as_line
+from playground.debugger.violations import expectations_of
 from playground.export.film.film import MOST_TILES_OF_A_CLIP, film
 from playground.export.film.packing import CELLS_SCRIPT, packed
 from playground.health.details import Detail
@@ -60,7 +62,7 @@ def page(
     for name, run in runs.items():
         try:
             with with_bug(run.plant if isinstance(run, Recording) else None):
-                recording, steps, result, checks, origin = _checked(run, saved.get(name))
+                recording, steps, result, checks, origin = _checked(run, saved.get(name), name in diverged)
                 foreground = (service.name for service in steps.spec.services if service.name not in result.background)
                 played_film = film(steps, checks, result=result, tiles=tiles or tuple(foreground))
         except BadInput:
@@ -134,9 +136,11 @@ class _CheckedRun(NamedTuple):
     origin: Origin
 
 
-def _checked(run: Recording | Scenario, saved: Origin | None) -> _CheckedRun:
+def _checked(run: Recording | Scenario, saved: Origin | None, has_diverged: bool) -> _CheckedRun:
+    """Play and check a run. A recording is checked with the expectations that it was `saved` with."""
+    expect = only_allowing(expectations_of(run, saved), run) if isinstance(run, Recording) else None
     recorder = OriginRecorder((run.drawn_for_seed(run.seed) if isinstance(run, Scenario) else run).spec, whole=False)
-    with Run.guarded(run, observers=recorder.observers) as running:
+    with Run.guarded(run, observers=recorder.observers, expect=expect) as running:
         result = earned(running, running.play().result())
         if isinstance(run, Scenario):
             origin = recorder.origin(running, result)
@@ -144,6 +148,9 @@ def _checked(run: Recording | Scenario, saved: Origin | None) -> _CheckedRun:
                 running.recording, running.recording_before_settling, result, list(result.checks), origin
             )
         checks = of_the_systems(result.checks)
+        if saved is not None and not has_diverged:
+            replayed = {check.name for check in checks}
+            checks += (check for check in unrepeated_checks(saved) if check.name not in replayed)
         ending = Ending.of_recording(run, saved)
         steps = ending.recording
         result = replace(result, background=in_background(ending.scenario, steps.interventions, checks))

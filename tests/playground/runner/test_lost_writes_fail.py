@@ -147,6 +147,14 @@ def test_a_replay_has_the_verdict_of_its_script(step):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("script", "verdict"), [(ACCEPTED, "pass"), (f"{RING}wait 1ms\nexpect not up(n1)", "fail")])
+def test_the_page_of_a_recording_has_the_verdict_of_its_script(script, verdict):
+    command("run", script, "--save", "run.json")
+    assert playground("export", "run.json", "--html", "run.html").code == 0
+    assert f"verdict {verdict};" in Path("run.html").read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
 def test_a_comparison_tabulates_the_loss():
     ran = command("run", BROKER + ISOLATION, "--compare", "acks=1,all", "--seeds", 1, "--jobs", 1)
     assert ran.code == 0, ran.both
