@@ -58,11 +58,11 @@ class Memory:
 
     glide: Glide = field(default_factory=Glide)
     values: dict[Hashable, tuple[object, Any]] = field(default_factory=dict)
-    edition: int = 0
+    revision: int = 0
     """Grows whenever the values that are taken from the world must be taken again."""
     taken_for: object = None
     taken_of: tuple[int, ...] = (0, 0)
-    """The world's turns and time at the last edition."""
+    """The world's turns and time at the last revision."""
     taken_at: float = 0.0
     item: str = ""
     """The item that the picture shows in full while the user has selected none."""
@@ -159,14 +159,14 @@ class Scene:
 
     def recent[T](self, take: Callable[[Moment, ServiceSpec], T]) -> T:
         """The result of `take`. While time runs it may be a tenth of a second old, but it knows the present nodes."""
-        return self.cached(take, self._edition(), lambda: take(self.moment, self.spec))
+        return self.cached(take, self._revision(), lambda: take(self.moment, self.spec))
 
     def lately[T](self, canvas: Canvas, make: Callable[[], T]) -> T:
         """Like `recent`, for the one value of a picture that needs more than the moment, such as its graph.
 
-        It names no machine that the canvas lacks: a consumer may come or go between two editions.
+        It names no machine that the canvas lacks: a consumer may come or go between two revisions.
         """
-        return self.cached("lately", (self._edition(), canvas.look, tuple(canvas.machines)), make)
+        return self.cached("lately", (self._revision(), canvas.look, tuple(canvas.machines)), make)
 
     def steady(self, canvas: Canvas, name: str, draw: Callable[[Canvas], object]) -> None:
         """Cover the canvas with what `draw` paints, which is painted again only as often as `recent` values are taken.
@@ -179,7 +179,7 @@ class Scene:
             draw(own)
             return own
 
-        canvas.paste(self.cached(name, (self._edition(), canvas.width, canvas.height, canvas.look), paint))
+        canvas.paste(self.cached(name, (self._revision(), canvas.width, canvas.height, canvas.look), paint))
 
     def cached[T](self, name: Hashable, key: object, make: Callable[[], T]) -> T:
         """The result of `make`, which is called again only when `key` has changed."""
@@ -188,7 +188,7 @@ class Scene:
         result: T = self.memory.values[name][1]
         return result
 
-    def _edition(self) -> int:
+    def _revision(self) -> int:
         """A number that grows whenever `recent` values must be taken again."""
         memory = self.memory
         world = self.world
@@ -200,11 +200,11 @@ class Scene:
         is_due = max(self.time.seconds - memory.taken_at, self.time.step) >= FRESH
         moment = world.turns, world.now, len(self.session.interventions)  # A wiped disk takes no turn.
         if wanted != memory.taken_for or (is_due and memory.taken_of != moment):
-            memory.edition += 1
+            memory.revision += 1
             memory.taken_for = wanted
             memory.taken_of = moment
             memory.taken_at = self.time.seconds
-        return memory.edition
+        return memory.revision
 
 
 @lru_cache(maxsize=32)
