@@ -114,6 +114,9 @@ class BrokerSettings(Record, frozen=True):
     """With the consumer protocol (KIP-848), the coordinator removes a member after this long without a heartbeat."""
     group_consumer_heartbeat_interval: Microseconds = 500_000
     """The heartbeat interval that the coordinator assigns to members that use the consumer protocol."""
+    group_consumer_assignment_interval: Microseconds = 0
+    """The minimum time between two target assignments of a group that uses the consumer protocol (KIP-1263). A change
+    of members within that time waits for a later heartbeat. 0 means no minimum, as before Kafka 4.3."""
     group_consumer_min_session_timeout: Microseconds = 0
     """The lowest valid `group_consumer_session_timeout`; 0 means no limit. `production` has Kafka's bounds."""
     group_consumer_max_session_timeout: Microseconds = 0

@@ -17,13 +17,14 @@ import os
 from collections.abc import Iterable
 from datetime import UTC, datetime
 from pathlib import Path
+from random import Random
 from statistics import median
 from typing import Any
 
 from beside_real import BUILD, absolute
 from msgspec.structs import replace
 from real_systems import group_trial, jvm, store
-from real_systems.comparison import SEEDS, Pair
+from real_systems.comparison import Pair
 from real_systems.figures import Figures
 from real_systems.kafka import Kafka
 
@@ -32,16 +33,18 @@ from playground.health.group_history import Change, LaneState
 from playground.metrics.incidents.group_record import unread_times
 from playground.runner.result import RunResult
 from playground.runner.run import played
-from playground.scripts.files.scenario import load
+from playground.scripts.files.scenario import read_file
 from playground.scripts.files.what_if import edited
 
 FOLDER = Path(__file__).resolve().parent / "real_systems" / "groups"
 MEASURED = FOLDER / "measured.json"
 DEPLOY = "rolling-deploy"
 BUSY = "busy-group"
-SCRIPTS = {DEPLOY: DEPLOY, BUSY: str(FOLDER / f"{BUSY}.chaos")}
+EXAMPLE = Path(__file__).resolve().parents[2] / "playground" / "scenarios" / "examples" / f"{DEPLOY}.chaos"
 COPIES = 5
 WAVES = 3
+SEEDS = range(1, COPIES * WAVES + 1)
+"""As many as there were real deploys. The results are multimodal, so a median of fewer runs is a matter of chance."""
 
 
 def store_trial(jars: Path, logs: Path) -> None:
@@ -88,12 +91,34 @@ def _of_busy_group(result: RunResult) -> Figures:
     }
 
 
+def _as_in_trial(experiment: str, seed: int) -> str:
+    """Return the experiment's script with the random timing of `Groups.java`.
+
+    The trial starts at any phase of the heartbeats or batches. It also takes up to 125 ms to see that a group is
+    stable, which under KIP-848 decides whether a restarted member joins before or after another member's heartbeat.
+    """
+    random = Random(seed)
+    if experiment == BUSY:
+        source, fixed = FOLDER / f"{BUSY}.chaos", "wait 25s"
+        varied = f"wait {random.randrange(20_000, 30_000)}ms"
+    else:
+        source, fixed = EXAMPLE, "wait 2s; rolling restart consumers"
+        restarts = [f"rolling restart {name}; wait {random.randint(1, 125)}ms" for name in ("c1", "c2", "c3")]
+        varied = "; ".join([f"wait {random.randrange(2_000, 7_000)}ms", *restarts])
+    script = source.read_text(encoding="utf-8")
+    assert fixed in script, f"{source} no longer has the step {fixed}"
+    return script.replace(fixed, varied)
+
+
 def pairs_of(name: str, seeds: Iterable[int]) -> list[Pair]:
     """Simulate the entry `EXPERIMENT/PROTOCOL`, and pair each metric with its real values."""
     experiment, protocol = name.split("/")
-    scenario = edited(load(SCRIPTS[experiment]), [f"rebalance_protocol={protocol}"])
     metrics_of = _of_rolling_deploy if experiment == DEPLOY else _of_busy_group
-    runs = [metrics_of(played(replace(scenario, seed=seed)).result()) for seed in seeds]
+    runs = []
+    for seed in seeds:
+        scenario = read_file(_as_in_trial(experiment, seed), f"{experiment}.chaos")
+        scenario = edited(scenario, [f"rebalance_protocol={protocol}"])
+        runs.append(metrics_of(played(replace(scenario, seed=seed)).result()))
     real = store.read(MEASURED)[name]["figures"]
     return [Pair(name, metric, [run[metric] for run in runs], real[metric]) for metric in real]
 

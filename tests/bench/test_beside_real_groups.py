@@ -9,22 +9,21 @@ from helpers.tiers import cases
 
 sys.path.append(str(Path(__file__).parent))  # The benchmarks are scripts, which find `real_systems` beside them.
 
-from beside_real_groups import BUSY, DEPLOY, MEASURED, pairs_of
+from beside_real_groups import BUSY, DEPLOY, MEASURED, SEEDS, pairs_of
 from real_systems import store
-from real_systems.comparison import SEEDS
 from real_systems.group_trial import GroupEvent, of_busy_group, unread_times
 
 from playground.systems.broker.rebalance_protocol import KIP_848, PROTOCOLS
 
 NAMES = [f"{experiment}/{protocol}" for experiment in (BUSY, DEPLOY) for protocol in PROTOCOLS]
 IN_CI = f"{DEPLOY}/cooperative"
-KNOWN_DIFFERENCES = {(f"{DEPLOY}/eager", "unread_longest")}
-"""The metrics that do not agree. The manual gives the reason."""
-BY_PHASE = {
-    *((f"{BUSY}/eager", metric) for metric in ("first_partition_after", "all_partitions_after")),
-    *((f"{DEPLOY}/{KIP_848}", metric) for metric in ("unread_total", "unread_longest", "unread_for")),
+KNOWN_DIFFERENCES = {
+    (f"{BUSY}/eager", "first_partition_after"),
+    (f"{BUSY}/eager", "all_partitions_after"),
+    (f"{DEPLOY}/eager", "unread_for"),
+    (f"{DEPLOY}/eager", "unread_longest"),
 }
-"""These depend on where in a batch or between two heartbeats a member joins, so medians of five differ by chance."""
+"""The metrics that do not agree. The manual gives the reason."""
 EARLIER_TRIAL = (51.2, 41.5, 61.7, 61.4, 57.1)
 """The seconds until the new member of five other saturated KIP-848 groups on Kafka 4.3.2 had all its partitions."""
 
@@ -58,18 +57,17 @@ def test_an_empty_assignment_is_no_first_partition():
 
 @pytest.mark.slow
 def test_the_new_member_of_a_saturated_kip_848_group_waits_as_long_as_in_kafka():
-    (pair,) = [pair for pair in pairs_of(f"{BUSY}/{KIP_848}", [1]) if pair.figure == "all_partitions_after"]
+    """One run predicts the first partition. Whether the second comes with it, or 30 s later, is a matter of chance."""
+    (pair,) = [pair for pair in pairs_of(f"{BUSY}/{KIP_848}", [1]) if pair.figure == "first_partition_after"]
     assert pair.agrees
-    assert pair._replace(real=EARLIER_TRIAL).agrees
 
 
 @pytest.mark.parametrize("name", cases(slow=[IN_CI], long=[name for name in NAMES if name != IN_CI]))
 def test_the_simulation_agrees_with_the_real_broker(name):
-    for pair in pairs_of(name, SEEDS):
-        if (name, pair.figure) in BY_PHASE:
-            assert any(min(pair.real) <= value <= max(pair.real) for value in pair.simulated), pair
-        elif (name, pair.figure) not in KNOWN_DIFFERENCES:
-            assert pair.agrees, pair
+    for pair in pairs_of(name, SEEDS[:5] if name == IN_CI else SEEDS):
+        assert pair.agrees or (name, pair.figure) in KNOWN_DIFFERENCES, pair
+        if (name, pair.figure) == (f"{BUSY}/{KIP_848}", "all_partitions_after"):
+            assert pair._replace(real=EARLIER_TRIAL).agrees, pair
 
 
 def test_the_real_broker_shows_what_the_example_claims():

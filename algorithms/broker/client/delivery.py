@@ -31,6 +31,8 @@ class Delivery:
         self._busy_until = 0
         self._revoking_until = 0
         self._waiting_until = 0
+        self._has_poll_event = False
+        """Whether the latest poll returned records, and left its AsyncPollEvent for the next poll to clear."""
         self.is_held = False
         self.auto_store = True
         self.count = 0
@@ -56,6 +58,18 @@ class Delivery:
         """Whether the poll in which `wait_for_records` was called has not yet returned."""
         return self._waiting_until > self._session.now
 
+    @property
+    def skips_assignment_check(self) -> bool:
+        """Whether a poll would now return buffered records without starting a reconciliation (KIP-848).
+
+        While its buffer has records, Kafka's consumer involves its background thread only in every second poll
+        (AsyncKafkaConsumer.maybeClearPreviousInflightPoll).
+        """
+        return self._has_poll_event and not self.is_held and self._has_buffered_records()
+
+    def _has_buffered_records(self) -> bool:
+        return any(position.buffer and not position.is_revoked for position in self._fetcher.positions.values())
+
     def run_listener(self, revoked: int = 1, owned: int = 1) -> None:
         """Block the application while it releases `revoked` of its `owned` partitions, by default all of them.
 
@@ -80,7 +94,9 @@ class Delivery:
         positions = self._fetcher.positions
         buffered = [position for position in positions.values() if position.buffer]
         if not buffered or not (records := self.poll_now()):
+            self._has_poll_event = False
             return
+        self._has_poll_event = not self._has_poll_event
         fresh = tuple(position.partition for position in buffered if position.is_fresh)
         for partition in fresh:
             positions[partition].is_fresh = False
@@ -91,17 +107,18 @@ class Delivery:
 
     def poll_again_soon(self) -> None:
         """Schedule another turn if records are left, because no fetch is sent until they have been delivered."""
-        is_left = any(position.buffer and not position.is_revoked for position in self._fetcher.positions.values())
-        if is_left and not (self.is_held or self.is_blocked):
+        if self._has_buffered_records() and not (self.is_held or self.is_blocked):
             self._session.timer("consumer poll", NEXT_POLL)
 
     def wait_for_records(self) -> None:
         """Make the current poll last until it returns records, or times out. The timer causes a turn at the end.
 
-        The timeout is the application's choice. Ours passes `retry_backoff`, which in Kafka is also the longest that a
-        poll sleeps while it has no partitions.
+        The timeout is the application's choice, and ours passes `retry_backoff`. A poll that has no fetch to send does
+        not wait for that (FetchRequestManager.pollInternal), so an idle member reconciles within milliseconds.
         """
-        timeout = max(NEXT_POLL, self._session.settings.retry_backoff)
+        timeout = NEXT_POLL
+        if self._fetcher.is_fetch_due:
+            timeout = max(NEXT_POLL, self._session.settings.retry_backoff)
         self._waiting_until = self._session.now + timeout
         self._session.timer("consumer poll-timeout", timeout)
 

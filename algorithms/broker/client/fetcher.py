@@ -45,9 +45,7 @@ class Fetcher:
     def fetch(self) -> None:
         """Send a fetch to every broker that leads some of the partitions and has none under way."""
         by_target: dict[str, list[Position]] = {}
-        for position in self._of_drained_brokers():
-            if position.position == UNKNOWN or position.wait_until > self._session.now or position.is_revoked:
-                continue
+        for position in self._fetchable():
             target = self._source(position)
             if target and target not in self._out:
                 by_target.setdefault(target, []).append(position)
@@ -56,6 +54,20 @@ class Fetcher:
         for target, positions in by_target.items():
             request = self._request(positions, self._window(target).max_bytes)
             self._out[target] = self._session.ask(target, request, "consumer", "fetch")
+
+    @property
+    def is_fetch_due(self) -> bool:
+        """Whether `fetch` would send a request now."""
+        sources = map(self._source, self._fetchable())
+        return any(source and source not in self._out for source in sources)
+
+    def _fetchable(self) -> list[Position]:
+        """List the partitions that the next fetch from their broker may ask for."""
+        return [
+            position
+            for position in self._of_drained_brokers()
+            if position.position != UNKNOWN and position.wait_until <= self._session.now and not position.is_revoked
+        ]
 
     def _of_drained_brokers(self) -> list[Position]:
         """List the partitions of the brokers from which no records are buffered.

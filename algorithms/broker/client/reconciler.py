@@ -8,7 +8,8 @@ Kafka 4.3 (`AbstractMembershipManager.maybeReconcile` and `AsyncKafkaConsumer.po
 3. Adopt the assignment, and acknowledge it. Only now can the coordinator reassign the revoked partitions.
 
 Each of these polls then waits for records of the partitions that the member keeps, and the application processes them.
-A saturated member therefore needs two batches, after the one in which it has received the assignment.
+Only every second poll of a saturated member can take the first step. Such a member therefore needs two or three
+batches, after the one in which it has received the assignment. A member with nothing to fetch needs a few milliseconds.
 """
 
 from __future__ import annotations
@@ -171,7 +172,8 @@ class Reconciler:
             return
 
         if is_new:
-            self._start()
+            if not self._delivery.skips_assignment_check:
+                self._start()
         elif self._stage is Stage.POLL_TO_REVOKE:
             self._run_listener()
         elif self._stage is Stage.LISTENER:

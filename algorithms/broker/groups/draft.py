@@ -45,6 +45,7 @@ class GroupDraft:
         self._group = group
         self._name = group.name
         self._notes: list[Note] = []
+        self._has_new_target = False
         self._now = group.consumer or _converted(state.image, group)
         if group.consumer is None and group.members:
             self._explain(
@@ -78,6 +79,8 @@ class GroupDraft:
             dismiss(state, member, Error.REBALANCE_IN_PROGRESS)  # A classic rebalance may have been under way.
         was_stable = group.state == STABLE and group.generation == self._now.epoch
         adopt(group, self._now, state.now, state.settings.group_consumer_session_timeout)
+        if self._has_new_target:
+            group.next_target_at = state.now + state.settings.group_consumer_assignment_interval
         if group.state == STABLE and not was_stable:
             state.explain(rules.RECONCILED, group=group.name, epoch=group.generation)
         group.written_up_to = replica.log.end_offset + 1
@@ -124,8 +127,9 @@ class GroupDraft:
             self._now = replace(self._now, topics=topics)
             if self._raise_epoch():
                 self._explain(rules.EPOCH_AFTER_TOPICS, group=self._name, epoch=self._now.epoch)
-        if self._now.assignment_epoch < self._now.epoch:
+        if self._now.assignment_epoch < self._now.epoch and self._state.now >= self._group.next_target_at:
             self._now = with_target(self._now)
+            self._has_new_target = True
             self._explain(rules.TARGET, group=self._name, epoch=self._now.epoch, protocol=self._now.assignor)
         return self._reconcile(member.member_id, owned, request)
 

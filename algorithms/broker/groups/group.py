@@ -155,6 +155,8 @@ class Group:
         """Its last record, if it uses the consumer protocol."""
         self.written_up_to = 0
         """The offset after that record, if this coordinator has written it."""
+        self.next_target_at = 0
+        """The earliest time for its next target assignment (local us). A new coordinator does not wait."""
 
     @property
     def exists(self) -> bool:

@@ -53,6 +53,7 @@ SERVERS = {
     "group_consumer_max_session_timeout": Default(60 * SECOND, "group.consumer.max.session.timeout.ms"),
     "group_consumer_min_heartbeat_interval": Default(5 * SECOND, "group.consumer.min.heartbeat.interval.ms"),
     "group_consumer_max_heartbeat_interval": Default(15 * SECOND, "group.consumer.max.heartbeat.interval.ms"),
+    "group_consumer_assignment_interval": Default(SECOND, "group.consumer.assignment.interval.ms"),
     **_named(
         BrokerSettings(),
         REAL_TIMINGS.settings,

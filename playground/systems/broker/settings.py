@@ -44,6 +44,7 @@ RANGES: Ranges = {
     **dict.fromkeys(("producer_id_expiration", "group_initial_rebalance_delay"), TIME_OR_NONE),
     **dict.fromkeys(("group_consumer_min_session_timeout", "group_consumer_max_session_timeout"), TIME_OR_NONE),
     **dict.fromkeys(("group_consumer_min_heartbeat_interval", "group_consumer_max_heartbeat_interval"), TIME_OR_NONE),
+    "group_consumer_assignment_interval": TIME_OR_NONE,
 }
 CLIENT_RANGES: Ranges = {
     **dict.fromkeys(("max_poll_records", "max_in_flight", "max_request_size"), SOME),

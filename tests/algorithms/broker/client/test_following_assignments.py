@@ -63,6 +63,13 @@ def reading(records: int = 1, **settings) -> Talk:
     return talk
 
 
+def saturated(**settings) -> Talk:
+    """Like `reading`, but in its second batch of many, so that its next poll can start a reconciliation."""
+    talk = reading(records=9, max_poll_records=1, process_time=700_000, **settings)
+    talk.fire("consumer busy")
+    return talk
+
+
 def test_a_member_joins_with_its_own_id_and_later_sends_only_what_has_changed() -> None:
     first, later = joining().take(Heartbeat), reading().take(Heartbeat)
     assert (first.member_id, first.member_epoch, first.is_full) == (first.client_id, 0, True)
@@ -84,20 +91,45 @@ def test_a_partition_is_reported_gone_only_after_the_application_is_done_and_its
     assert talk.take(Heartbeat).owned == ((0, 0),)
 
 
+def test_a_poll_that_has_no_fetch_to_send_does_not_wait_for_its_timeout() -> None:
+    """On Kafka 4.3.2, a new member has its partitions 40 ms after its start, although it polls for 100 ms."""
+    talk = joining(retry_backoff=100_000)
+    answer(talk, 1, (0, 1))
+    assert talk.timers["consumer poll-timeout"] - talk.now == 1_000
+
+
+def test_a_poll_that_sends_a_fetch_waits_for_its_records() -> None:
+    talk = saturated(retry_backoff=100_000)
+    answer(talk, 1, (0,))
+    assert not talk.has(FetchRequest)
+    talk.fire("consumer busy")
+    assert (talk.has(FetchRequest), talk.timers["consumer poll-timeout"] - talk.now) == (True, 100_000)
+
+
+def test_only_every_second_poll_of_a_saturated_member_starts_a_reconciliation() -> None:
+    talk = saturated()
+    talk.fire("consumer busy")
+    answer(talk, 1, (1,))
+    talk.fire("consumer busy")
+    assert talk.machine.consumer.reading() == [partition(0), partition(1)]
+    talk.fire("consumer busy")
+    assert talk.machine.consumer.reading() == [partition(1)]
+
+
 def test_a_saturated_member_commits_in_one_poll_runs_its_listener_in_the_next_and_acknowledges_in_the_third() -> None:
-    talk = reading(records=9, max_poll_records=1, process_time=700_000, revoke_time=100_000)
+    talk = saturated(revoke_time=100_000)
     consumer = talk.machine.consumer
     answer(talk, 1, (1,))
     assert consumer.reading() == [partition(0), partition(1)]
 
     talk.fire("consumer busy")
     talk.serve(talk.take(OffsetCommitRequest))
-    assert (consumer.reading(), consumer.consumed_records, consumer.is_revoking) == ([partition(1)], 2, False)
+    assert (consumer.reading(), consumer.consumed_records, consumer.is_revoking) == ([partition(1)], 3, False)
 
     talk.fire("consumer busy")
     assert consumer.is_revoking
     talk.fire("consumer rejoin")
-    assert (consumer.consumed_records, talk.has(Heartbeat)) == (3, False)
+    assert (consumer.consumed_records, talk.has(Heartbeat)) == (4, False)
 
     talk.fire("consumer busy")
     assert talk.take(Heartbeat).owned == ((0, 1),)
@@ -107,7 +139,7 @@ def test_a_saturated_member_commits_in_one_poll_runs_its_listener_in_the_next_an
 def test_a_saturated_member_needs_a_poll_to_adopt_a_partition_and_another_to_commit_first(
     enable_auto_commit: bool, polls: int
 ) -> None:
-    talk = reading(records=9, max_poll_records=1, process_time=700_000, enable_auto_commit=enable_auto_commit)
+    talk = saturated(enable_auto_commit=enable_auto_commit)
     answer(talk, 2, (0, 1, 2))
     for _ in range(polls):
         assert talk.machine.consumer.partition_count == 2

@@ -20,6 +20,7 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.messages.group import GroupProtocol, Subscription
 from algorithms.broker.metadata import PartitionRecord, TopicRecord
+from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicConfig
 
 # ---------------------------------------------------------------- reconciliation
@@ -45,6 +46,15 @@ def test_a_silent_member_holds_up_only_its_own_partitions() -> None:
     epoch, kept = talk.says("c2", 3)
     talk.says("c2", epoch, owns=kept)
     assert (len(kept), len(talk.says("c3", 4)[1])) == (2, 1)
+
+
+def test_a_member_that_joins_within_the_assignment_interval_waits_for_a_later_heartbeat() -> None:
+    talk = Coordinator(settings=BrokerSettings(group_consumer_assignment_interval=SECOND))
+    assert talk.says("c1", 0) == (1, [0, 1, 2, 3])
+    talk.let_time_pass(SECOND - 1)
+    assert (talk.says("c2", 0), talk.says("c1", 1), talk.group.state) == ((1, []), (1, None), "Assigning")
+    talk.let_time_pass(1)
+    assert (talk.says("c1", 1), talk.group.state) == ((1, [0, 1]), "Reconciling")
 
 
 def test_a_second_revocation_ends_the_epoch_of_the_first() -> None:
