@@ -28,6 +28,7 @@ def test_a_partition_that_changes_hands_shows_both_owners_and_counts_as_unread_m
             assert re.search(r"c2 .*has none +target p2 p3", text), text
         assert re.search(r"c1 +epoch 1 +has p0 p1 p2 p3 +target p0 p1 +revoking p2 p3", text_of(board, "broker"))
         assert re.search("c1 ?→ ?c2", text_of(board, "broker", SMALL_TILE))
+        session.do("pause c2")  # Otherwise its next heartbeat could end the handover at any moment.
         since = session.world.now
         step_until(board, lambda: session.world.now > since + 100_000)
         unread = [*session.ledgers["broker"].unread("g").values()]
