@@ -203,7 +203,8 @@ UNMODELLED = """
     metadata.log.* metadata.max.idle.* metadata.max.retention.* metadata.recovery.* metadata.broker.list
     controller.quorum.append.* controller.quorum.retry.* controller.quorum.*.bytes initial.broker.*
     leader.imbalance.per.broker.percentage replica.fetch.min.bytes replica.fetch.response.max.bytes
-    group.coordinator.* group.consumer.*assign* group.consumer.max.size group.max.size offset.*
+    group.coordinator.* group.consumer.assignor* group.consumer.*.assignment.*
+    group.consumer.max.size group.max.size offset.*
     offsets.retention.check.* offsets.commit.required.acks offsets.topic.segment.bytes transactional.id.expiration.ms
     transaction.state.log.segment.bytes transaction.remove.* transaction.*.enable
     client.id client.dns.lookup buffer.memory max.block.ms partitioner* check.crcs exclude.internal.topics
