@@ -31,8 +31,8 @@ NO_FAULT = Remark("no-fault", "faults were requested, but none were injected")
 NO_PROPERTY = Remark(
     "no-property",
     "no properties were checked",
-    'add an "expect" step, or a setting such as "progress", "ends" or "never" under [cluster.program]; '
-    'to check only for crashes, set may_fail = ["exercised"] under [expect]',
+    'add an "expect" step, or a setting such as program.progress, program.ends or program.never; '
+    'to check only for crashes, set expect.may_fail to ["exercised"]',
 )
 
 

@@ -130,7 +130,7 @@ class Evidence(Record, frozen=True):
     wants_property: bool = False
     """Whether a pass needs a property of the user's programs, because a deadlocked program does not crash either."""
     has_property: bool = False
-    """Whether something other than the absence of crashes was required of those programs."""
+    """Whether something other than the absence of crashes was required of those programs, or they all exited."""
 
     def plus(self, other: Evidence) -> Evidence:
         faults = Counter(dict(self.faults))

@@ -30,7 +30,6 @@ from playground.io.folders import state_folder
 from playground.io.job import Cancelled, Job
 from playground.io.output_file import Output
 from playground.io.release import this_release
-from playground.runner.expectations import expectations_for_replay
 from playground.scripts.files.chaos_script import SCRIPT_SUFFIX, is_script
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.text.values import join_with_and
@@ -119,6 +118,8 @@ class Saving:
 
     def expectations(self) -> Expectations | None:
         """Return what the run's scenario accepts, which a recording's verdict must honour; None without a scenario."""
+        from playground.runner.expectations import expectations_for_replay
+
         scenario = self._scenario()
         return None if scenario is None else expectations_for_replay(scenario)
 

@@ -102,7 +102,7 @@ def test_a_page_has_the_lanes_and_the_peak_lag_of_the_report_and_keeps_names_as_
 
 
 def test_each_fault_has_the_stall_of_commits_that_the_run_of_that_fault_has(run):
-    design = 'use production\nset services=["kafka"]\nset nodes=3\n'
+    design = 'use production\nset services=["kafka"]\nset nodes=3\nset metadata.max.age.ms=4500\n'
     rows = json.loads(run(design, "--each-fault --seeds 1 --jobs 1 -v --json -"))["rows"]
     table = " ".join(row["effect"] for row in rows if row["faults"].startswith("kill"))
     stalls = []

@@ -20,6 +20,8 @@ services = ["w"]
 kind = "{kind}"
 program = "worker.py"
 """
+ENDLESS = SCENARIO.format(kind="trio_program") + '[expect]\nmay_fail = ["exercised"]\n'
+"""For a program that keeps running, and is checked only for crashes."""
 WORKER = "import time, trio, pauses\nprint('hello from the worker')\nopen('mark', 'w')\ntime.sleep(pauses.FIRST)\n"
 
 
@@ -82,7 +84,7 @@ def test_a_trio_program_that_starts_a_subprocess_runs_with_a_warning(code):
     Path("shell.py").write_text(f"import sys\n{code}\n")
     main = "async def main():\n    print('got', int(shell.version()))\n    await trio.sleep_forever()\ntrio.run(main)"
     Path("worker.py").write_text(f"import trio, shell\n{main}\n")
-    Path("s.toml").write_text(SCENARIO.format(kind="trio_program"))
+    Path("s.toml").write_text(ENDLESS)
     ran = playground("run", "s.toml", "--events")
     assert (ran.code, "got 7" in ran.out) == (0, True), ran.both
     assert "starts a subprocess (shell.py, line 3), which is not simulated" in ran.err
@@ -93,9 +95,9 @@ def test_a_trio_program_that_starts_a_subprocess_runs_with_a_warning(code):
 def test_a_subprocess_that_only_a_library_starts_makes_the_command_begin_again(command):
     main = "async def main():\n    assert library.check_output([sys.executable, '-V'])\n    await trio.sleep_forever()"
     Path("worker.py").write_text(f"import sys, trio\nlibrary = __import__('subprocess')\n{main}\ntrio.run(main)\n")
-    Path("s.toml").write_text(SCENARIO.format(kind="trio_program"))
+    Path("s.toml").write_text(ENDLESS)
     ran = playground(*command)
     assert (ran.code, "a library has started a subprocess" in ran.err) == (0, True), ran.both
-    Path("s.toml").write_text(SCENARIO.format(kind="trio_program").replace("kind =", 'runtime = "process"\nkind ='))
+    Path("s.toml").write_text(ENDLESS.replace("kind =", 'runtime = "process"\nkind ='))
     ran = playground(*command)
     assert (ran.code, 'let it run unsimulated with runtime = "shared"' in ran.err) == (2, True), ran.both

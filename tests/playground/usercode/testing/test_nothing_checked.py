@@ -74,11 +74,12 @@ def test_a_scenario_without_a_property_is_undecided_too(command):
     [
         (DEADLOCK, "at 1s pause n1 for 1s", "", 3),
         (DEADLOCK, "wait 1s", '[expect]\nmay_fail = ["exercised"]', 0),
+        ("print('done')\n", "wait 1s", "", 0),
         (DEADLOCK, "wait 1s", 'never = ["error"]', 0),
         (DEADLOCK, "wait 1s", 'eventually = ["done"]', 1),
         ("from cluster_playground.promises import always\nalways(True, 'it holds')\n", "wait 1s", "", 0),
     ],
-    ids=["scripted faults", "only crashes", "a setting", "a setting that fails", "a promise"],
+    ids=["scripted faults", "only crashes", "an exit", "a setting", "a setting that fails", "a promise"],
 )
 def test_the_verdict_of_a_scenario_follows_what_it_asks_for(source, steps, more, code):
     ran = run_scenario("run", source, steps, more)

@@ -767,7 +767,9 @@ class PromiseChecker:
         traces = evidence_in(
             self.lives.all, must_talk=len(self._peers) > 1, may_talk=is_only_service, has_work=has_work
         )
-        has_property = self._settings.states_property or self._has_promised or has_work
+        programs = [node for node in self._world.nodes if self._view_field(node, "program")]
+        have_ended = bool(programs) and all(map(self._has_ended, programs))  # Then none of them is deadlocked.
+        has_property = self._settings.states_property or self._has_promised or has_work or have_ended
         return Evidence(seen=tuple(counts), has_property=has_property).plus(self._raft.evidence()).plus(traces)
 
     def _pattern_count(self, setting: str, label: str, times: int, kind: str = PROMISE) -> Seen:
