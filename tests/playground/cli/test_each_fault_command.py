@@ -157,8 +157,16 @@ def test_what_cannot_be_tried_is_refused_in_one_sentence(run, script, options, c
         # At this low rate, the driver uses a paused node for longer than the fault lasts.
         slow=[(CASSANDRA + header("nodes=2 replication_factor=2 consistency=ONE"), 1, "A read can miss a write")],
         long=[
-            (KAFKA + header("nodes=4 controllers=1 separate_controllers=true"), 0, "any fault on n1 no outage"),
-            (KAFKA + header("nodes=5 controllers=2 separate_controllers=true"), 0, "leaders cannot fail over"),
+            (
+                KAFKA + header(f"nodes=4 controllers=1 separate_controllers=true {REFRESHING}"),
+                0,
+                "any fault on n1 no outage",
+            ),
+            (
+                KAFKA + header(f"nodes=5 controllers=2 separate_controllers=true {REFRESHING}"),
+                0,
+                "leaders cannot fail over",
+            ),
             # The offsets have three replicas, so either zone has two of them for some groups.
             (KAFKA + header("nodes=4 zones=2 default.replication.factor=4"), 1, "different faults can block them"),
         ],

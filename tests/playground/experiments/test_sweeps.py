@@ -30,7 +30,7 @@ Capture = pytest.CaptureFixture[str]
 GOOD = 'title = "Good"\nsteps = "wait 1ms"\n[cluster]\nnodes = 3\n'
 BAD = 'title = "Bad"\nsteps = """\nwait 1ms\nexpect value(x) == "<5%>"\n"""\n[cluster]\nnodes = 1\n'
 OWN = 'title = "Own"\n[cluster]\nnodes = 1\nservices = ["trio_program"]\ntrio_program.program = "own.py"\n'
-IN_THE_WORKER = OWN + 'trio_program.runtime = "shared"\n'
+IN_THE_WORKER = OWN + 'trio_program.runtime = "shared"\n[expect]\nmay_fail = ["exercised"]\n'
 DIES_ONCE = "import os\ntry: os.mkdir('died')\nexcept OSError: pass\nelse: os._exit(9)"
 
 
