@@ -65,7 +65,10 @@ def test_the_new_member_of_a_saturated_kip_848_group_waits_as_long_as_in_kafka()
 @pytest.mark.parametrize("name", cases(slow=[IN_CI], long=[name for name in NAMES if name != IN_CI]))
 def test_the_simulation_agrees_with_the_real_broker(name):
     for pair in pairs_of(name, SEEDS[:5] if name == IN_CI else SEEDS):
-        assert pair.agrees or (name, pair.figure) in KNOWN_DIFFERENCES, pair
+        if (name, pair.figure) not in KNOWN_DIFFERENCES:
+            assert pair.agrees, pair
+        elif pair.figure != "unread_longest":  # Only this one differs in every run.
+            assert any(min(pair.real) <= value <= max(pair.real) for value in pair.simulated), pair
         if (name, pair.figure) == (f"{BUSY}/{KIP_848}", "all_partitions_after"):
             assert pair._replace(real=EARLIER_TRIAL).agrees, pair
 
