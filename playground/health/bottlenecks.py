@@ -15,6 +15,7 @@ from nodes.network import Link
 from nodes.node import Node
 from nodes.world import World
 from playground.health.causes import Reason
+from playground.health.slow_threshold import HOPS
 from playground.io.amounts import write_share, write_size
 from playground.text.phrases import lasting
 
@@ -22,6 +23,8 @@ BLOCKED = 60 * SECOND
 """The `Bottleneck.delay` of a message that makes no progress at all."""
 QUEUED = SECOND
 """The `Bottleneck.delay` of a long queue. It is a constant, so that a bottleneck does not change at every sample."""
+SMALL_MESSAGE = 100
+"""The bytes of a short request or response. Even without a queue, a limited link needs the time to send them."""
 
 
 class Bottleneck(NamedTuple):
@@ -93,9 +96,16 @@ def link_bottlenecks(link: Link, service: str, now: int, slow_threshold: int) ->
         if part.reorder:
             detail = _detail("packet reordering of up to {}", lasting, part.window, kind)
             yield Bottleneck(Reason.DEGRADED_LINK, ends, part.window, detail)
-        if part.limit and part.sent_until > now:
-            delay = QUEUED if part.sent_until - now >= slow_threshold else slow_threshold // 2
+        if part.limit and (delay := _limit_delay(part.limit, part.sent_until - now, slow_threshold)):
             yield Bottleneck(Reason.BANDWIDTH, ends, delay, _detail("{}/s", write_size, part.limit, kind))
+
+
+def _limit_delay(limit: int, backlog: int, slow_threshold: int) -> int:
+    """Return the delay of a bandwidth limit, or 0. A low limit always counts, since a sample can miss a short queue."""
+    if backlog >= slow_threshold:
+        return QUEUED
+    is_low = limit * slow_threshold <= HOPS * SMALL_MESSAGE * SECOND
+    return slow_threshold // 2 if backlog > 0 or is_low else 0
 
 
 @lru_cache(maxsize=64)

@@ -3,6 +3,7 @@
 import json
 from collections import Counter
 from functools import cache
+from itertools import product
 from typing import NamedTuple
 
 import pytest
@@ -16,10 +17,12 @@ from tests.helpers.drawn_scripts import drawn_script
 from tests.helpers.measured import MS, SECOND, scenario_of
 from tests.helpers.tiers import cases
 
+SHORT_QUEUES = (72, True)
+"""A script whose bandwidth limit delays requests between two samples of the links."""
 SCRIPTS = cases(
     quick=[(1, False), (4, True)],
-    slow=[*((seed, False) for seed in range(2, 6)), *((seed, True) for seed in range(5, 17))],
-    long=[(seed, is_production) for seed in range(17, 80) for is_production in (False, True)],
+    slow=[*((seed, False) for seed in range(2, 6)), *((seed, True) for seed in range(5, 17)), SHORT_QUEUES],
+    long=[script for script in product(range(17, 80), (False, True)) if script != SHORT_QUEUES],
 )
 CONSUMER_OPERATIONS = ("poll", "commit")
 
