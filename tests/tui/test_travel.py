@@ -67,7 +67,6 @@ def test_any_order_of_moments_shows_what_straight_play_shows(name: str) -> None:
     rng = Random(name)
     instants = [at + rng.randrange(SECOND // 4) for at in range(0, 3 * SECOND, 600_000)]
     run, straight = scenario_run(load(name), 1, Pace(1.0)), {}
-    run.save_keyframe = lambda: True  # Straight play needs no keyframes.
     try:
         for at in instants:
             run.run_to(at)

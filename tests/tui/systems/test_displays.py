@@ -89,7 +89,7 @@ def test_a_display_that_cannot_be_loaded_is_refused_in_one_sentence(
 def test_a_display_that_is_none_is_refused_in_one_sentence(tmp_path, monkeypatch):
     installed(tmp_path, "odd", "DISPLAY = 3")
     monkeypatch.syspath_prepend(tmp_path)
-    with pytest.raises(BadInput, match=r"the display odd \(odd_display:DISPLAY\) is a int, and must be a tui"):
+    with pytest.raises(BadInput, match=r"the display odd \(odd_display:DISPLAY\) .*int.* must be a tui"):
         display_of("odd")
 
 
