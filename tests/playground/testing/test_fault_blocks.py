@@ -4,6 +4,7 @@ import pytest
 import trio
 
 from playground import BadInput, Spec, open_cluster, run_simulated
+from playground.metrics.recorder.full import full_recorder_of
 from playground.runner.run import Run
 
 pytestmark = pytest.mark.cluster(nodes=3)
@@ -153,4 +154,4 @@ async def test_a_recording_of_blocks_and_clients_replays_with_its_digest(cluster
         await consumer.poll(max_records=1)
     await cluster.sleep(0.1)
     cluster.session.run_until(cluster.world.now)
-    assert Run.of(cluster.session.recording()).play().digest == Run.around(cluster.session).digest
+    assert Run.of(cluster.session.recording()).play().digest == full_recorder_of(cluster.session).digest
