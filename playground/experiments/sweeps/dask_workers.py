@@ -100,10 +100,12 @@ class DaskWorkers(Workers):
             self._executor = self._client.get_executor(pure=False)
             self._stack = stack.pop_all()
         self.capacity = 2 * len(self._threads)
+        self._most_workers = len(self._threads)
+        """The most workers at one time. The last count would omit one that is just restarting."""
         self._called_at = self._staffed_at = time.monotonic()
 
     def __str__(self) -> str:
-        return counted(len(self._threads), "Dask worker")
+        return counted(self._most_workers, "Dask worker")
 
     def _cluster(self, stack: ExitStack, jobs: int) -> Any:
         if self._address != LOCAL:
@@ -146,6 +148,7 @@ class DaskWorkers(Workers):
             self._threads = self._client.nthreads()
             self._called_at = now
         refuse_unfit(self._threads, {})
+        self._most_workers = max(self._most_workers, len(self._threads))
         if self._threads:
             self.capacity = 2 * len(self._threads)
             self._staffed_at = now
