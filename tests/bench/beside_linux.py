@@ -19,7 +19,7 @@ from itertools import product
 from pathlib import Path
 from statistics import quantiles
 
-sys.path.append(str(Path(__file__).parents[1]))
+sys.path += [str(Path(__file__).parents[2]), str(Path(__file__).parents[1])]  # Or tests/playground hides the package.
 
 from helpers.talkers import Line, Talk
 from real_systems import network

@@ -17,7 +17,7 @@ from typing import NamedTuple
 import msgspec
 from figures import Figure
 
-sys.path.append(str(Path(__file__).parents[1]))
+sys.path += [str(Path(__file__).parents[2]), str(Path(__file__).parents[1])]  # Or tests/playground hides the package.
 
 from helpers.small_clusters import side_by_side, working
 

@@ -18,7 +18,7 @@ from typing import Any
 
 from figures import Figure
 
-sys.path.append(str(Path(__file__).parent.parent))
+sys.path += [str(Path(__file__).parents[2]), str(Path(__file__).parents[1])]  # Or tests/playground hides the package.
 
 from helpers.histories import Workload, as_edn, as_log, simulated, transactions
 

@@ -20,7 +20,7 @@ from figures import Figure
 from playground.experiments.own_nodes import Searched, search_node
 from playground.usercode.testing.preparation import prepare_scenario
 
-sys.path.append(str(Path(__file__).parents[1]))  # Not earlier, or tests/playground could hide the package.
+sys.path += [str(Path(__file__).parents[2]), str(Path(__file__).parents[1])]  # Or tests/playground hides the package.
 from helpers import own_bugs
 
 CORRECT = Path(__file__).with_name("scripts") / "mini_raft.py"

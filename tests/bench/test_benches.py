@@ -67,6 +67,14 @@ def test_a_benchmark_runs_and_prints_its_figures(name: str, tmp_path: Path) -> N
     assert printed in ran.stdout
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["five_systems.py", "history_checker.py", "own_raft.py"])
+def test_a_benchmark_that_uses_the_test_helpers_starts_alone(name: str, tmp_path: Path) -> None:
+    """A warm process has already imported the package, so only a new one shows that tests/playground hides it."""
+    ran = subprocess.run([sys.executable, HERE / name, "--help"], cwd=tmp_path, capture_output=True, text=True)
+    assert ran.returncode == 0, ran.stderr
+
+
 def test_every_benchmark_is_among_them() -> None:
     from_all = (HERE / "all.py").read_text(encoding="utf-8")
     assert all(name in from_all for name in SMALL)
