@@ -23,7 +23,8 @@ ROOT = Path(__file__).parents[2]
 FOLDER = Path(os.environ.get("WINE_FOLDER") or ROOT / "build" / "wine").absolute()
 PYTHON = FOLDER / "python"
 PACKAGES = PYTHON / "Lib" / "site-packages"
-VERSION = "3.15"
+VERSION = "3.14"
+"""The newest Windows build that conda-forge has provided. The source also runs on it, as it must for Pyodide."""
 MISSING = [
     each for each in ("wine", "wineserver", *(() if PYTHON.exists() else ["micromamba"])) if not shutil.which(each)
 ]
