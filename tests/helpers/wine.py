@@ -22,12 +22,12 @@ from helpers.xdist_workers import one_worker_at_a_time
 ROOT = Path(__file__).parents[2]
 FOLDER = Path(os.environ.get("WINE_FOLDER") or ROOT / "build" / "wine").absolute()
 PYTHON = FOLDER / "python"
+INTERPRETER = PYTHON / "python.exe"
 PACKAGES = PYTHON / "Lib" / "site-packages"
 VERSION = "3.14"
 """The newest Windows build that conda-forge has provided. The source also runs on it, as it must for Pyodide."""
-MISSING = [
-    each for each in ("wine", "wineserver", *(() if PYTHON.exists() else ["micromamba"])) if not shutil.which(each)
-]
+NEEDED = ("wine", "wineserver", *(() if INTERPRETER.exists() else ["micromamba"]))
+MISSING = [each for each in NEEDED if not shutil.which(each)]
 PATIENCE = 600
 
 ONLY_ON_WINDOWS = ("cffi", "colorama")
@@ -82,7 +82,8 @@ def _start():
     quiet = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.DEVNULL)
     subprocess.run(["wineserver", "--persistent"], env=environment(), **quiet)
     subprocess.run(["wine", "winecfg", "-v", "win10"], env=environment(), timeout=PATIENCE, check=True, **quiet)
-    if not PYTHON.exists():
+    if not INTERPRETER.exists():
+        shutil.rmtree(PYTHON, ignore_errors=True)  # A failed download leaves its folder behind.
         channel = ["--override-channels", "--channel", "conda-forge", "--platform", "win-64"]
         subprocess.run(["micromamba", "create", "-qy", "-p", PYTHON, *channel, f"python={VERSION}"], check=True)
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]

@@ -99,6 +99,8 @@ def must_end_well(capsys: pytest.CaptureFixture[str]) -> Callable[[list[str]], N
         assert code in GOOD, said
         if code == 2:
             lines = said.removesuffix("\n").split("\n")
+            if lines[0].startswith("playground: the closest lesson to"):  # A notice, which precedes any error.
+                assert lines.pop(0).isprintable(), said
             assert 1 <= len(lines) <= sentences_due(arguments), said
             assert arguments[:1] == ["check"] or len(set(lines)) == len(lines), said
             assert all(each and each.isprintable() for each in lines), said
