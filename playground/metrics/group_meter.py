@@ -74,5 +74,8 @@ class GroupMeter:
 def _with_growth(misread: Sequence[Misread], at_last_step: Sequence[Misread]) -> list[Misread]:
     """Set `in_healing` to the number of records that have been added since the last step."""
     earlier = {(records.group, records.kind, records.cause): records.count for records in at_last_step}
-    growth = [records.count - earlier.get((records.group, records.kind, records.cause), 0) for records in misread]
-    return [replace(records, in_healing=max(0, late)) for records, late in zip(misread, growth, strict=True)]
+    grown = []
+    for records in misread:
+        growth = records.count - earlier.get((records.group, records.kind, records.cause), 0)
+        grown.append(replace(records, in_healing=max(0, growth)))
+    return grown

@@ -148,7 +148,7 @@ class EachFault(Comparison):
             "kept_lagging": [
                 {"fault": str(effect.fault), "seed": effect.run.seed, "service": effect.service, "group": group}
                 for effect in survey.harmful
-                for group in dict.fromkeys(lag.group for lag in effect.lasting_lags)
+                for group in effect.lagging_groups
             ],
             "cure": self._cure and self._cure.facts(),
             "watch": report.watch,

@@ -114,6 +114,11 @@ class Effect(NamedTuple):
         return sorted(lasting, key=lambda wait: -wait.length)
 
     @property
+    def lagging_groups(self) -> list[str]:
+        """The names of the groups that have `lasting_lags`, the worst first."""
+        return list(dict.fromkeys(lag.group for lag in self.lasting_lags))
+
+    @property
     def strands_consumers(self) -> bool:
         """Whether a consumer group lags for as long as the fault lasts, although enough servers are available."""
         return bool(self.lasting_lags)
@@ -184,7 +189,7 @@ class Effect(NamedTuple):
             yield f"{self.service}: {work} remain unavailable: {visible(unavailability.cause)}"
         if self.keeps_failing:
             yield f"{self.service}: requests keep failing throughout the fault ({self.failing_percent}% not served)"
-        for group in dict.fromkeys(lag.group for lag in self.lasting_lags):
+        for group in self.lagging_groups:
             yield f'{self.service}: the group "{visible(group)}" keeps lagging until the end of the fault'
         if self.is_undecided:
             yield f"{self.service}: not recovered yet, although all required servers are available"

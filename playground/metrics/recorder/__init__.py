@@ -8,6 +8,8 @@
     traffic      messages and bytes by type, and lost packets by cause
     statistics   the totals of a whole run
 
+`checked_service` has the history and the checkers of one service in the full mode.
+
 Both modes give the same metrics, except for those that only the final checks know. The checks themselves are in
 playground/checks. Start with `service`.
 """
