@@ -78,7 +78,7 @@ PROVISIONAL = {
     "load_scenario": "playground.scripts.files.what_if:load_edited",
     "run_scenario": "playground.runner.evidence:run_scenario",
     "Scenario": "playground.scripts.files.scenario:Scenario",
-    "RunResult": "playground.runner.result:RunResult",
+    "RunResult": "playground.record.run_record:RunRecord",
     "result_as_json": "playground.report.json_report:as_json",
     "embed": "playground.export.film.page:embed",
     "embed_assets": "playground.export.film.page:embed_assets",
@@ -211,9 +211,9 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.migrations import read_pickled_result
     from playground.model.spec import PresetSpec, ServiceSpec, Spec, service_of
     from playground.model.workload import WorkloadSpec
+    from playground.record.run_record import RunRecord as RunResult
     from playground.report.json_report import as_json as result_as_json
     from playground.runner.evidence import run_scenario
-    from playground.runner.result import RunResult
     from playground.scripts.files.scenario import Scenario
     from playground.scripts.files.what_if import load_edited as load_scenario
     from playground.serve.background import Served

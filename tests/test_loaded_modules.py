@@ -16,7 +16,7 @@ def packages(names: str) -> set[str]:
 
 COMMAND_LINE = packages("cli io model")
 CLUSTER = COMMAND_LINE | packages(
-    "checks cluster config health language metrics migrations narration nemesis scripts system_api systems text"
+    "checks cluster config health language meters migrations narration nemesis record scripts system_api systems text"
 )
 RUN = CLUSTER | packages("report runner")
 SCREEN = CLUSTER | packages("debugger") | {"asyncio", "textual"}

@@ -15,12 +15,12 @@ from playground.cluster.event_log.run_log import RunLog
 from playground.cluster.recording import Recording
 from playground.cluster.session import Session, play_again
 from playground.language.table import FIGURES
-from playground.metrics.experience import experience_of_topic
 from playground.model.conditions import Call, Word
 from playground.model.log_line import LogLine
 from playground.model.metrics import BY_QUESTION, Topic
 from playground.model.steps import Expect, ExpectFor, WaitUntil
-from playground.runner.result import STEPS, RunResult
+from playground.record.experience import experience_of_topic
+from playground.record.run_record import STEPS, RunRecord
 from playground.runner.run import Run
 from playground.scripts.conditions.evaluation import calls_in
 from playground.scripts.steps.claims import which_step
@@ -79,7 +79,7 @@ class OutageOrWait(NamedTuple):
     until: int
 
 
-def story_of(running: Run, result: RunResult) -> list[str]:
+def story_of(running: Run, result: RunRecord) -> list[str]:
     """What explains a failed run. The events before an `expect` do not explain a figure, whose cause lies earlier."""
     if any(claim.is_invalid for claim in result.failed_steps):
         result = _without_invalid_steps(result)
@@ -91,7 +91,7 @@ def story_of(running: Run, result: RunResult) -> list[str]:
     return what_led(running.recording, result.checks, result.given, FEW if result.overview else LAST)
 
 
-def _without_invalid_steps(result: RunResult) -> RunResult:
+def _without_invalid_steps(result: RunRecord) -> RunRecord:
     """Remove the findings about invalid steps, which their error messages explain and no events do."""
     invalid = {which_step(claim.line) for claim in result.failed_steps if claim.is_invalid}
     checks = []
@@ -103,7 +103,7 @@ def _without_invalid_steps(result: RunResult) -> RunResult:
     return replace(result, checks=tuple(checks))
 
 
-def unmet_calls(running: Run, result: RunResult) -> list[Call]:
+def unmet_calls(running: Run, result: RunRecord) -> list[Call]:
     """The questions of the condition that has failed the run; none if something else has."""
     first = first_violation(result.checks)
     unmet = first[1].which if first and first[0].name == STEPS else ""
@@ -144,7 +144,7 @@ def trouble_behind(call: Call, running: Run) -> OutageOrWait | None:
     return max(found, key=lambda trouble: trouble.until - trouble.since, default=None)
 
 
-def _first_harm(call: Call, running: Run, result: RunResult) -> list[str]:
+def _first_harm(call: Call, running: Run, result: RunRecord) -> list[str]:
     """The first lost write or stale read that the question has counted; empty if there is none."""
     services = [name for name in running.histories if call.arguments[:1] in ((), (Word(name),))]
     for check in result.checks:

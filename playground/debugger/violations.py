@@ -11,8 +11,8 @@ from playground.cluster.origin import Origin
 from playground.cluster.recording import Recording
 from playground.io.errors import BadInput, NothingFails
 from playground.io.escaping import brief
+from playground.record.run_record import STEPS
 from playground.runner.expectations import expectations_for_replay
-from playground.runner.result import STEPS
 from playground.runner.run import Run
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.text.values import join_with_and

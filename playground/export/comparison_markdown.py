@@ -18,10 +18,11 @@ from playground.experiments.compare.comparison_table import BY_FAULT, CHANCE, Co
 from playground.experiments.compare.differences import CHECK, NETWORK, OUTAGE, SHOWN, Cell, Row
 from playground.experiments.compare.fault_readings import AVAILABILITY
 from playground.experiments.compare.group_rows import UNREAD_NOTE
+from playground.record.account import RunSetup
 from playground.report.lanes import as_text, paint_lanes
 from playground.report.markdown import LANES_WIDTH
 from playground.report.setup_lines import add_setup
-from playground.runner.setup import RunSetup, setup_of
+from playground.runner.account import setup_of
 from playground.scripts.files.compared_designs import Design, heading_of
 from playground.scripts.files.scenario import Scenario
 from playground.text.markdown import Document

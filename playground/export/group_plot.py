@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from playground.export.latency_plot import HEIGHT, LEFT, RIGHT, TITLE, WIDTH
 from playground.io.amounts import time_ticks
-from playground.metrics.incidents.group_record import GroupRecord
-from playground.metrics.measure.intervals import joined
+from playground.record.incidents.group_record import GroupRecord
+from playground.record.measured.intervals import joined
 from playground.report.lanes import LEAST_LAG_SCALE, Panel, Row, columns_of, paint_lanes
 from playground.text.svg import Svg, element, picture
 

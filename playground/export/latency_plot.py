@@ -10,11 +10,11 @@ from math import ceil, log10
 
 from algorithms.units import MS, SECOND
 from playground.io.amounts import time_ticks
-from playground.metrics.experience import Experience
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.measure.load import LoadLog
+from playground.record.experience import Experience
+from playground.record.fault_spans import FaultSpan
+from playground.record.measured.load import LoadLog
+from playground.record.overview import Overview
 from playground.report.strips import STARTING
-from playground.runner.overview import Overview
 from playground.text.phrases import lasting
 from playground.text.svg import Svg, element, picture
 

@@ -26,8 +26,9 @@ from playground.export.group_plot import lag_plot, page_lanes
 from playground.export.holdings_plot import holdings_plot
 from playground.export.latency_plot import LatencyPlot, fault_lanes
 from playground.export.trace import Excerpt, RunTrace, traced
-from playground.metrics.fault_spans import FaultSpan
 from playground.model.conditions import Word
+from playground.record.fault_spans import FaultSpan
+from playground.record.run_record import RunRecord
 from playground.report.figure_table import sweep_rows
 from playground.report.holdings_table import developments, holdings_tables, idle_notes, token_notes
 from playground.report.outage_table import OUTAGE_LEGEND
@@ -36,7 +37,6 @@ from playground.report.report import RunReport, report_of
 from playground.report.sentences import check_lines, guarantee_words, summary_lines
 from playground.report.setup_lines import topic_lines, zone_line
 from playground.report.terminal import MARKS, WIDEST
-from playground.runner.result import RunResult
 from playground.runner.run import Run, played
 from playground.scripts.files.scenario import Scenario
 from playground.text.pages import render
@@ -61,7 +61,7 @@ class Chapter(NamedTuple):
 
 
 def chapter(
-    running: Run, result: RunResult, observed: RunTrace | None = None, repeat: str = "", is_replayable: bool = True
+    running: Run, result: RunRecord, observed: RunTrace | None = None, repeat: str = "", is_replayable: bool = True
 ) -> Chapter:
     """Describe a run. `repeat` replaces the usual command. A run that `is_replayable` gets a line to share."""
     recording = running.recording
@@ -191,7 +191,7 @@ def _from_zero(bands: Iterable[tuple[int, int, str]]) -> list[tuple[int, int, st
     return [(max(0, since), until, state) for since, until, state in bands if until > 0]
 
 
-def _focus(running: Run, result: RunResult, check: CheckResult | None, finding: Finding) -> tuple[str, Finding | None]:
+def _focus(running: Run, result: RunRecord, check: CheckResult | None, finding: Finding) -> tuple[str, Finding | None]:
     """The service and the moment that the page draws. A failed expectation on a figure has its cause in the past."""
     if check and check.service:
         return check.service, finding

@@ -24,7 +24,7 @@ from playground.language import write_condition
 from playground.model.conditions import asks
 from playground.model.line import Claim
 from playground.model.steps import WaitUntil
-from playground.runner.result import EXERCISED, LIVENESS, STEPS
+from playground.record.run_record import EXERCISED, LIVENESS, STEPS
 from playground.runner.run import Run
 from playground.scripts.conditions.evaluation import named
 from playground.scripts.conditions.inquiry import Inquiry, format_answer

@@ -33,8 +33,8 @@ from playground.labs.hints import search_hint
 from playground.labs.lab import Lab, PartSearch
 from playground.labs.validation import validate, validate_requests
 from playground.model.spec import Spec
+from playground.record.run_record import LIVENESS
 from playground.runner.evidence import evidence_of, with_evidence_verdict
-from playground.runner.result import LIVENESS
 from playground.runner.run import played
 from playground.scripts.files.scenario import Scenario, load
 

@@ -1,7 +1,7 @@
 """Declares each metric of a service once: its field, its label, its unit, and the question that queries it.
 
 Tables, conditions and the hints in their error messages are derived from `DECLARED`, and `make tables` gives each
-metric its field in `ServiceFigures` and in the Python API. The declarations are in a layer below `playground.metrics`,
+metric its field in `ServiceFigures` and in the Python API. The declarations are in a layer below `playground.record`,
 which measures the values, because the command language needs the questions.
 """
 

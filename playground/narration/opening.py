@@ -14,7 +14,7 @@ from playground.cluster.recording import Intervention
 from playground.cluster.session import Session
 from playground.config.own_code import hosting, is_hosted, programs_of
 from playground.language import Ask, parse, verb_of
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 from playground.scripts.conditions.evaluation import named
 from playground.scripts.files.scenario import Scenario

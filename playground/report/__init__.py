@@ -6,24 +6,22 @@
     markdown        a document for a design review
     json_report     the report for programs
     junit           test cases and annotations for build servers
-    on_screen       the report on the dashboard, when a scenario ends
 
 These modules provide its content:
 
-    results         the measured part, which the dashboard also builds for the run `so_far`
+    results         the measured part, which the dashboard also builds for a run in progress
     incident        divides the run into steps, at the `step_times`; `moves_by_step` and `lingering` find the causes
     phases          the requests that were sent in each step, which `phase_table` formats
     outage_table    a row for each incident; `request_notes` quotes the errors
     timeline        the steps and events, with `step_events`, `step_labels`, `leader_notes` and `moments`
     client_recovery when the clients were back to normal
     summary         the rows at the end, with a column for each service
-    headline        the opening sentences, with the `impact` on each service and the `outcomes` of changes
+    headline        the opening sentences, with the findings on each service and the `outcomes` of changes
     check_entries   the checks and steps that failed; `shown_blocks` has what the script prints
     strips          the diagram of faults and outages over time
     holdings_table  the distribution of data
     figure_table    the table of all metrics, for -v and for sweeps
     sentences       the remaining sentences
 
-All measurements come from playground/metrics, and all outages from the record in playground/metrics/incidents. The
-HTML report is in playground/export.
+Its only input is a `RunRecord`. The HTML report is in playground/export, and the dashboard's in playground/live_report.
 """

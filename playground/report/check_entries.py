@@ -9,8 +9,8 @@ from algorithms.machine import counted
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
 from playground.model.line import Claim
+from playground.record.run_record import STEPS, RunRecord
 from playground.report.sentences import check_lines, seconds
-from playground.runner.result import STEPS, RunResult
 
 MOST_STEPS = 5
 """How many failed steps are listed without -v."""
@@ -35,7 +35,7 @@ class CheckEntry(NamedTuple):
     is_step: bool = False
 
 
-def check_entries(result: RunResult, *, verbose: bool) -> list[CheckEntry]:
+def check_entries(result: RunRecord, *, verbose: bool) -> list[CheckEntry]:
     """List the checks that fail as expected, and then those that fail or are undecided."""
     expected = [check for check in result.checks if check.verdict == "pass" and check.is_expected_failure]
     if not verbose:  # The remarks explain a check that fails because of a documented weakness.
@@ -56,13 +56,13 @@ def check_entries(result: RunResult, *, verbose: bool) -> list[CheckEntry]:
     return entries
 
 
-def featured_checks(result: RunResult) -> list[CheckResult]:
+def featured_checks(result: RunRecord) -> list[CheckResult]:
     """Return the passing checks that the scenario is about. Those that do not hold have an entry already."""
     featured = result.account.shown_checks if result.account else ()
     return [check for check in result.checks if check.name in featured and check.holds and check.verdict == "pass"]
 
 
-def _entry(check: CheckResult, result: RunResult, *, verbose: bool, with_expectation: bool) -> CheckEntry:
+def _entry(check: CheckResult, result: RunRecord, *, verbose: bool, with_expectation: bool) -> CheckEntry:
     summary, *details = check_lines(check, verbose, with_expectation)
     drawing: list[str] = []
     if "\n" in check.own_detail:
@@ -72,7 +72,7 @@ def _entry(check: CheckResult, result: RunResult, *, verbose: bool, with_expecta
     return CheckEntry(sign, check.name, heading_end, details, drawing, is_violation=check.holds is False)
 
 
-def _service_note(check: CheckResult, result: RunResult) -> str:
+def _service_note(check: CheckResult, result: RunRecord) -> str:
     """Name the check's service if the run has several, unless the check's id starts with that name."""
     if not check.service or check.name.startswith(f"{check.service}:"):
         return ""

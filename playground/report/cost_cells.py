@@ -16,13 +16,13 @@ from playground.health.backlog import LONG_UNREAD, Unread
 from playground.health.holdings import Held, Move
 from playground.health.slow_threshold import LONG, SLOW_THRESHOLD
 from playground.io.escaping import visible
-from playground.metrics.explain.step_load import SHORTEST
-from playground.metrics.incidents.group_record import GroupIncident, GroupIncidentKind, has_open_pause, unread_times
-from playground.metrics.incidents.ranking import Weight as Weight
-from playground.metrics.incidents.ranking import total_impact
-from playground.metrics.measure.intervals import joined
-from playground.metrics.record import Period
-from playground.report.group_sentences import unread_phrases
+from playground.record.explain.step_load import SHORTEST
+from playground.record.figures import Period
+from playground.record.incidents.group_record import GroupIncident, GroupIncidentKind, has_open_pause, unread_times
+from playground.record.incidents.ranking import Weight as Weight
+from playground.record.incidents.ranking import total_impact
+from playground.record.measured.intervals import joined
+from playground.record.words.groups import unread_phrases
 from playground.report.incident import Reaction
 from playground.text.phrases import at_least, in_tenths, lasting, listed
 

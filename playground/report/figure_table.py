@@ -20,19 +20,19 @@ from typing import Any, NamedTuple
 
 from algorithms.machine import counted
 from playground.health.holdings import Held
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.cost import are_only_late
-from playground.metrics.words.labels import (
+from playground.model.metrics import OF_LOAD
+from playground.record.figures import ServiceFigures
+from playground.record.overview import Overview
+from playground.record.words.labels import (
     MEASURES,
     adds_nothing,
+    are_only_late,
     has_load_row,
     measure_of,
     numbers_of,
     value_of,
     written,
 )
-from playground.model.metrics import OF_LOAD
-from playground.runner.overview import Overview
 
 Cell = tuple[str, ...]
 """A figure's value, followed by its details. A narrow table puts the details on further lines."""

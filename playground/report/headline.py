@@ -17,31 +17,31 @@ from playground.checks.verdict import CheckResult
 from playground.health.backlog import LONG_UNREAD, Unread
 from playground.health.faults import together
 from playground.io.escaping import visible
-from playground.metrics.record import LoadWindow, ServiceFigures
-from playground.metrics.words.load import load_headline, overload_sentence
-from playground.metrics.words.moves import expired_sentence, moved_sentence
-from playground.metrics.words.sentences import what_stopped
-from playground.metrics.words.topics import topic_outages_sentence
-from playground.report.group_sentences import group_headline, group_title
-from playground.report.impact import ServiceImpact, unaffected_sentences
+from playground.record.figures import LoadWindow, ServiceFigures
+from playground.record.overview import Overview
+from playground.record.run_record import STEPS, RunRecord
+from playground.record.weaknesses import HANGING, HARMS, harm_of_check
+from playground.record.words.groups import group_headline, group_title
+from playground.record.words.impact import ServiceImpact, unaffected_sentences
+from playground.record.words.load import load_headline, overload_sentence
+from playground.record.words.moves import expired_sentence, moved_sentence
+from playground.record.words.sentences import what_stopped
+from playground.record.words.topics import topic_outages_sentence
 from playground.report.outcomes import leader_outcome, outcome_sentences
 from playground.report.results import Results, results_of
 from playground.report.sentences import tally, verdict_line
-from playground.runner.overview import Overview
-from playground.runner.result import STEPS, RunResult
-from playground.runner.weaknesses import HANGING, HARMS, harm_of_check
 from playground.text.phrases import as_sentence, at_least, lasting, they
 from playground.text.phrases import listed as few_listed
 from playground.text.values import join_with_and
 
 
-def headline(result: RunResult) -> str:
+def headline(result: RunRecord) -> str:
     """Return the `headline_sentences` of a finished run as one paragraph."""
     results = results_of(result.overview, result) if result.overview else None
     return " ".join(headline_sentences(result, results))
 
 
-def headline_sentences(result: RunResult, results: Results | None) -> list[str]:
+def headline_sentences(result: RunRecord, results: Results | None) -> list[str]:
     """Describe a finished run, the worst first, and add the verdict if it passes.
 
     A run with too few requests to summarize has a headline only if it had a lasting impact, or if data moved.
@@ -199,14 +199,14 @@ def _duplicates(service: ServiceFigures) -> str:
     return f"Consumers received {counted(in_time, 'record')} twice{more}."
 
 
-def own_words(result: RunResult) -> list[str]:
+def own_words(result: RunRecord) -> list[str]:
     """The result as the scenario's `show` steps state it. That may be false if the run has gone otherwise."""
     if result.account is None or result.outcome != "pass" or result.failed_steps:
         return []
     return [as_sentence(visible(point), result.account.names) for point in result.account.points]
 
 
-def closing_words(result: RunResult, verbose: bool) -> str:
+def closing_words(result: RunRecord, verbose: bool) -> str:
     """The verdict in a few words, for the end of a report."""
     if result.outcome != "pass":
         names = [check.name for check in result.checks if check.verdict != "pass" and check.name != STEPS]
@@ -221,7 +221,7 @@ def closing_words(result: RunResult, verbose: bool) -> str:
     return f"{tally(result)}{which}, but {harm}."
 
 
-def broken_checks(result: RunResult) -> list[CheckResult]:
+def broken_checks(result: RunRecord) -> list[CheckResult]:
     """The checks that fail, unless by design. The invariants come last, because they say least."""
     failed = (check for check in result.checks if check.holds is False and check.name not in (STEPS, *result.excused))
     return sorted(failed, key=lambda check: (check.is_expected_failure, check.name.endswith(INVARIANTS)))
@@ -232,7 +232,7 @@ def _stale_reads(services: Sequence[ServiceFigures]) -> str:
     return f"Clients got {stale}." if stale else ""
 
 
-def _noticed(result: RunResult) -> list[tuple[str, str, int]]:
+def _noticed(result: RunRecord) -> list[tuple[str, str, int]]:
     """The harm by design that clients can notice, each kind once, as its service, its noun and its count."""
     harms = (
         (finding.service, *harm) for finding in result.by_design if finding.is_accepted for harm in finding.harm.items()
@@ -240,7 +240,7 @@ def _noticed(result: RunResult) -> list[tuple[str, str, int]]:
     return [(service, noun, count) for service, noun, count in dict.fromkeys(harms) if noun in HARMS.values()]
 
 
-def _nothing_lost(result: RunResult) -> str:
+def _nothing_lost(result: RunRecord) -> str:
     """A check of the servers' own state can fail although the clients have lost nothing."""
     lost = [
         result.figures[finding.service].lost_writes for finding in result.by_design if finding.service in result.figures
@@ -250,7 +250,7 @@ def _nothing_lost(result: RunResult) -> str:
     return "No write is known to be lost." if None in lost else "No write was lost."
 
 
-def _allowed(result: RunResult) -> str:
+def _allowed(result: RunRecord) -> str:
     """Name the expected impact, as in `the 9 stale reads`."""
     harms = _noticed(result)
     if any(noun == HANGING for _, noun, _ in harms):
@@ -264,7 +264,7 @@ def _allowed(result: RunResult) -> str:
     return f"the {join_with_and(parts)}"
 
 
-def lasting_harm(result: RunResult) -> str:
+def lasting_harm(result: RunRecord) -> str:
     """Describe the data that is lost or blocked, and what was down or behind at the last step; empty if nothing was."""
     return lasting_harm_in(list(result.figures.values()), list(_stuck_consumers(result)))
 
@@ -293,7 +293,7 @@ def _losses(services: Sequence[ServiceFigures]) -> Iterator[str]:
         yield f"consumers skipped {missed}"
 
 
-def _stuck_consumers(result: RunResult) -> Iterator[str]:
+def _stuck_consumers(result: RunRecord) -> Iterator[str]:
     checks = (check for check in result.checks if harm_of_check(check.name) == HANGING)
     if count := sum(check.total for check in checks):
         yield f"consumers of committed records are stuck at {counted(count, HANGING)}"

@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 from playground.health.holdings import Held, Move, Shares
 from playground.io.escaping import visible
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.moves import has_spare_consumers, idle_words
+from playground.record.figures import ServiceFigures
+from playground.record.words.moves import has_spare_consumers, idle_words
 
 HEADING = "distribution"
 GAP = 2

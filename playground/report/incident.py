@@ -2,7 +2,7 @@
 
 A step begins with a fault or a repair. A service's *reaction* to it lasts until the next step that can affect that
 service. An incident and its requests stand under the step of its trigger, which the record in
-`playground.metrics.incidents` names. Any other effect stands under the step in which it began, unless `moves_by_step`
+`playground.record.incidents` names. Any other effect stands under the step in which it began, unless `moves_by_step`
 or `lingering` finds that an earlier step has caused it. Times are microseconds of true time.
 """
 
@@ -19,20 +19,20 @@ from playground.health.backlog import Unread
 from playground.health.holdings import Move
 from playground.health.timeline import Leadership
 from playground.health.unavailability import Unavailability
-from playground.metrics.experience import Experience
-from playground.metrics.explain.step_load import StepLoad, load_in
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.incidents.group_record import GroupIncident, GroupIncidentKind
-from playground.metrics.incidents.ranking import Impact, Weight, total_impact
-from playground.metrics.incidents.record import Incident, Incidents, Trigger
-from playground.metrics.measure.intervals import Interval
-from playground.metrics.measure.requests import Kind, Request
-from playground.metrics.measure.summary import summary
-from playground.metrics.record import ServiceFigures
+from playground.record.experience import Experience
+from playground.record.explain.step_load import StepLoad, load_in
+from playground.record.fault_spans import FaultSpan
+from playground.record.figures import ServiceFigures
+from playground.record.incidents.group_record import GroupIncident, GroupIncidentKind
+from playground.record.incidents.ranking import Impact, Weight, total_impact
+from playground.record.incidents.record import Incident, Incidents, Trigger
+from playground.record.measured.intervals import Interval
+from playground.record.measured.requests import Kind, Request
+from playground.record.measured.summary import summary
+from playground.record.overview import Overview
 from playground.report.lingering import step_that_raised_load
 from playground.report.moves_by_step import moves_by_boundary, step_behind
 from playground.report.step_times import Boundary, boundaries_of, times_between
-from playground.runner.overview import Overview
 
 
 class Reaction(NamedTuple):

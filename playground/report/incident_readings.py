@@ -9,14 +9,14 @@ from typing import NamedTuple
 from playground.cluster.recording import Intervention
 from playground.health.causes import Cause
 from playground.language import write_duration
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.incidents.group_record import GroupRecord
-from playground.metrics.incidents.ranking import Impact, total_impact
-from playground.metrics.incidents.record import Incident
-from playground.metrics.record import Period
-from playground.metrics.words.sentences import RecordedOutages
-from playground.report.impact import ServiceImpact
-from playground.runner.overview import Overview
+from playground.record.fault_spans import FaultSpan
+from playground.record.figures import Period
+from playground.record.incidents.group_record import GroupRecord
+from playground.record.incidents.ranking import Impact, total_impact
+from playground.record.incidents.record import Incident
+from playground.record.overview import Overview
+from playground.record.words.impact import ServiceImpact
+from playground.record.words.sentences import RecordedOutages
 
 
 class FaultKey(NamedTuple):

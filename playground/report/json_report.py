@@ -13,19 +13,19 @@ from algorithms.machine import Record
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
 from playground.health.cause_words import in_words
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.incidents.group_record import GroupIncident, GroupRecord, unread_times
-from playground.metrics.incidents.record import Incident
-from playground.metrics.measure.summary import OutageLog
+from playground.record.fault_spans import FaultSpan
+from playground.record.incidents.group_record import GroupIncident, GroupRecord, unread_times
+from playground.record.incidents.record import Incident
+from playground.record.measured.summary import OutageLog
+from playground.record.overview import Overview
+from playground.record.run_record import RunRecord
 from playground.report.outage_table import scope_text
 from playground.report.phases import Phase
 from playground.report.report import RunReport, report_of
 from playground.report.timeline import Entry
-from playground.runner.overview import Overview
-from playground.runner.result import RunResult
 
 
-def as_json(result: RunResult, wall_seconds: float = 0, counted: Mapping[str, Any] | None = None) -> bytes:
+def as_json(result: RunRecord, wall_seconds: float = 0, counted: Mapping[str, Any] | None = None) -> bytes:
     """Encode a result as the JSON object that `playground run --json` writes. Use it to store a result.
 
     `wall_seconds` is the real time that the run took, and `counted` is added to the statistics.
@@ -63,7 +63,7 @@ def _check(check: CheckResult) -> dict[str, Any]:
     return told | facts | {"evidence": plain(first.evidence), "findings": found}
 
 
-def _further(result: RunResult) -> dict[str, Any]:
+def _further(result: RunRecord) -> dict[str, Any]:
     """The optional fields: details of services, shown values, files, and commands that did not succeed."""
     found: dict[str, Any] = {}
     if result.overview or any(figures.requests for figures in result.figures.values()):

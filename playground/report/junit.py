@@ -14,12 +14,12 @@ from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible_lines
 from playground.io.terminal import WorkflowCommand
 from playground.language import write_duration
-from playground.metrics.record import Outage, Period, ServiceFigures
-from playground.metrics.words.labels import MEASURES, numbers_of
-from playground.metrics.words.outages import extent_of
+from playground.record.figures import Outage, Period, ServiceFigures
+from playground.record.run_record import STEPS, RunRecord
+from playground.record.words.labels import MEASURES, numbers_of
+from playground.record.words.outages import extent_of
 from playground.report.incident_readings import longest_outage
 from playground.report.sentences import check_lines, failed_lines
-from playground.runner.result import STEPS, RunResult
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.steps.claims import which_step
 
@@ -69,7 +69,7 @@ def _in_full(check: CheckResult) -> str:
     return "\n".join((*others, first))
 
 
-def suite_of(result: RunResult, seconds: float) -> Suite:
+def suite_of(result: RunRecord, seconds: float) -> Suite:
     """A run, with a case for each check and for each failed line. A check that could not decide is an error."""
     cases = [case for check in result.checks for case in _cases_of(check, result)]
     verdicts = [case.verdict for case in cases]
@@ -84,7 +84,7 @@ def suite_of(result: RunResult, seconds: float) -> Suite:
     return Suite(result.scenario, len(cases), failures, errors, seconds, cases, properties)
 
 
-def _cases_of(check: CheckResult, result: RunResult) -> Iterator[Case]:
+def _cases_of(check: CheckResult, result: RunRecord) -> Iterator[Case]:
     """Yield the case of a check. If several lines fail `steps`, each gets a case, and the first keeps that name."""
     claims = failed_lines(result) if check.name == STEPS else []
     if len(claims) < 2:

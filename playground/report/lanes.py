@@ -26,9 +26,9 @@ from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.health.group_history import LaneState, Pause, Stretch
 from playground.io.escaping import visible
-from playground.metrics.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.metrics.measure.intervals import joined
-from playground.report.group_sentences import unread_phrases
+from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
+from playground.record.measured.intervals import joined
+from playground.record.words.groups import unread_phrases
 from playground.text.phrases import fitted
 
 MOST_LANES = 12

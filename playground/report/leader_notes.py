@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from playground.cluster.commands.step_warnings import UNTESTED, StepWarning
+from playground.record.overview import Overview
 from playground.report.incident import Step
-from playground.runner.overview import Overview
 from playground.text.phrases import listed
 
 DISABLING_VERBS = ("kill", "power-loss", "shut down", "pause", "isolate", "partition")

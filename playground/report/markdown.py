@@ -11,7 +11,8 @@ from itertools import pairwise
 
 from algorithms.units import SECOND
 from playground.io.release import VERSION
-from playground.metrics.words.labels import measure_of
+from playground.record.account import Kind
+from playground.record.words.labels import measure_of
 from playground.report.holdings_table import holdings_tables, idle_notes
 from playground.report.lanes import as_text, paint_lanes
 from playground.report.outage_table import OUTAGE_LEGEND
@@ -27,7 +28,6 @@ from playground.report.report import RunReport
 from playground.report.results import Results
 from playground.report.sentences import idle_lines, tally
 from playground.report.setup_lines import add_setup
-from playground.runner.account import Kind
 from playground.scripts.steps.state import LONGEST_WAIT
 from playground.text.markdown import Document
 from playground.text.phrases import as_sentence, lasting

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from playground.cluster.commands.step_warnings import NOT_ADDED, NOT_REMOVED, StepWarning
 from playground.io.escaping import visible
 from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.runner.account import Moment
+from playground.record.account import Moment
 
 _VERBS = {NOT_ADDED: ADD_NODE, NOT_REMOVED: REMOVE_NODE}
 """By kind of remark: the command that it is about."""

@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from playground.health.slow_threshold import SLOW_THRESHOLD
 from playground.io.escaping import brief, visible
-from playground.metrics.words.outages import instant
-from playground.runner.account import Kind, Moment, Reply
+from playground.record.account import Kind, Moment, Reply
+from playground.record.words.outages import instant
 from playground.text.phrases import lasting
 
 MOST_ALIKE = 3

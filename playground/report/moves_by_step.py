@@ -6,11 +6,11 @@ from bisect import bisect_right
 from collections.abc import Collection, Sequence
 
 from playground.health.holdings import Held, MemberChange, Move, Shares
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.measure.moves import part_of
-from playground.metrics.words.moves import AT_ONCE
 from playground.model.requests import verb_of
 from playground.model.values import Ask, OnLinks, OnNodes, Partition, names_in
+from playground.record.fault_spans import FaultSpan
+from playground.record.measured.moves import part_of
+from playground.record.words.moves import AT_ONCE
 from playground.report.step_times import Boundary
 
 _SILENCING = ("kill", "power-loss", "shut down", "pause", "stop", "isolate", "mute", "deafen")

@@ -10,19 +10,18 @@ from algorithms.units import SECOND
 from playground.health.cause_words import in_words
 from playground.health.unavailability import Work
 from playground.io.escaping import visible
-from playground.metrics.explain.causes import main_cause
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.incidents.record import Incident, IncidentKind, worst_first
-from playground.metrics.measure.service_context import MANY
-from playground.metrics.record import CausePhase, Period, ServiceFigures
-from playground.metrics.words.labels import AT_LEAST
-from playground.metrics.words.outages import NO_CAUSE, NOTICEABLE, instant, main_phases, of_divided_period
-from playground.metrics.words.sentences import format_unavailability
-from playground.metrics.words.topics import topics_of
+from playground.record.explain.causes import main_cause
+from playground.record.fault_spans import FaultSpan
+from playground.record.figures import CausePhase, Period, ServiceFigures
+from playground.record.incidents.record import Incident, IncidentKind, worst_first
+from playground.record.measured.service_context import MANY
+from playground.record.overview import Overview
+from playground.record.words.labels import AT_LEAST
+from playground.record.words.outages import NO_CAUSE, NOTICEABLE, instant, main_phases, of_divided_period
+from playground.record.words.sentences import format_unavailability
+from playground.record.words.topics import topics_of
 from playground.report.request_notes import error_counts, error_sentence
-from playground.report.step_events import capitalized
-from playground.runner.overview import Overview
-from playground.text.phrases import at_least, in_tenths, lasting, listed
+from playground.text.phrases import at_least, capitalized, in_tenths, lasting, listed
 from playground.text.values import join_with_and
 
 MOST_ROWS = 8

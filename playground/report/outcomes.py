@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 from algorithms.machine import counted
 from playground.health.holdings import Held
 from playground.io.escaping import visible
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.moves import has_spare_consumers, idle_words
-from playground.metrics.words.outages import instant
-from playground.runner.overview import Overview
+from playground.record.figures import ServiceFigures
+from playground.record.overview import Overview
+from playground.record.words.moves import has_spare_consumers, idle_words
+from playground.record.words.outages import instant
 from playground.text.phrases import they
 from playground.text.values import join_with_and
 

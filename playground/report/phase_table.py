@@ -9,11 +9,11 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
-from playground.metrics.request_stats import RequestStats
-from playground.metrics.words.labels import AT_LEAST
-from playground.metrics.words.outages import instant
+from playground.record.overview import Overview
+from playground.record.request_stats import RequestStats
+from playground.record.words.labels import AT_LEAST, percent_text
+from playground.record.words.outages import instant
 from playground.report.phases import Phase, PhaseOutage, PhaseRow
-from playground.runner.overview import Overview
 from playground.text.phrases import at_least, fitted, in_tenths, lasting
 
 MIN_REQUESTS_FOR_P99 = 100
@@ -57,14 +57,6 @@ def latency_text(stats: RequestStats, field: str) -> str:
     if latency is None:
         return "-"
     return f"{AT_LEAST}{at_least(latency)}" if field in stats.at_least else lasting(latency)
-
-
-def percent_text(count: int, total: int) -> str:
-    """Format a percentage so that 0% means none and 100% means all."""
-    percent = round(100 * count / total)
-    if count and not percent:
-        return "<1%"
-    return f"{min(percent, 99) if count < total else percent}%"
 
 
 # ---------------------------------------------------------------- cells

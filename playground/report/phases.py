@@ -18,18 +18,18 @@ from msgspec.structs import replace
 from algorithms.machine import Record, counted
 from algorithms.units import SECOND
 from playground.health.slow_threshold import SLOW_THRESHOLD
-from playground.metrics.experience import Experience
-from playground.metrics.incidents.record import Incidents
-from playground.metrics.measure.intervals import Interval, joined
-from playground.metrics.measure.requests import Request
-from playground.metrics.measure.summary import kind_of
-from playground.metrics.record import Period, ServiceFigures
-from playground.metrics.request_stats import MIN_LATENCY_GAP, RequestStats, differ, is_slower, stats_of
-from playground.metrics.topics import shards_by_client
-from playground.metrics.words.outages import instant
+from playground.record.experience import Experience
+from playground.record.figures import Period, ServiceFigures
+from playground.record.incidents.record import Incidents
+from playground.record.measured.intervals import Interval, joined
+from playground.record.measured.requests import Request
+from playground.record.measured.summary import kind_of
+from playground.record.overview import Overview
+from playground.record.request_stats import MIN_LATENCY_GAP, RequestStats, differ, is_slower, stats_of
+from playground.record.topics import shards_by_client
+from playground.record.words.outages import instant
 from playground.report.incident import Step
 from playground.report.step_labels import phase_label
-from playground.runner.overview import Overview
 from playground.text.values import join_with_and
 
 MIN_STEADY_REQUESTS = 20

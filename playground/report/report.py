@@ -1,7 +1,7 @@
 """The report of a finished run as one value, from which every format is rendered.
 
 `report_of` decides what a report states, and in which words. The renderers decide only the order, the layout and the
-colours: `terminal`, `markdown`, `json_report`, `on_screen.conclusion` and `playground.export.page`.
+colours: `terminal`, `markdown`, `json_report`, `live_report` and `playground.export.page`.
 """
 
 from __future__ import annotations
@@ -14,6 +14,8 @@ from msgspec.structs import replace
 from playground.checks.verdict import CheckResult
 from playground.cluster.commands.step_warnings import StepWarning
 from playground.io.escaping import visible
+from playground.record.account import traffic_rows
+from playground.record.run_record import RunRecord, without_background
 from playground.report.check_entries import CheckEntry, check_entries, featured_checks
 from playground.report.figure_table import Row, run_rows
 from playground.report.headline import closing_words, headline_sentences, lasting_harm, own_words
@@ -37,15 +39,12 @@ from playground.report.sentences import (
 from playground.report.shown_blocks import ShownBlock, shown_blocks
 from playground.report.summary import summary_grid
 from playground.report.timeline import unused_nodes
-from playground.runner.background import without_background
-from playground.runner.result import RunResult
-from playground.runner.scoreboard import traffic_rows
 
 
 class RunReport(NamedTuple):
     """Everything that a report states about one run. A part that does not apply is empty."""
 
-    result: RunResult
+    result: RunRecord
     """The run's name, seed, outcome, digest and checks. Unless `verbose`, it is without the background services."""
     verbose: bool
 
@@ -122,7 +121,7 @@ class RunReport(NamedTuple):
         return [*summary_grid(results.summary, results.overview, is_narrow=is_narrow), *traffic_rows(self.result.shown)]
 
 
-def report_of(result: RunResult, verbose: bool = False) -> RunReport:
+def report_of(result: RunRecord, verbose: bool = False) -> RunReport:
     """Build the report of a run. The `result` must come from `Run.with_overview`, or the timeline omits the steps."""
     if not verbose:
         result = without_background(result)
@@ -165,7 +164,7 @@ def report_of(result: RunResult, verbose: bool = False) -> RunReport:
     )
 
 
-def _description(result: RunResult, *, verbose: bool) -> list[str]:
+def _description(result: RunRecord, *, verbose: bool) -> list[str]:
     """Return the scenario's description. It is omitted if the run does not pass, because it may then be false."""
     if result.outcome != "pass" or result.account is None or not result.account.story:
         return []
@@ -173,25 +172,25 @@ def _description(result: RunResult, *, verbose: bool) -> list[str]:
     return story.split("\n\n") if verbose else [story_in_brief(story)]
 
 
-def _caveats(result: RunResult, *, verbose: bool) -> Iterator[str]:
+def _caveats(result: RunRecord, *, verbose: bool) -> Iterator[str]:
     if result.overview is None:
         return
     yield from idle_lines(result.overview)
     yield from step_warning_lines(replace(result, shortfalls=_warnings(result)), verbose)
 
 
-def _warnings(result: RunResult) -> tuple[StepWarning, ...]:
+def _warnings(result: RunRecord) -> tuple[StepWarning, ...]:
     """Return the warnings about steps, except for those that the timeline has."""
     in_timeline = unused_nodes(result)
     return tuple(warning for warning in result.shortfalls if warning not in in_timeline)
 
 
-def _metrics_table(result: RunResult) -> list[Row]:
+def _metrics_table(result: RunRecord) -> list[Row]:
     overview = result.overview
     return run_rows(overview, with_busiest=True) if overview and overview.has_load else []
 
 
-def _holdings(result: RunResult, *, verbose: bool) -> list[HoldingHistory]:
+def _holdings(result: RunRecord, *, verbose: bool) -> list[HoldingHistory]:
     """Return the distribution of data, unless a `show holdings` step prints it after the service's last move."""
     if result.overview is None:
         return []

@@ -8,8 +8,8 @@ from collections.abc import Collection, Sequence
 
 from algorithms.machine import counted
 from playground.io.escaping import brief
-from playground.metrics.measure.requests import End, Request
-from playground.metrics.words.outages import instant
+from playground.record.measured.requests import End, Request
+from playground.record.words.outages import instant
 from playground.text.values import join_with_and
 
 MAX_QUOTED_ERRORS = 3

@@ -8,7 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from playground.metrics.incidents.latency import LatencyRise, latency_rises
+from playground.record.incidents.latency import LatencyRise, latency_rises
+from playground.record.overview import Overview
+from playground.record.run_record import RunRecord
 from playground.report.client_recovery import ClientRecovery, client_recovery
 from playground.report.incident import Step
 from playground.report.lanes import Panel, window_of
@@ -23,8 +25,6 @@ from playground.report.timeline import (
     unused_nodes,
     worst_steps,
 )
-from playground.runner.overview import Overview
-from playground.runner.result import RunResult
 
 MAX_PHASE_ROWS = 16
 """The number of steps times the number of services up to which a brief table has a phase for every step."""
@@ -69,7 +69,7 @@ class Results(NamedTuple):
         return phase if phase and phase.is_folded else None
 
 
-def results_of(overview: Overview, result: RunResult | None = None, *, verbose: bool = False) -> Results:
+def results_of(overview: Overview, result: RunRecord | None = None, *, verbose: bool = False) -> Results:
     """Compute the results from a run's overview. The `result` of a finished run adds what its checks found."""
     moments = result.account.moments if result and result.account else ()
     lost_at = lost_write_times(result) if result else {}

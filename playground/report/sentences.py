@@ -18,15 +18,15 @@ from playground.health.backlog import NEVER_READ, READ_TWICE
 from playground.health.slow_threshold import SLOW_THRESHOLD
 from playground.io.escaping import visible
 from playground.language import parse, write_duration
-from playground.metrics.incidents.group_record import GroupIncidentKind
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.labels import value_of
-from playground.metrics.words.sentences import of_misread
 from playground.model.line import Claim
 from playground.model.values import HealAll, OnLinks, Partition, names_in
 from playground.nemesis.drawing import AT_THE_BUDGET
-from playground.runner.overview import Overview
-from playground.runner.result import IDLE_CORE, LIVENESS, STEPS, RunResult
+from playground.record.figures import ServiceFigures
+from playground.record.incidents.group_record import GroupIncidentKind
+from playground.record.overview import Overview
+from playground.record.run_record import IDLE_CORE, LIVENESS, STEPS, RunRecord
+from playground.record.words.labels import value_of
+from playground.record.words.sentences import of_misread
 from playground.text.phrases import listed as few_listed
 from playground.text.values import join_with_and
 
@@ -64,13 +64,13 @@ def seconds(at: int) -> str:
 # ---------------------------------------------------------------- the verdict
 
 
-def verdict_line(result: RunResult, verbose: bool = False) -> str:
+def verdict_line(result: RunRecord, verbose: bool = False) -> str:
     """The `tally` as a sentence, with the simulated time."""
     more = "" if verbose else f" ({seconds(result.virtual_time)} simulated; -v for details)"
     return f"{tally(result)}{more}."
 
 
-def tally(result: RunResult) -> str:
+def tally(result: RunRecord) -> str:
     """Count the checks that fail, are undecided, fail as expected, pass, and saw nothing. Each failed line is one."""
     kinds = Counter(
         "expected" if check.verdict == "pass" and check.is_expected_failure else check.sign for check in result.checks
@@ -91,7 +91,7 @@ def tally(result: RunResult) -> str:
     return f"{every}{', '.join(parts)}"
 
 
-def failed_lines(result: RunResult) -> list[Claim]:
+def failed_lines(result: RunRecord) -> list[Claim]:
     """Return the first failure of each line that makes the check `steps` fail; none if that check is meant to."""
     if not any(check.name == STEPS and check.verdict == "fail" for check in result.checks):
         return []
@@ -101,13 +101,13 @@ def failed_lines(result: RunResult) -> list[Claim]:
     return list(by_line.values())
 
 
-def unserved_line(result: RunResult) -> str:
+def unserved_line(result: RunRecord) -> str:
     """The warning for a run in which no request was served, so that its checks have little to go on."""
     made = "the only request" if result.unserved == 1 else f"all {result.unserved:,} requests"
     return f"No requests succeeded before all faults were cleared: {made} failed or got no response."
 
 
-def caveat(result: RunResult) -> str:
+def caveat(result: RunRecord) -> str:
     """What follows the title if the run shows less than its verdict suggests."""
     if result.unserved:
         return " (no requests were served)"
@@ -144,7 +144,7 @@ def _load_in_toml(prerequisites: dict[str, str]) -> Iterator[str]:
         yield f"  Under [cluster.{name}], also add {prerequisites[name]}."
 
 
-def why_lines(result: RunResult, *, has_all_events: bool = False) -> Iterator[str]:
+def why_lines(result: RunRecord, *, has_all_events: bool = False) -> Iterator[str]:
     """Yield each group's total of skipped and of repeated records, with their causes.
 
     In a report that `has_all_events`, a total is omitted if its events account for all of it.
@@ -161,7 +161,7 @@ def why_lines(result: RunResult, *, has_all_events: bool = False) -> Iterator[st
                 yield from of_misread(service, figures, kind)
 
 
-def design_lines(result: RunResult, accepted: bool) -> Iterator[str]:
+def design_lines(result: RunRecord, accepted: bool) -> Iterator[str]:
     """The weaknesses that have shown. Harm that several of them explain is counted once."""
     told: list[tuple[str, dict[str, int]]] = []
     for finding in result.by_design:
@@ -180,7 +180,7 @@ def story_in_brief(story: str) -> str:
     return text
 
 
-def step_warning_lines(result: RunResult, verbose: bool) -> list[str]:
+def step_warning_lines(result: RunRecord, verbose: bool) -> list[str]:
     """A sentence for each step that has done less than it seems to."""
     found = [warning for warning in result.shortfalls if not warning.is_assumption]
     shown = found if verbose else found[:MAX_STEP_WARNINGS]
@@ -236,7 +236,7 @@ def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
     return [*f"{label}: {first.sentence}{rest}".split("\n"), *([f"cause: {first.cause}"] if first.cause else [])]
 
 
-def blame_command(result: RunResult) -> str:
+def blame_command(result: RunRecord) -> str:
     """The command that tells which fault did which harm, if the timeline cannot and no guarantee is broken."""
     if result.overview is None or result.overview.is_sparse or not result.typed or result.interrupted:
         return ""
@@ -261,7 +261,7 @@ def blame_command(result: RunResult) -> str:
     return f"playground blame {result.arguments}" if times or any(map(any, harms)) else ""
 
 
-def next_command(result: RunResult) -> str:
+def next_command(result: RunRecord) -> str:
     """The one command that helps most with a failed run; empty if none does."""
     failed = [check for check in result.checks if check.verdict == "fail"]
     if not result.typed or result.interrupted or not failed:
@@ -283,7 +283,7 @@ def next_command(result: RunResult) -> str:
 # ---------------------------------------------------------------- what was done, and what came of it
 
 
-def brief_lines(result: RunResult, with_faults: bool = True) -> list[str]:
+def brief_lines(result: RunRecord, with_faults: bool = True) -> list[str]:
     """What a reader must not miss, beside the timeline. Programs and real clients have none, and so get more here."""
     lines = _fault_lines(result) if with_faults or result.effort else []
     overview = result.overview
@@ -302,7 +302,7 @@ def brief_lines(result: RunResult, with_faults: bool = True) -> list[str]:
     return [*lines, *result.warnings, *_files(result)]
 
 
-def summary_lines(result: RunResult) -> list[str]:
+def summary_lines(result: RunRecord) -> list[str]:
     """All that a run has to say besides its checks."""
     stats = result.stats
     lines = [f"chosen at random: {choice}" for choice in result.drawn]
@@ -318,7 +318,7 @@ def summary_lines(result: RunResult) -> list[str]:
     return [*lines, f"network: {counted(result.messages, 'message')} sent, {stats.messages_lost:,} lost"]
 
 
-def size_line(result: RunResult, wall_seconds: float) -> str:
+def size_line(result: RunRecord, wall_seconds: float) -> str:
     """How long the run took, in virtual time, and in real time if that was measured."""
     took = f" in {wall_seconds:.2f} s{_speed(result.virtual_time / SECOND, wall_seconds)}" if wall_seconds else ""
     return f"{seconds(result.virtual_time)} of simulated time{took}, {counted(result.turns, 'turn')}"
@@ -333,7 +333,7 @@ def _speed(virtual: float, wall: float) -> str:
     return f" ({wall / virtual:,.{0 if wall >= 10 * virtual else 1}f} times slower than real time)"
 
 
-def _fault_lines(result: RunResult) -> list[str]:
+def _fault_lines(result: RunRecord) -> list[str]:
     if result.effort is None:
         return [_faults(result)]
     # A few faults are worth their times, and a node's own crash must not go unmentioned.
@@ -341,7 +341,7 @@ def _fault_lines(result: RunResult) -> list[str]:
     return [*in_detail, *result.effort.lines()]
 
 
-def _faults(result: RunResult) -> str:
+def _faults(result: RunRecord) -> str:
     nodes = result.stats.crashed_nodes
     times = f", {result.stats.crashes:,} times in total" if result.stats.crashes > len(nodes) else ""
     crashed = f"; {few_listed(nodes)} crashed on {'its' if len(nodes) == 1 else 'their'} own{times}" if nodes else ""
@@ -387,7 +387,7 @@ def _by_kind(faults: Sequence[Intervention]) -> str:
     return f"{counted(len(faults), 'command')} in total ({', '.join(counts)})" if faults else ""
 
 
-def _leaders(result: RunResult, most: int) -> Iterator[str]:
+def _leaders(result: RunRecord, most: int) -> Iterator[str]:
     if result.leaders:
         shown = [f"{leader.node} (term {leader.term}, from {seconds(leader.at)})" for leader in result.leaders[:most]]
         more = f" and {len(result.leaders) - most} more" if len(result.leaders) > most else ""
@@ -408,7 +408,7 @@ def _outage_details(service: str, figures: ServiceFigures) -> Iterator[str]:
         yield f'{service}: the most frequent error was "{figures.error}"'
 
 
-def _operations(result: RunResult) -> Iterator[str]:
+def _operations(result: RunRecord) -> Iterator[str]:
     """What programs and real clients got. Their operations go on in the settle phase."""
     stats = result.stats
     outage = stats.longest_outage // MS * MS
@@ -434,7 +434,7 @@ def _sometimes(condition: str, held: bool) -> str:
     return f"{condition}: {'yes' if held else 'not in this run'}"
 
 
-def _not_done(result: RunResult, most: int) -> Iterator[str]:
+def _not_done(result: RunRecord, most: int) -> Iterator[str]:
     for command in result.not_done[:most]:
         outcome = "It was rejected" if command.outcome == "refused" else "Its outcome is unknown"
         yield f"did not succeed: {_in_words(command.command)} at {seconds(command.at)}. {outcome}: {command.reason}"
@@ -442,6 +442,6 @@ def _not_done(result: RunResult, most: int) -> Iterator[str]:
         yield f"{counted(len(result.not_done) - most, 'more command')} did not succeed"
 
 
-def _files(result: RunResult) -> Iterator[str]:
+def _files(result: RunRecord) -> Iterator[str]:
     for line, times in Counter(result.files).items():
         yield f"file {line}{f' ({times} times)' if times > 1 else ''}"

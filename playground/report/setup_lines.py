@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
-from playground.runner.setup import RunSetup
+from playground.record.account import RunSetup
 from playground.text.markdown import Document
 from playground.text.phrases import lasting, listed
 

@@ -8,10 +8,9 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
+from playground.record.account import COLUMNS, WalkBlock
+from playground.record.run_record import RunRecord
 from playground.report.sentences import seconds
-from playground.runner.result import RunResult
-from playground.runner.scoreboard import COLUMNS
-from playground.scripts.steps.show import WalkBlock
 
 
 class ShownBlock(NamedTuple):
@@ -24,7 +23,7 @@ class ShownBlock(NamedTuple):
     is_walkthrough: bool = False
 
 
-def shown_blocks(result: RunResult, *, verbose: bool) -> Iterator[ShownBlock]:
+def shown_blocks(result: RunRecord, *, verbose: bool) -> Iterator[ShownBlock]:
     """Yield the blocks whose content is not already in the report's timeline or summary."""
     for block in result.shown:
         lines = [visible(line) for line in block.lines]

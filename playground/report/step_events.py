@@ -9,16 +9,16 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from playground.health.group_history import Takeover
 from playground.io.escaping import visible
-from playground.metrics.experience import Experience
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.load import busiest_sentence, step_sentences, transfer_sentences
-from playground.metrics.words.moves import FEW, REASSIGNMENT, Dated, MoveOptions, dated_moves, has_reassignment
-from playground.metrics.words.outages import instant
-from playground.report.group_sentences import dated_incidents
+from playground.record.experience import Experience
+from playground.record.fault_spans import FaultSpan
+from playground.record.figures import ServiceFigures
+from playground.record.overview import Overview
+from playground.record.words.groups import dated_incidents
+from playground.record.words.load import busiest_sentence, step_sentences, transfer_sentences
+from playground.record.words.moves import FEW, REASSIGNMENT, Dated, MoveOptions, dated_moves, has_reassignment
+from playground.record.words.outages import instant
 from playground.report.incident import Reaction, Step
 from playground.report.member_remarks import MemberRemark
-from playground.runner.overview import Overview
 from playground.text.phrases import lasting, they
 
 MOST_NODE_EVENTS = 4
@@ -99,11 +99,6 @@ class EventWriter:
         """Return whether data moves in the service from this step on, if only under a later one."""
         moves = self._overview.figures[service].moves
         return any(move.kind.is_data and move.gained and move.until >= step.time.start for move in moves)
-
-
-def capitalized(sentence: str) -> str:
-    """Raise the first letter. Unlike `str.capitalize`, this leaves the others as they are."""
-    return sentence[0].upper() + sentence[1:]
 
 
 def _changes_members(fault: FaultSpan) -> bool:

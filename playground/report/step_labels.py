@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
-from playground.metrics.fault_parts import stopped_nodes
-from playground.metrics.fault_spans import FaultSpan
+from playground.record.fault_parts import stopped_nodes
+from playground.record.fault_spans import FaultSpan
 from playground.report.incident import Step
 from playground.text.phrases import lasting
 

@@ -10,9 +10,9 @@ from collections.abc import Collection, Iterator, Sequence, Set
 from typing import NamedTuple
 
 from playground.health.slow_threshold import SLOW_THRESHOLD
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.incidents.fault_index import repeated_faults
-from playground.runner.overview import Overview
+from playground.record.fault_spans import FaultSpan
+from playground.record.incidents.fault_index import repeated_faults
+from playground.record.overview import Overview
 
 
 class Boundary(NamedTuple):

@@ -12,13 +12,13 @@ from algorithms.units import MS
 from playground.health.state import WHOLE
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.metrics.measure.history import Quality, RequestHistory
-from playground.metrics.measure.intervals import Interval
-from playground.metrics.measure.load import FULL, LoadLog
-from playground.metrics.words.labels import SIGNS, legend_of
-from playground.runner.overview import Overview
+from playground.record.fault_spans import FaultSpan
+from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
+from playground.record.measured.history import Quality, RequestHistory
+from playground.record.measured.intervals import Interval
+from playground.record.measured.load import FULL, LoadLog
+from playground.record.overview import Overview
+from playground.record.words.labels import SIGNS, legend_of
 from playground.text.phrases import fitted
 
 STYLES = {

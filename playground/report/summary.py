@@ -21,20 +21,20 @@ from playground.health.servers import CUT_OFF
 from playground.health.slow_threshold import CLIENT_IDLE_TIME
 from playground.health.summary_rows import SummaryValue
 from playground.io.escaping import visible
-from playground.metrics.end_state import UP, EndState
-from playground.metrics.experience import Experience
-from playground.metrics.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.metrics.measure.moves import expired_sessions
-from playground.metrics.measure.requests import End
-from playground.metrics.record import ServiceFigures, TopicFigures
-from playground.metrics.topics import lost_by_shard
-from playground.metrics.words.labels import adds_nothing, has_load_row, measure_of, numbers_of, value_of, written
-from playground.metrics.words.outages import instant
-from playground.metrics.words.topics import outage_length
 from playground.model.metrics import OF_LOAD
+from playground.record.end_state import UP, EndState
+from playground.record.experience import Experience
+from playground.record.figures import ServiceFigures, TopicFigures
+from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
+from playground.record.measured.moves import expired_sessions
+from playground.record.measured.requests import End
+from playground.record.overview import Overview
+from playground.record.topics import lost_by_shard
+from playground.record.words.groups import unread_phrases
+from playground.record.words.labels import adds_nothing, has_load_row, measure_of, numbers_of, value_of, written
+from playground.record.words.outages import instant
+from playground.record.words.topics import outage_length
 from playground.report.client_recovery import ClientRecovery, RecoveryState
-from playground.report.group_sentences import unread_phrases
-from playground.runner.overview import Overview
 from playground.text.phrases import lasting, listed
 
 NOT_MEASURED = "not measured"

@@ -25,12 +25,12 @@ from rich.text import Text
 from playground.checks.verdict import CheckResult
 from playground.cluster.event_log.lines import TIME_WIDTH
 from playground.cluster.event_log.notation import Notations
+from playground.record.run_record import RunRecord
 from playground.report.check_entries import EXPECTED, CheckEntry
 from playground.report.layout import assumption_lines, body_lines, caveat_lines, remark_lines, wrapped
 from playground.report.report import RunReport, report_of
 from playground.report.sentences import size_line
 from playground.report.shown_blocks import ShownBlock
-from playground.runner.result import RunResult
 
 if TYPE_CHECKING:
     from rich.table import Table  # Slow to import, and most reports that go to a file have no table.
@@ -61,7 +61,7 @@ MARKS = {
 
 
 def print_report(
-    result: RunResult,
+    result: RunRecord,
     wall_seconds: float,
     console: Console,
     verbose: bool = False,

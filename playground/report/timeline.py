@@ -18,10 +18,14 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from playground.cluster.commands.step_warnings import StepWarning
 from playground.health.slow_threshold import CLIENT_IDLE_TIME, SLOW_THRESHOLD
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.topics import acknowledged_at
-from playground.metrics.words.moves import Dated, with_time
-from playground.metrics.words.outages import instant
+from playground.record.account import Kind, Moment
+from playground.record.fault_spans import FaultSpan
+from playground.record.overview import Overview
+from playground.record.run_record import RunRecord
+from playground.record.topics import acknowledged_at
+from playground.record.weaknesses import LOST, harm_of_check
+from playground.record.words.moves import Dated, with_time
+from playground.record.words.outages import instant
 from playground.report.incident import Reaction, Step, steps_of
 from playground.report.leader_notes import leader_note
 from playground.report.member_remarks import member_remarks, place_of
@@ -29,10 +33,6 @@ from playground.report.moments import asides, shown_answer
 from playground.report.outage_table import incident_sentences, is_listed
 from playground.report.step_events import Event, EventWriter
 from playground.report.step_labels import step_heading
-from playground.runner.account import Kind, Moment
-from playground.runner.overview import Overview
-from playground.runner.result import RunResult
-from playground.runner.weaknesses import LOST, harm_of_check
 from playground.text.phrases import listed
 
 MOST_STEPS = 8
@@ -173,7 +173,7 @@ class Course(NamedTuple):
 # ---------------------------------------------------------------- choosing and ordering the entries
 
 
-def lost_write_times(result: RunResult) -> dict[str, Sequence[int]]:
+def lost_write_times(result: RunRecord) -> dict[str, Sequence[int]]:
     """Return, by service, when the writes were acknowledged that the checks have found to be lost."""
     lost_at: dict[str, Sequence[int]] = {}
     for check in result.checks:
@@ -182,7 +182,7 @@ def lost_write_times(result: RunResult) -> dict[str, Sequence[int]]:
     return lost_at
 
 
-def unused_nodes(result: RunResult) -> list[StepWarning]:
+def unused_nodes(result: RunRecord) -> list[StepWarning]:
     """Return the remarks that stand under an `add node` or a `remove node`; none if the timeline may omit steps."""
     if result.overview is None or result.account is None or len(result.overview.faults) > MOST_STEPS:
         return []

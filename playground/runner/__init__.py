@@ -1,16 +1,13 @@
-"""Plays a scenario, and gives its result as a value.
+"""Plays a scenario, and returns its `RunRecord`.
 
     run             ties the steps, the random faults and the checkers together
     expectations    which checks a scenario allows to fail, and how long it waits for recovery
     settling        the last phase: all faults are healed, and every service must make progress
     shortcuts       what the runs of a comparison may leave out
     evidence        whether a run has seen enough for a pass
-    result          what a run comes to, with the checks as its scenario expects them
     background      the services that a brief report leaves out
-    overview        the part of the result that puts the services side by side
-    account         the part with the typed requests, their answers, and what the steps confirmed
+    account         the part of the record with the setup, the typed requests and what the steps confirmed
     scoreboard      the part with the services' traffic, and the table of "compare = true"
-    real_clients    the part about clients that have connected from outside
     weaknesses      tells a design's documented weaknesses from bugs
     suspects        finds out by further runs which of several weaknesses has done the harm
     leaving_out     plays a run again without some of its faults

@@ -18,7 +18,7 @@ from typing import NamedTuple
 from playground.checks.verdict import CheckResult
 from playground.model.conditions import Both, Call, Condition, Constant, Negation, ValueComparison, Word
 from playground.model.steps import Expect, ExpectFor, Sometimes, WaitUntil
-from playground.runner.weaknesses import LOST, harm_of_check
+from playground.record.weaknesses import LOST, harm_of_check
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.steps.evaluated_steps import parts_of
 

@@ -1,28 +1,32 @@
-"""What a scenario did and saw, in order: its commands with their answers, and what its steps confirmed."""
+"""Builds the record of a run's script: its setup, its commands with their answers, and what its steps confirmed."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from enum import Enum, auto
-from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from algorithms.machine import Failed, Unknown
 from algorithms.units import SECOND
+from nodes.draws import typical
 from playground.cluster.commands.given_commands import GivenCommand
 from playground.cluster.session import Session
 from playground.cluster.subscriptions import received_by
+from playground.config.timings import cluster_line, short_timeouts
+from playground.config.zones import nodes_in, zone_names
 from playground.language import Ask, parse, write
 from playground.language.names import IT, words_in
-from playground.metrics.fault_spans import FaultSpan, has_span, span_of
+from playground.language.write import write_step
 from playground.model.conditions import Call, Condition, Term, ValueComparison, Word
+from playground.model.load import busy_clients, usual_rate
 from playground.model.requests import request_of, verb_of
 from playground.model.steps import Expect, ExpectFor, Let, Show, WaitUntil
 from playground.model.values import InRole, PlaceSelector, names_in
-from playground.narration.captions.answers import AnswerCaption, answer_caption
+from playground.narration.captions.answers import answer_caption
 from playground.narration.captions.conditions import condition_clause
 from playground.narration.captions.naming import Naming
+from playground.record.account import Account, AnswerCaption, Kind, Moment, Reply, RunSetup
+from playground.record.fault_spans import has_span, span_of
 from playground.scripts.conditions.evaluation import calls_in
 from playground.scripts.conditions.inquiry import Nodes, Value, format_answer
 from playground.scripts.conditions.unit_mistakes import UNITS
@@ -30,69 +34,12 @@ from playground.scripts.files.scenario import Scenario
 from playground.scripts.steps.evaluated_steps import EvaluatedStep, open_questions, parts_of
 from playground.scripts.steps.script import Script
 from playground.scripts.steps.show import VALUE_PLACEHOLDER
+from playground.system_api.registry import system_of
 from playground.text.phrases import lasting
 from playground.text.values import join_with_and
 
 OF_REQUESTS = ("answer", "reason", "refused", "file", "produced", "topics")
 """The questions whose answers stand beside the typed requests already."""
-
-
-class Kind(Enum):
-    FAULT = auto()
-    REPAIR = auto()
-    REQUEST = auto()
-    CONFIRMED = auto()
-    SHOWN = auto()
-
-
-class Reply(NamedTuple):
-    """How a request has ended, in a few words, and how long that `took` (us)."""
-
-    caption: AnswerCaption
-    is_success: bool = True
-    error: str = ""
-    took: int = 0
-    is_late: bool = False
-    """Whether it came only after the last step, when all faults were healed."""
-    service: str = ""
-    """The one that was asked."""
-    lists_records: bool = False
-    """Whether the caption describes what a subscription has received."""
-
-    @property
-    def words(self) -> str:
-        return self.caption.words
-
-    @property
-    def gist(self) -> str:
-        """The words without a detail such as an offset."""
-        return self.caption.gist
-
-
-class Moment(NamedTuple):
-    """One command or observation, at the true time `at` (us)."""
-
-    at: int
-    kind: Kind
-    text: str
-    span: FaultSpan | None = None
-    verb: str = ""
-    sender: tuple[str | None, ...] = ()
-    """The client and the service of a request."""
-    reply: Reply | None = None
-    further_failures: Sequence[Reply] = ()
-    """If a change of members has failed in more services than that of the `reply`: one reply for each."""
-
-
-class Account(NamedTuple):
-    """`points` are the sentences of the `show` steps that state the scenario's result."""
-
-    story: str
-    points: Sequence[str]
-    names: Sequence[str]
-    """The nodes and services, which keep their spelling at the beginning of a sentence."""
-    moments: Sequence[Moment]
-    shown_checks: Sequence[str]
 
 
 def account_of(scenario: Scenario, script: Script, commands: Sequence[GivenCommand], end: int) -> Account:
@@ -250,3 +197,36 @@ def _clause(condition: Condition, values: Mapping[Call, Value], naming: Naming) 
             )
     clause = condition_clause(condition, naming)
     return f"{clause} ({' vs. '.join(numbers)})" if numbers else clause
+
+
+def setup_of(scenario: Scenario, nodes: Sequence[str]) -> RunSetup:
+    """Describe a scenario whose cluster ends up with these `nodes`."""
+    spec = scenario.spec
+    network = spec.network
+    rates = {}
+    topics: list[str] = []
+    for service in spec.services:
+        topics += system_of(service.kind).inspection.declared_topics(service, spec)
+        workload = spec.work(service.name)
+        if workload is not None and workload.kind == "open":
+            rates[service.name] = usual_rate(spec, service.name)
+    return RunSetup(
+        servers=spec.nodes,
+        zones={zone: nodes_in(spec, zone, tuple(nodes)) for zone in zone_names(spec)},
+        latency=typical(network.latency),
+        latency_between_zones=typical(network.between_zones) if network.between_zones else None,
+        cluster=cluster_line(spec, scenario.cluster, with_advice=False) or short_timeouts(spec),
+        clients=tuple(dict.fromkeys(client for client, _ in busy_clients(spec))),
+        rates=rates,
+        question=scenario.question,
+        script=_script(scenario) if scenario.is_script else "",
+        topics=tuple(topics),
+    )
+
+
+def _script(scenario: Scenario) -> str:
+    """Write the scenario as a script. Unlike the script's file, this includes the settings from the command line."""
+    lines = [f"use {scenario.cluster}"] if scenario.cluster else []
+    lines += [f"set {setting}" for setting in scenario.stated]
+    lines += [write_step(line.step) for line in scenario.lines]
+    return "\n".join(lines)

@@ -14,7 +14,7 @@ from playground.cluster.commands.step_warnings import ASSUMED, UNTESTED, StepWar
 from playground.config.production import parts_of
 from playground.config.variation import as_options
 from playground.language import write_duration
-from playground.metrics.record import ServiceFigures
+from playground.record.figures import ServiceFigures
 from playground.runner.run_facts import ProductionRun
 from playground.system_api.assumptions import CUTS, STARTS, STOPS, Assumption, Hit, ServiceFacts
 from playground.system_api.production import Production

@@ -4,14 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from msgspec.structs import replace
-
 from playground.checks.verdict import CheckResult
 from playground.cluster.recording import Intervention
 from playground.config.default_cluster import DASHBOARD, TILES, named_cluster
 from playground.language.names import words_in
 from playground.language.write import write_step
-from playground.runner.result import RunResult
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.files.script_comments import tiles_in
 
@@ -34,18 +31,3 @@ def in_background(
         if service in spec.services[TILES:] and spec.work(service.name) == usual.work(service.name)
     )
     return tuple(name for name in unchanged if name not in named | troubled)
-
-
-def without_background(result: RunResult) -> RunResult:
-    """The result for a brief report."""
-    if result.overview is None or not result.background:
-        return result
-    figures = {name: own for name, own in result.figures.items() if name not in result.background}
-    experiences = {name: result.overview.experiences[name] for name in figures}
-    return replace(
-        result,
-        figures=figures,
-        overview=replace(result.overview, figures=figures, experiences=experiences),
-        shortfalls=tuple(warning for warning in result.shortfalls if warning.service not in result.background),
-        sections=tuple(section for section in result.sections if section.service in figures),
-    )

@@ -19,8 +19,8 @@ from playground.model.load import busy_clients
 from playground.model.spec import Spec
 from playground.nemesis.subject import program_services
 from playground.nemesis.tally import countable, injected
+from playground.record.run_record import EXERCISED, RunRecord
 from playground.runner.accepted_losses import required_conditions
-from playground.runner.result import EXERCISED, RunResult
 from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario
 
@@ -55,7 +55,7 @@ class ProgramWatcher:
         self._look()
         return self._gateways
 
-    def gap(self, result: RunResult) -> Remark | None:
+    def gap(self, result: RunRecord) -> Remark | None:
         """A request that is not simulated, and may be why the programs have failed."""
         is_blamed = any(check.verdict != "pass" and check.service in ("", *self._services) for check in result.checks)
         return _first_gap(self.gateways()) if is_blamed and self._services else None
@@ -87,7 +87,7 @@ def _first_gap(gateways: Iterable[Any]) -> Remark | None:
 
 
 def evidence_of(
-    run: Run, result: RunResult, programs: ProgramWatcher | None = None, wants_faults: bool = False
+    run: Run, result: RunRecord, programs: ProgramWatcher | None = None, wants_faults: bool = False
 ) -> Evidence:
     """The evidence of a run that has ended. `programs` knows the gateways of nodes that have restarted since.
 
@@ -134,7 +134,7 @@ def evidence_of(
     return evidence.without_needs() if EXERCISED in run.scenario.expect.may_fail else evidence
 
 
-def _property_evidence(run: Run, result: RunResult) -> Evidence:
+def _property_evidence(run: Run, result: RunRecord) -> Evidence:
     """Find out whether the user's programs need a property, and whether the scenario or a check has given them one."""
     scenario = run.scenario
     is_wanted = bool(programs_of(scenario.spec)) and scenario.expect.needs_property
@@ -152,7 +152,7 @@ def _real_nodes(spec: Spec) -> set[str]:
     return {*spec.gateways} if not busy_clients(spec) else set()
 
 
-def with_evidence_verdict(result: RunResult, evidence: Evidence | None) -> RunResult:
+def with_evidence_verdict(result: RunRecord, evidence: Evidence | None) -> RunRecord:
     """The result with its evidence. If that is too little for a pass, the check `EXERCISED` says why."""
     decision = decide((check.verdict for check in result.checks), evidence)
     if not decision.gaps:
@@ -162,7 +162,7 @@ def with_evidence_verdict(result: RunResult, evidence: Evidence | None) -> RunRe
     return replace(result, effort=evidence, verdict="fail", checks=(check, *result.checks), gaps=decision.gaps)
 
 
-def requires_evidence(run: Run, result: RunResult) -> bool:
+def requires_evidence(run: Run, result: RunRecord) -> bool:
     """Whether a single run passes only with evidence.
 
     Users' code must be seen to work. But a scenario that scripts every fault and request may mean to serve nothing,
@@ -178,7 +178,7 @@ def requires_evidence(run: Run, result: RunResult) -> bool:
     return bool(node_of(spec) or programs_of(spec)) and not is_scripted
 
 
-def earned(run: Run, result: RunResult, programs: ProgramWatcher | None = None) -> RunResult:
+def earned(run: Run, result: RunRecord, programs: ProgramWatcher | None = None) -> RunRecord:
     """The result of a single run, in which a user's code passes only if it was seen to work."""
     if not requires_evidence(run, result):
         return result
@@ -190,7 +190,7 @@ def run_scenario(
     seed: int | None = None,
     make_deadline: Callable[[], Callable[[], bool]] = lambda: never,
     given: str = "",
-) -> RunResult:
+) -> RunRecord:
     """Run a scenario and check it. `make_deadline()` is called when the checking begins; it returns a function that
     tells when to stop."""
     run = Run(scenario, seed, given).play()

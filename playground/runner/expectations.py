@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
+from playground.checks.holds import Verdict
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.config.timings import time_to_settle
@@ -19,12 +20,15 @@ from playground.language.validity import checks_of
 from playground.model.line import Line
 from playground.model.spec import Spec
 from playground.model.steps import Expect, ExpectFor, Show
+from playground.record.run_record import EXERCISED, LIVENESS, STEPS
+from playground.record.weaknesses import DesignFinding
 from playground.runner.accepted_losses import required_conditions
-from playground.runner.result import EXERCISED, LIVENESS, STEPS, expected
-from playground.runner.weaknesses import DesignFinding
 from playground.scripts.conditions.evaluation import calls_in
 from playground.scripts.files.scenario import SETTLE, Expectations, Scenario
 from playground.scripts.steps.evaluated_steps import parts_of
+
+FAILS = "fails, as it"
+"""How the `preface` of an expected failure begins. To recognise one, ask `CheckResult.is_expected_failure`."""
 
 
 def check_names(spec: Spec) -> tuple[str, ...]:
@@ -104,3 +108,20 @@ def closing_expectations(lines: tuple[Line, ...]) -> Iterator[Line]:
                     yield replace(line, step=Expect(part))
         elif not isinstance(line.step, Show) and not is_generated:
             return
+
+
+def expected(check: CheckResult, fails: tuple[str, ...], may_fail: tuple[str, ...]) -> CheckResult:
+    """Adjust a check's result for a scenario that demonstrates a weakness."""
+    if check.name in fails and check.verdict == "fail":
+        return _adjusted(check, "fail", "pass", f"{FAILS} must here: ")
+    if check.name in fails:
+        instead = "it held" if check.held else "that was not decided"
+        return _adjusted(check, "fail", "fail", f"this scenario must break it, and {instead}: ")
+    if check.name in may_fail and check.verdict == "fail":
+        return _adjusted(check, "either", "pass", f"{FAILS} may here: ")
+    return _adjusted(check, "either", check.verdict, "") if check.name in may_fail else check
+
+
+def _adjusted(check: CheckResult, expectation: str, verdict: Verdict, preface: str) -> CheckResult:
+    detail = preface + check.detail
+    return replace(check, expected=expectation, found=check.verdict, verdict=verdict, detail=detail, preface=preface)

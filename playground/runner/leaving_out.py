@@ -17,8 +17,8 @@ from playground.cluster.recording import Intervention, Recording
 from playground.cluster.session import Session
 from playground.io.errors import BadInput
 from playground.language import Command, faults_of, parse, write
-from playground.metrics.fault_spans import FaultSpan
 from playground.model.values import Group, OnLinks, OnNodes, OnPoint, Partition, name_of
+from playground.record.fault_spans import FaultSpan
 from playground.runner.run import Run
 
 WHERE = "the run without a fault"

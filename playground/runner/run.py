@@ -33,44 +33,46 @@ from playground.cluster.commands.step_warnings import StepWarning
 from playground.cluster.digest import Digest
 from playground.cluster.failure import crash_handler
 from playground.cluster.recording import Intervention, Recording
+from playground.cluster.session import Session
 from playground.config.timings import cluster_line, short_timeouts
 from playground.io.errors import BadInput
 from playground.language import parse
-from playground.metrics.experience import Experience
-from playground.metrics.record import ServiceFigures
-from playground.metrics.recorder.checked_service import CheckedService
-from playground.metrics.recorder.full import LOOK as LOOK
-from playground.metrics.recorder.full import FullRecorder
-from playground.metrics.recorder.statistics import LeaderTerm, Statistics, Stats, unserved
+from playground.meters.recorder.base import overview_of
+from playground.meters.recorder.full import LOOK as LOOK
+from playground.meters.recorder.full import CheckedService, FullRecorder
+from playground.meters.recorder.statistics import Statistics, unserved
 from playground.model.catalogue import HOSTS
 from playground.model.line import Claim, Line
 from playground.model.spec import Spec
 from playground.model.steps import readers_of_input
 from playground.model.wire import is_wire_line
 from playground.nemesis.drawing import AT_THE_BUDGET
+from playground.record.account import ReportBlock
+from playground.record.experience import Experience
+from playground.record.figures import ServiceFigures
+from playground.record.overview import Overview
+from playground.record.run_record import LIVENESS, STEPS, LeaderTerm, RunRecord, Stats
+from playground.record.weaknesses import DesignFinding
 from playground.runner.accepted_losses import accepts_loss
-from playground.runner.account import account_of
+from playground.runner.account import account_of, setup_of
 from playground.runner.assumptions import assumptions
 from playground.runner.background import in_background
 from playground.runner.easing import ease_after_early_end, lift_capacity, lower_load
 from playground.runner.expectations import against_expectations, allowed_to_fail, closing_expectations, has_overtime
 from playground.runner.expectations import check_names as check_names
 from playground.runner.expectations import refuse_unknown_checks as refuse_unknown_checks
-from playground.runner.overview import Overview, overview_of
-from playground.runner.real_clients import client_warnings
-from playground.runner.result import LIVENESS, STEPS, RunResult
 from playground.runner.run_facts import ProductionRun
 from playground.runner.scoreboard import Tally, scoreboard
 from playground.runner.settling import wait_until_settled, with_majority_check
-from playground.runner.setup import setup_of
 from playground.runner.shortcuts import SteadyStateDetector
-from playground.runner.weaknesses import DesignFinding, ExposedWeaknesses, reports_loss, with_weaknesses
+from playground.runner.weaknesses import ExposedWeaknesses, reports_loss, with_weaknesses
 from playground.scripts.files.estimate import reject_oversized
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.scripts.hints.for_load import load_lines
 from playground.scripts.steps.claims import failed_steps
 from playground.scripts.steps.script import Script
-from playground.scripts.steps.show import VALUE_PLACEHOLDER, ReportBlock
+from playground.scripts.steps.show import VALUE_PLACEHOLDER
+from playground.system_api.adapter import WithWarnings
 from playground.system_api.registry import system_of
 from playground.system_api.system import Section
 
@@ -338,7 +340,7 @@ class Run(FullRecorder):
 
     # ------------------------------------------------------------ the result
 
-    def result(self, expired: Callable[[], bool] = never, interrupted: bool = False) -> RunResult:
+    def result(self, expired: Callable[[], bool] = never, interrupted: bool = False) -> RunRecord:
         """Check the run so far, and collect the data for its report.
 
         The linearizability search can be slow, and is abandoned once `expired` returns True. `interrupted` is copied to
@@ -362,7 +364,7 @@ class Run(FullRecorder):
         has_figures = overview is not None or is_simulated(scenario.spec)
         reported_figures = figures if has_figures else {}
 
-        return RunResult(
+        return RunRecord(
             scenario=scenario.name,
             title=scenario.title,
             seed=self.seed,
@@ -400,7 +402,7 @@ class Run(FullRecorder):
             failed_steps=self._explain_failed_claims(by_design),
         )
 
-    def with_overview(self, result: RunResult) -> RunResult:
+    def with_overview(self, result: RunRecord) -> RunRecord:
         """Return `result` with the data for a report's timeline added.
 
         The method `result` omits this data, because a search over many seeds does not need it.
@@ -632,3 +634,12 @@ def _validate_input_file(scenario: Scenario, input_path: str) -> None:
                 reader.check_input(input_path)
     if not has_reader:
         raise BadInput(f'{scenario.name} does not store a file; --input is for scenarios with "file put input"')
+
+
+def client_warnings(session: Session) -> Iterator[str]:
+    """The errors that real clients have kept getting until now, and their timeouts that only work here."""
+    for client in session.spec.gateways:
+        for service in session.spec.services:
+            if isinstance(gateway := session.world.machine(client, service.name), WithWarnings):
+                yield from gateway.stuck_clients()
+                yield from gateway.unreal_timeouts()

@@ -17,11 +17,11 @@ from playground.health.unavailability import MissingResource
 from playground.io.errors import BadInput
 from playground.language import Command, parse
 from playground.language.names import words_in
-from playground.metrics.record import ServiceFigures
 from playground.model.requests import nodes_of, verb_of
 from playground.model.spec import ServiceSpec, Spec
 from playground.model.values import Ask, OnLinks, OnMessage, OnNodes, OnPoint, Partition, SetLoad, names_in
 from playground.model.wire import is_wire_line
+from playground.record.figures import ServiceFigures
 from playground.system_api.assumptions import STARTS, Hit, ServiceFacts
 from playground.system_api.production import Production, values_of
 from playground.system_api.spelling import CLIENT

@@ -7,7 +7,7 @@ its `traffic_rows` below the figures of every run with several services.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from algorithms.machine import Record, Send
 from algorithms.units import MS
@@ -15,13 +15,10 @@ from nodes.network import size_of
 from nodes.observation import Observation, Turn
 from playground.health.timeline import Timeline
 from playground.io.amounts import write_duration
-from playground.metrics.record import ServiceFigures
-from playground.scripts.steps.show import ReportBlock
+from playground.record.account import COLUMNS, ReportBlock
+from playground.record.figures import ServiceFigures
 from playground.system_api.system import System
 
-COLUMNS = (
-    "service", "no ok for", "reigns", "messages", "kB moved", "ok", "refused", "unknown", "p50", "p99",
-)  # fmt: skip
 KILO = 1_000
 
 
@@ -71,16 +68,6 @@ def scoreboard(
     rows = tuple(_row(tally, figures[tally.service], (timelines or {}).get(tally.service)) for tally in tallies)
     lines = tuple(f"{tally.service}: {tally.kind.guarantee}" for tally in tallies)
     return ReportBlock(at, "the same faults, side by side", COLUMNS, rows, lines)
-
-
-def traffic_rows(shown: Sequence[ReportBlock]) -> list[tuple[str, ...]]:
-    """What the scoreboard among these blocks adds to the table of figures, with a column for each service."""
-    return [
-        (label, *(row[COLUMNS.index(column)] for row in block.rows))
-        for block in shown
-        if block.columns == COLUMNS
-        for column, label in (("messages", "messages"), ("kB moved", "inter-server kB"))
-    ]
 
 
 def _leaders(tally: Tally, timeline: Timeline | None) -> str:

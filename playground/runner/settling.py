@@ -13,8 +13,8 @@ from playground.config.own_code import is_hosted
 from playground.language import write_duration
 from playground.nemesis.drawing import CORE_TIMEOUTS
 from playground.nemesis.observing import ObservingFaults
+from playground.record.run_record import IDLE_CORE, LIVENESS
 from playground.runner import easing
-from playground.runner.result import IDLE_CORE, LIVENESS
 from playground.system_api.checking import NeverIdle, Settling, WithOvertime
 
 GRID = 5_000

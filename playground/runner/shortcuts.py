@@ -9,10 +9,11 @@ from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import LINEARIZABLE
 from playground.cluster.session import Session
 from playground.health.slow_threshold import LONG_WAIT_FACTOR
-from playground.metrics.meter import ServiceMeter
+from playground.meters.meter import ServiceMeter
 from playground.model.catalogue import IMITATIONS
 from playground.model.steps import commands_in
-from playground.runner.weaknesses import HARMS, reports_loss, weaknesses_of
+from playground.record.weaknesses import HARMS
+from playground.runner.weaknesses import reports_loss, weaknesses_of
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.files.single_fault import NO_FAULT, SHUT_DOWN, SingleFault
 from playground.system_api.checking import Weakness, injects

@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.runner.result import RunResult
+from playground.record.run_record import RunRecord
+from playground.record.weaknesses import DesignFinding, Suspect, explanation_of
 from playground.runner.run import Run
-from playground.runner.weaknesses import DesignFinding, Suspect, explanation_of
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.files.what_if import edited
 
@@ -23,14 +23,14 @@ MOST_TURNS = 500_000
 """A longer run is not repeated. Its report names all suspects, and gives no advice."""
 
 
-def with_suspects_tested(result: RunResult, scenario: Scenario) -> RunResult:
+def with_suspects_tested(result: RunRecord, scenario: Scenario) -> RunRecord:
     """The same result, in which each finding names only the weaknesses that further runs have confirmed."""
     if result.interrupted or result.turns > MOST_TURNS:
         return result
     return replace(result, by_design=tuple(_tested(finding, result, scenario) for finding in result.by_design))
 
 
-def _tested(finding: DesignFinding, result: RunResult, scenario: Scenario) -> DesignFinding:
+def _tested(finding: DesignFinding, result: RunRecord, scenario: Scenario) -> DesignFinding:
     if not finding.suspects:
         return finding
     preventable = [suspect for suspect in finding.suspects if suspect.prevention]
@@ -47,7 +47,7 @@ def _tested(finding: DesignFinding, result: RunResult, scenario: Scenario) -> De
     return _blaming(finding, others, ", or ", ()) if others else finding
 
 
-def _helps(settings: Sequence[str], finding: DesignFinding, result: RunResult, scenario: Scenario) -> bool:
+def _helps(settings: Sequence[str], finding: DesignFinding, result: RunRecord, scenario: Scenario) -> bool:
     try:
         with Run.guarded(edited(scenario, settings), result.seed, given=result.given) as run:
             again = run.play().result()
@@ -56,7 +56,7 @@ def _helps(settings: Sequence[str], finding: DesignFinding, result: RunResult, s
     return violations(again, finding.checks) <= MUCH_SMALLER * violations(result, finding.checks)
 
 
-def violations(result: RunResult, checks: Sequence[str]) -> int:
+def violations(result: RunRecord, checks: Sequence[str]) -> int:
     """How often these checks were violated."""
     failed = (check for check in result.checks if check.name in checks and check.holds is False)
     return sum(check.total or len(check.findings) or 1 for check in failed)

@@ -26,7 +26,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import NODES
 from playground.model.spec import Spec, with_gateways
-from playground.runner.result import RunResult
+from playground.record.run_record import RunRecord
 from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario
 from playground.serve.chaos import chaos_for
@@ -53,11 +53,11 @@ class Served:
         self.server = Server(ports, run.play_to)
         if chaos:
             self.server.disturb(run, chaos_for(run.session.spec, chaos))
-        self.result: RunResult | None = None
+        self.result: RunRecord | None = None
         """What `finish` has returned."""
         self._remote = Remote(run, self.server)
         self._control: ControlPort | None = None
-        self._verdict: RunResult | None = None
+        self._verdict: RunRecord | None = None
         self._is_over = False
         self._life = thread.submit(self._serve)
 
@@ -131,13 +131,13 @@ class Served:
             if self._control is not None:
                 self._control.close()
 
-    def finish(self) -> RunResult:
+    def finish(self) -> RunRecord:
         """Stop, heal everything, and run all checks."""
         self.stop()
         self.result = self._checked()
         return self.result
 
-    def _checked(self) -> RunResult:
+    def _checked(self) -> RunRecord:
         if self._verdict is None:
             self._verdict = with_checks(self.server.run_checks(self.run), *script_check(self._remote.mistakes))
             self._remote.report.set_result(self._remote.as_json(self._verdict))

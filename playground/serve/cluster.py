@@ -15,7 +15,7 @@ from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
 from playground.model.catalogue import names, other_names, system_called
 from playground.model.spec import ServiceSpec, Spec, service_of, with_gateways
-from playground.runner.result import EXERCISED
+from playground.record.run_record import EXERCISED
 from playground.runner.run import check_names
 from playground.scripts.files.built_in import all_names, built_in, is_built_in
 from playground.scripts.files.scenario import Scenario, load

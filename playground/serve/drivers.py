@@ -8,8 +8,8 @@ from contextlib import ExitStack
 
 from playground.checks.verdict import CheckResult
 from playground.nemesis.schedule import Chaos
+from playground.record.run_record import RunRecord
 from playground.runner.evidence import evidence_of, with_evidence_verdict
-from playground.runner.result import RunResult
 from playground.runner.run import Run
 from playground.serve.control_port import ControlPort
 from playground.serve.program import Program
@@ -64,7 +64,7 @@ class Drivers:
         """Whether the program has ended, or the control API was asked for the end."""
         return self.remote.is_finishing or (self._program is not None and self._program.has_ended)
 
-    def finish(self, interrupted: Callable[[], bool]) -> tuple[RunResult, RunResult]:
+    def finish(self, interrupted: Callable[[], bool]) -> tuple[RunRecord, RunRecord]:
         """End the run. Returns the result of the cluster alone, and that with the checks of script and program."""
         remote = self.remote
         program = self._program

@@ -17,8 +17,8 @@ from playground.cluster.session import Session
 from playground.language.names import IT
 from playground.model.requests import is_several
 from playground.model.values import Group
+from playground.record.run_record import RunRecord
 from playground.report.json_report import as_json
-from playground.runner.result import RunResult
 from playground.runner.run import Run
 from playground.scripts.conditions.asked_by_tests import TextQuestion
 from playground.serve.server import Server, real_now
@@ -85,7 +85,7 @@ class Remote:
             if future.set_running_or_notify_cancel():
                 future.set_exception(HasEnded("the run has ended"))
 
-    def as_json(self, result: RunResult) -> bytes:
+    def as_json(self, result: RunRecord) -> bytes:
         """The report, with the real time so far and the number of connections."""
         return as_json(result, time.perf_counter() - self.began, {"connections": self.server.ports.accepted})
 

@@ -19,8 +19,8 @@ from playground.language import write_step
 from playground.model.sockets import is_socket_line
 from playground.model.wire import target_of_fault, verb_of_fault
 from playground.nemesis.schedule import Chaos
-from playground.runner.real_clients import ClientReport
-from playground.runner.result import LIVENESS, RunResult
+from playground.record.real_clients import ClientReport
+from playground.record.run_record import LIVENESS, RunRecord
 from playground.runner.run import Run
 from playground.serve.chaos import begin_chaos
 from playground.serve.experience import Experience
@@ -145,7 +145,7 @@ class Server:
     def _shortest_timeout(self) -> int:
         return min(filter(None, (peer.timeout for peer in self.ports.peers.values())), default=0)
 
-    def run_checks(self, run: Run, interrupted: Callable[[], bool] = never) -> RunResult:
+    def run_checks(self, run: Run, interrupted: Callable[[], bool] = never) -> RunRecord:
         """End the run that has been served: heal everything, let it settle, and ask its checkers."""
         in_vain = tuple(self._in_vain(run))
         was_calm = all(is_socket_line(intervention.text) for intervention in run.session.interventions)
@@ -156,13 +156,13 @@ class Server:
         self.in_vain = in_vain
         return replace(result, warnings=(*result.warnings, *in_vain))
 
-    def verdict_so_far(self, run: Run, mistakes: Sequence[str] = ()) -> RunResult:
+    def verdict_so_far(self, run: Run, mistakes: Sequence[str] = ()) -> RunRecord:
         """The checks on what has happened until now. Nothing is healed, so liveness is left out."""
         result = self._result(run, GLANCE, never)
         checks = tuple(check for check in result.checks if check.name != LIVENESS)
         return with_checks(replace(result, checks=checks), *script_check(mistakes))
 
-    def _result(self, run: Run, make_deadline: int, interrupted: Callable[[], bool]) -> RunResult:
+    def _result(self, run: Run, make_deadline: int, interrupted: Callable[[], bool]) -> RunRecord:
         systems = [run.session.system(port.service) for port in self.ports.ports.values()]
         timed = [f"{system.name}.{check}" for system in systems for check in system.load_adapter().timed]
         end = real_now() + make_deadline
@@ -219,7 +219,7 @@ def script_check(mistakes: Sequence[str]) -> tuple[CheckResult, ...]:
     return (CheckResult("commands", "fail", detail, rule="commands"),) if mistakes else ()
 
 
-def with_checks(result: RunResult, *more: CheckResult) -> RunResult:
+def with_checks(result: RunRecord, *more: CheckResult) -> RunRecord:
     """The result with further checks, and the verdict on them all."""
     checks = (*result.checks, *more)
     return replace(

@@ -12,9 +12,9 @@ from algorithms.units import SECOND
 from playground.health import holdings
 from playground.health.holdings import Held, Holding
 from playground.io.errors import BadInput
-from playground.metrics.balance import BalanceMeter
-from playground.metrics.measure.moves import added_up, by_holding, net_hand_overs
-from playground.metrics.recorder.full import FullRecorder
+from playground.meters.balance import BalanceMeter
+from playground.meters.recorder.full import FullRecorder
+from playground.record.measured.moves import added_up, by_holding, net_hand_overs
 from playground.text.values import join_with_and
 
 

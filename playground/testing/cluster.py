@@ -35,7 +35,7 @@ from playground.config.timings import time_to_settle
 from playground.io.errors import BadInput
 from playground.language import STEPS, Command, bind, parse, parse_step
 from playground.language.names import IT, no_such
-from playground.metrics.recorder.full import full_recorder_of
+from playground.meters.recorder.full import full_recorder_of
 from playground.model import catalogue
 from playground.model.steps import is_one_command
 from playground.model.values import Group

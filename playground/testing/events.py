@@ -17,7 +17,7 @@ from playground.checks.harm import Harm
 from playground.cluster.session import Session
 from playground.health.values import Health, Line, LineKind
 from playground.io.errors import BadInput
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 from playground.scripts.conditions.inquiry import Inquiry
 from playground.system_api.checking import NoWatcher

@@ -23,7 +23,7 @@ from playground.cluster.digest import Digest
 from playground.cluster.session import Session, play_again
 from playground.io.errors import BadInput
 from playground.language import parse, write
-from playground.metrics.recorder.full import LOOK, DeferredRecorder
+from playground.meters.recorder.full import LOOK, DeferredRecorder
 from playground.model.catalogue import SIDE_BY_SIDE
 from playground.model.spec import Spec
 from playground.runner.run import Run

@@ -9,7 +9,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.runner.result import STEPS, RunResult
+from playground.record.run_record import STEPS, RunRecord
 from playground.runner.run import Run
 
 
@@ -87,7 +87,7 @@ def has_sockets(running: Run) -> bool:
     return any(session.system(service.name).user_code.has_sockets for service in session.spec.services)
 
 
-def _result(running: Run) -> RunResult:
+def _result(running: Run) -> RunRecord:
     """The code's own assertions take the place of steps. Some checks can decide only after the final healing."""
     result = running.result()
     checks = tuple(check for check in result.checks if check.name != STEPS)

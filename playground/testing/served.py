@@ -13,9 +13,9 @@ import pytest
 from playground.checks.evidence import Evidence
 from playground.debugger.saved_runs.saving import how_to_replay
 from playground.io.errors import BadInput, mistakes_in
+from playground.record.run_record import RunRecord
 from playground.report.sentences import summary_lines
 from playground.runner.evidence import evidence_of, with_evidence_verdict
-from playground.runner.result import RunResult
 from playground.serve.background import Served, serving
 from playground.serve.remedies import ways_out
 from playground.testing.markers import beside
@@ -71,7 +71,7 @@ def _checked(
             warn(UntestedWarning(sentence))
 
 
-def _evidence(served: Served, result: RunResult, wants_faults: bool) -> Evidence | None:
+def _evidence(served: Served, result: RunRecord, wants_faults: bool) -> Evidence | None:
     """None for a test that has left the cluster alone and asked for no faults, as under a fixture for all tests."""
     if not served.server.ports.accepted and not wants_faults:
         return None

@@ -21,7 +21,7 @@ from playground.debugger.why.graph import Graph
 from playground.language import parse_step, write_duration
 from playground.model.line import Line
 from playground.nemesis.profiles import profile_of
-from playground.runner.result import LIVENESS, STEPS, RunResult
+from playground.record.run_record import LIVENESS, STEPS, RunRecord
 from playground.runner.run import LOOK, Run
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.steps.script import Script
@@ -160,7 +160,7 @@ class Trial:
         is_replayable = not has_sockets(self.running)
         return page([chapter(self.running, self._result(), self.observed, repeat, is_replayable)])
 
-    def _result(self) -> RunResult:
+    def _result(self) -> RunRecord:
         """The verdict, in which the test's exception is a check."""
         result = self.running.result()
         now = self.cluster.world.now

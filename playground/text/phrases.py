@@ -70,3 +70,8 @@ def with_capital_article(sentence: str) -> str:
 def fitted(text: str, room: int) -> str:
     """The text in at most `room` characters. Names can be long, so no wording alone can promise that."""
     return text if len(text) <= room else f"{text[: room - 3].rstrip(' ,;:')}..."
+
+
+def capitalized(sentence: str) -> str:
+    """Raise the first letter. Unlike `str.capitalize`, this leaves the others as they are."""
+    return sentence[0].upper() + sentence[1:]

@@ -7,8 +7,8 @@ from typing import Any, NamedTuple
 from msgspec.structs import asdict
 
 from algorithms.units import SECOND
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.labels import TIMES
+from playground.record.figures import ServiceFigures
+from playground.record.words.labels import TIMES
 
 # As in typeshed, Any stands for a None that callers need not rule out. `longest_outage < 1` is meant to fail on None.
 Measured = float | Any

@@ -30,8 +30,8 @@ from real_systems.kafka import Kafka
 
 from algorithms.units import SECOND
 from playground.health.group_history import Change, LaneState
-from playground.metrics.incidents.group_record import unread_times
-from playground.runner.result import RunResult
+from playground.record.incidents.group_record import unread_times
+from playground.record.run_record import RunRecord
 from playground.runner.run import played
 from playground.scripts.files.scenario import read_file
 from playground.scripts.files.what_if import edited
@@ -66,7 +66,7 @@ def store_trial(jars: Path, logs: Path) -> None:
     store.write(entries, MEASURED)
 
 
-def _of_rolling_deploy(result: RunResult) -> Figures:
+def _of_rolling_deploy(result: RunRecord) -> Figures:
     (group,) = result.overview.incidents["broker"].groups
     figures = result.figures["broker"]
     return {
@@ -77,7 +77,7 @@ def _of_rolling_deploy(result: RunResult) -> Figures:
     }
 
 
-def _of_busy_group(result: RunResult) -> Figures:
+def _of_busy_group(result: RunRecord) -> Figures:
     (group,) = result.overview.incidents["broker"].groups
     history = group.history
     joined = next(event.at for event in history.member_events if (event.member, event.change) == ("c3", Change.JOINED))

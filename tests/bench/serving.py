@@ -29,7 +29,7 @@ sys.path += [str(Path(__file__).parents[2]), str(Path(__file__).parents[1])]
 from helpers.broker import kafka_talk as kafka
 from helpers.zookeeper_frames import asking, create, hello
 
-from playground.metrics.measure.latencies import percentile
+from playground.record.measured.latencies import percentile
 
 VALUE = b"x" * 100
 

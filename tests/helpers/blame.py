@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from playground.health.backlog import NEVER_READ, READ_TWICE
 from playground.language import faults_of, parse
-from playground.metrics.words.sentences import of_lag, of_misread
+from playground.record.words.sentences import of_lag, of_misread
 from playground.runner.run import Run
 
 MUCH_SMALLER = 0.25

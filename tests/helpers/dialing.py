@@ -11,7 +11,8 @@ from playground.cluster.recording import load, save
 from playground.cluster.session import Session, replay
 from playground.model.sockets import SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
 from playground.model.spec import Spec, service_of, with_gateways
-from playground.runner.run import Run, RunResult
+from playground.record.run_record import RunRecord
+from playground.runner.run import Run
 from playground.serve.gateway import HungUp, Written
 from playground.serve.ports import CHUNK, LOOPBACK
 from playground.serve.server import WARM_UP
@@ -78,7 +79,7 @@ def warmed_up(spec: Spec, seed: int = 1) -> Run:
     return run
 
 
-def complaints(result: RunResult) -> dict[str, str]:
+def complaints(result: RunRecord) -> dict[str, str]:
     return {each.name: each.detail for each in result.checks if each.verdict != "pass"}
 
 

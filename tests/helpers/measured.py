@@ -14,8 +14,8 @@ from nodes.world import World
 from playground.health.servers import Servers
 from playground.health.state import ServiceState
 from playground.health.timeline import Timeline
-from playground.metrics.measure.diagnosis import diagnose
-from playground.metrics.meter import ServiceMeter
+from playground.meters.meter import ServiceMeter
+from playground.meters.outages.sampling import diagnose
 from playground.model.spec import service_of
 from playground.report.terminal import print_report
 from playground.runner.run import Run

@@ -6,12 +6,12 @@ from typing import NamedTuple
 from algorithms.kv import Get
 from helpers.measured import MS, SHARDS, diagnosis
 from playground.health.causes import Cause, Missing, Reason
-from playground.metrics.measure.diagnosis import Diagnoses, Diagnosis
-from playground.metrics.measure.intervals import Interval
-from playground.metrics.measure.outages import Outages
-from playground.metrics.measure.requests import End, OpenRequest
-from playground.metrics.measure.service_context import ServiceContext
-from playground.metrics.measure.summary import OutageLog, longest_of
+from playground.meters.outages.outages import Outages
+from playground.record.measured.diagnosis import Diagnoses, Diagnosis
+from playground.record.measured.intervals import Interval
+from playground.record.measured.requests import End, OpenRequest
+from playground.record.measured.service_context import ServiceContext
+from playground.record.measured.summary import OutageLog, longest_of
 
 SERVERS = ("n1", "n2", "n3")
 N1_DOWN = (Missing("n1", "down"),)

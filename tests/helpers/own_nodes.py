@@ -9,8 +9,9 @@ from msgspec.structs import replace
 from playground.config.own_code import hosting
 from playground.language import parse_step
 from playground.model.line import Line
+from playground.record.run_record import RunRecord
 from playground.runner.evidence import evidence_of, with_evidence_verdict
-from playground.runner.run import Run, RunResult
+from playground.runner.run import Run
 from playground.scripts.files.scenario import Expectations, Scenario, load
 
 IMPORTS = "from algorithms.maelstrom.examples import *\n"
@@ -31,13 +32,13 @@ def scenario(
     return replace(found, spec=spec, lines=lines, expect=Expectations(settle=3_000_000))
 
 
-def verdict(test: Scenario) -> RunResult:
+def verdict(test: Scenario) -> RunRecord:
     """The result of a run, decided on its evidence as the commands do."""
     running = Run(test).play()
     result = running.result()
     return with_evidence_verdict(result, evidence_of(running, result))
 
 
-def failures(result: RunResult) -> dict[str, str]:
+def failures(result: RunRecord) -> dict[str, str]:
     """What the checks say that do not hold."""
     return {each.name: each.detail for each in result.checks if each.verdict != "pass"}

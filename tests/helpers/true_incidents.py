@@ -6,8 +6,8 @@ Each function yields what it finds untrue, except for `agreement_with_reruns`.
 from collections import Counter
 
 from playground.health.state import WHOLE
-from playground.metrics.measure.intervals import covered
-from playground.metrics.measure.requests import Kind
+from playground.record.measured.intervals import covered
+from playground.record.measured.requests import Kind
 from playground.report.cost_cells import Present, Weight, cell_of
 from playground.report.json_report import report_facts
 from playground.report.report import report_of

@@ -6,11 +6,11 @@ from algorithms.units import MS, SECOND
 from nodes.observation import Turn, Watch
 from playground.health.state import WHOLE
 from playground.language import faults_of, parse
-from playground.metrics.fault_spans import span_of
-from playground.metrics.measure.diagnosis import DiagnosisCache, diagnose
-from playground.metrics.measure.intervals import covered
-from playground.metrics.measure.requests import Kind
-from playground.metrics.words.outages import NOTICEABLE, main_phases
+from playground.meters.outages.sampling import DiagnosisCache, diagnose
+from playground.record.fault_spans import span_of
+from playground.record.measured.intervals import covered
+from playground.record.measured.requests import Kind
+from playground.record.words.outages import NOTICEABLE, main_phases
 from playground.report.results import results_of
 from playground.report.strips import Strips, names_of_strips
 from playground.runner.leaving_out import Variant

@@ -11,7 +11,7 @@ from nodes.observation import Turn
 from playground.cluster.session import Session
 from playground.config.default_cluster import showcase
 from playground.io.errors import BadInput
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.model.spec import service_of
 from playground.narration.follow.action import ActionFollower
 from playground.narration.live.monitor import Monitor

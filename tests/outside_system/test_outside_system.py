@@ -18,8 +18,8 @@ from helpers.screen.boards import Watched
 from playground.cluster.session import Session
 from playground.language import complete, names_of, parse_condition
 from playground.model import catalogue as systems
+from playground.record.run_record import RunRecord
 from playground.runner.evidence import run_scenario as run
-from playground.runner.run import RunResult
 from playground.scripts.conditions.evaluation import evaluate
 from playground.scripts.files.scenario import read_scenario
 from playground.system_api.registry import system_of
@@ -48,7 +48,7 @@ def package(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     forget_packages()
 
 
-def verdicts(result: RunResult) -> dict[str, str]:
+def verdicts(result: RunRecord) -> dict[str, str]:
     return {each.name: each.verdict for each in result.checks}
 
 

@@ -19,7 +19,7 @@ from playground.cluster.session import Session
 from playground.io.errors import BadInput
 from playground.language import Form, complete, names_of, parse, parse_condition, write
 from playground.language.table import language
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.model import catalogue
 from playground.narration.live.monitor import Monitor
 from playground.runner.evidence import run_scenario as run

@@ -30,8 +30,8 @@ from playground.checks.histories.history import Operation
 from playground.cluster.requests import Answers
 from playground.cluster.session import Session
 from playground.model.spec import ServiceSpec, Spec, service_of
+from playground.record.run_record import RunRecord
 from playground.runner.evidence import run_scenario as run
-from playground.runner.run import RunResult
 from playground.scripts.files.scenario import load
 from playground.system_api.system import Ledger
 
@@ -141,16 +141,16 @@ def brokers() -> Session:
     return session
 
 
-Story = Callable[..., RunResult]
+Story = Callable[..., RunRecord]
 
 
-def story_of(name: str, seed: int | None = None) -> RunResult:
+def story_of(name: str, seed: int | None = None) -> RunRecord:
     """The result of a built-in scenario with this seed, or with its own. Each process caches the results."""
     return _result_of(name, seed)
 
 
 @cache
-def _result_of(name: str, seed: int | None) -> RunResult:
+def _result_of(name: str, seed: int | None) -> RunRecord:
     """Without a default, because the cache would tell `(name)` from `(name, None)`."""
     return run(load(name), seed)
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from playground.model.metrics import DECLARED, Unit
 
 PLAYGROUND = Path(__file__).parents[2] / "playground"
-RECORD = PLAYGROUND / "metrics" / "record.py"
+RECORD = PLAYGROUND / "record" / "figures.py"
 PYTHON_API = PLAYGROUND / "typed_clients" / "figures_in_seconds.py"
 CLASSES = {RECORD: "ServiceFigures", PYTHON_API: "Figures"}
 

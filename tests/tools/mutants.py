@@ -2,7 +2,7 @@
 
     python -P tests/tools/mutants.py [--count 300] [--draw 0] [--methods tests,chaos,search] [--only TEXT] [PACKAGE...]
 
-A package is a folder of `algorithms`, or `figures` for `playground/metrics`, which only its tests can judge. Whoever
+A package is a folder of `algorithms`, or `meters` or `record` of `playground`, which only tests can judge. Whoever
 has written tests for the survivors of one draw needs another `--draw` to learn how good the tests are.
 
 Each verdict is appended to the file of results at once, and a later run continues there, unless the package or what
@@ -50,7 +50,7 @@ from playground.system_api.planted_bugs.mutation import Mutation, Probe, diff, e
 ROOT = Path(__file__).parents[2]
 SHARED = {"replicated": "raft", "channels": "keeper"}
 """The system whose random faults test a package that has none of its own."""
-FIGURES = "figures"
+MEASURING = ("meters", "record")
 BEHIND_CACHE = {"cache": ".__wrapped__", "lru_cache": ".__wrapped__", "cached_property": ".func"}
 """Where each decorator keeps the function."""
 OTHER_SIDE = {ast.Lt: ast.LtE, ast.LtE: ast.Lt, ast.Gt: ast.GtE, ast.GtE: ast.Gt, ast.Eq: ast.NotEq, ast.NotEq: ast.Eq}
@@ -165,7 +165,7 @@ def _system(bug: Mutation) -> str:
 
 
 def _source_folder(package: str) -> Path:
-    return ROOT / ("playground" if package == FIGURES else "algorithms") / package
+    return ROOT / ("playground" if package in MEASURING else "algorithms") / package
 
 
 def _test_folders(package: str) -> list[Path]:
@@ -208,7 +208,9 @@ def _allow(seconds: float) -> None:
 
 def _caches() -> list[Any]:
     """The cached functions of the packages and the tests, in which a result of the correct code could hide a bug."""
-    folders = tuple(f"{each}{os.sep}" for each in (ROOT / "algorithms", _source_folder(FIGURES), ROOT / "tests"))
+    folders = tuple(
+        f"{each}{os.sep}" for each in (ROOT / "algorithms", *map(_source_folder, MEASURING), ROOT / "tests")
+    )
     namespaces = (getattr(each, "__dict__", {}) for each in list(sys.modules.values()))
     ours = (each for each in namespaces if str(each.get("__file__")).startswith(folders))
     return [value for each in ours for value in each.values() if hasattr(type(value), "cache_clear")]
@@ -415,7 +417,7 @@ def fingerprint(package: str, method: str) -> str:
 
 def verdicts_of(bugs: list[Mutation], method: str, results: Path) -> dict[str, str]:
     """The verdicts on the bugs of one package, by name: from the file of results, or else new, and added there."""
-    if _package(bugs[0]) == FIGURES and method != "tests":
+    if _package(bugs[0]) in MEASURING and method != "tests":
         return {each.name: "not asked" for each in bugs}
     current = [method, fingerprint(_package(bugs[0]), method)]
     results.parent.mkdir(parents=True, exist_ok=True)
@@ -459,7 +461,7 @@ def main() -> None:
         parser.error(f"this needs fork, and methods among {', '.join(METHODS)}")
     for package in asked.packages:
         if not _source_folder(package).is_dir():
-            parser.error(f"there is no package {package}; name a folder of algorithms, or {FIGURES}")
+            parser.error(f"there is no package {package}; name a folder of algorithms, meters or record")
     wanted = (bug for bug in drawn(asked.packages, asked.draw) if any(each in bug.name for each in asked.only or [""]))
     bugs = list(islice(wanted, asked.count))
     verdicts: dict[str, dict[str, str]] = {each: {} for each in asked.methods.split(",")}

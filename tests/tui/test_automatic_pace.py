@@ -19,7 +19,7 @@ from playground.cluster.digest import Digest
 from playground.cluster.session import Session, play_again
 from playground.config.default_cluster import showcase
 from playground.health.values import Health, Line
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.model.spec import Spec
 from playground.narration.live.monitor import Monitor
 from playground.scripts.files.scenario import load, read_scenario

@@ -17,8 +17,8 @@ from playground.experiments.failure_description import Fact, ToldStep
 from playground.experiments.own_nodes import search_node
 from playground.experiments.stored_story import save_with_story, story_of
 from playground.io.errors import BadInput
-from playground.report.on_screen.conclusion import conclude
-from playground.report.on_screen.ending import Ending
+from playground.live_report.conclusion import conclude
+from playground.live_report.ending import Ending
 from tui.config import Config
 from tui.drawing.canvas import Canvas
 from tui.drawing.style import Look

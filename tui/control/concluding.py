@@ -15,7 +15,7 @@ from tui.control.voice import Voice
 from tui.live.finale import Finale
 
 if TYPE_CHECKING:
-    from playground.report.on_screen.conclusion import Conclusion
+    from playground.live_report.conclusion import Conclusion
 
 INTERVAL = 0.1
 """Real seconds between two looks at the work."""
@@ -35,7 +35,7 @@ class Concluding:
         finale = self._playback.run.finale
         if self._has_begun or finale is None or finale.ending is None or finale.conclusion is not None:
             return
-        from playground.report.on_screen.conclusion import conclude
+        from playground.live_report.conclusion import conclude
 
         self._has_begun = True
         job = Job(partial(conclude, finale.ending))

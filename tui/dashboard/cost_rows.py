@@ -108,7 +108,7 @@ def count_rows(run: LiveRun) -> int:
     count = known._replace(commands=len(commands))
     new_commands = commands[known.commands :]
     if known.valid_until is not None or not all(is_socket_line(command.text) for command in new_commands):
-        from playground.report.so_far import count_actions  # The first screen needs nothing of the reports.
+        from playground.live_report.so_far import count_actions  # The first screen needs nothing of the reports.
 
         valid_until = run.now if commands[-1].at == run.now else None
         count = _Count(len(commands), count_actions(run.recorder), valid_until)
@@ -192,7 +192,7 @@ def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
 def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) -> list[CostRow]:
     """Make the latest rows for this instant, oldest first."""
     # The first screen needs nothing of the reports.
-    from playground.report.so_far import recent_steps
+    from playground.live_report.so_far import recent_steps
     from tui.dashboard.step_names import names_of_step
 
     settled_before = run.now - time_to_settle(run.session.spec, LATE_EFFECTS)
@@ -224,7 +224,7 @@ def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) ->
 
 
 def _returned_nodes(step: Step) -> tuple[str, ...]:
-    from playground.metrics.fault_parts import stopped_nodes
+    from playground.record.fault_parts import stopped_nodes
 
     if not step.is_repair:
         return ()
@@ -248,7 +248,7 @@ def _unchanged_vote(run: LiveRun, step: Step, service: str) -> str:
 
 
 def _cells(run: LiveRun, step: Step, *, has_effect: bool) -> dict[str, list[Fact]]:
-    from playground.metrics.fault_parts import stopped_nodes
+    from playground.record.fault_parts import stopped_nodes
     from playground.report.cost_cells import Fact, Present, Weight, cell_of
 
     has_faults = any(span.since < run.now <= span.until for span in (*step.faults, *step.earlier))

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from playground.metrics.incidents.ranking import Weight
 from playground.narration.live.outcome import Totals
+from playground.record.incidents.ranking import Weight
 from tui.dashboard.cost_rows import CostRow
 from tui.dashboard.layout import COSTS, COSTS_FRAME
 from tui.dashboard.picture import Cell, Picture, Viewpoint

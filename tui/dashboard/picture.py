@@ -50,7 +50,7 @@ if TYPE_CHECKING:
     from playground.debugger.replicas import Replicas
     from playground.debugger.sequence.conversation import Conversation
     from playground.debugger.why.diagram import Diagram
-    from playground.report.on_screen.conclusion import Conclusion
+    from playground.live_report.conclusion import Conclusion
     from tui.dashboard.cost_rows import CostRow
     from tui.live.live import LiveRun
 

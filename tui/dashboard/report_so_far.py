@@ -8,12 +8,12 @@ from weakref import WeakKeyDictionary
 from rich.text import Text
 
 from playground.debugger.time_travel.keyframes import progress_of
-from playground.metrics.measure.history import RequestHistory
+from playground.live_report.so_far import overview_so_far
+from playground.record.measured.history import RequestHistory
 from playground.report.headline import measured_sentences
 from playground.report.holdings_table import HoldingHistory, developments
 from playground.report.layout import outage_lines, phase_table_lines, summary_lines, timeline_lines, wrapped
 from playground.report.results import results_of
-from playground.report.so_far import overview_so_far
 from playground.report.strips import Strips, histories_of, names_of_strips
 from playground.report.summary import summary_grid
 from tui.live.live import LiveRun

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from playground.health.state import ServiceState
 from playground.health.values import Health
-from playground.metrics.measure.load import FULL, PresentLoad
+from playground.record.measured.load import FULL, PresentLoad
 from playground.text.phrases import listed, they
 from tui.live.responses import Responses
 

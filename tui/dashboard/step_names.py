@@ -14,10 +14,10 @@ from playground.config.zones import nodes_in, zone_names
 from playground.health.values import Line
 from playground.language import Ask, faults_of, parse
 from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.metrics.fault_spans import FaultSpan
 from playground.model.requests import nodes_of, verb_of
 from playground.model.values import Calm, SetLoad, names_in
 from playground.narration.live.actions import action_lines
+from playground.record.fault_spans import FaultSpan
 from playground.text.phrases import listed
 from tui.dashboard.action_names import names_of_actions
 from tui.input.actions import idle_clients

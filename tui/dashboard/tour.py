@@ -19,9 +19,9 @@ from typing import NamedTuple
 
 from playground.cluster.commands.topology import topology_of
 from playground.language import affected_nodes, parse
-from playground.metrics.measure.load import PresentLoad
 from playground.model.load import load_of
 from playground.model.values import names_in
+from playground.record.measured.load import PresentLoad
 from playground.system_api.client_panel import Acks
 from tui.capture.sent_requests import reach_of
 from tui.dashboard import client_sights, sights

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from playground.cluster.timelines import title_of
 from playground.io.escaping import visible
-from playground.metrics.measure.history import Quality, RequestHistory
+from playground.record.measured.history import Quality, RequestHistory
 from playground.report.lanes import Panel, paint_lanes, window_of
 from playground.text.phrases import lasting
 from tui.dashboard.picture import draw_box, draw_hint

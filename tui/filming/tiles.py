@@ -15,8 +15,8 @@ from nodes.observation import Observer, Watch
 from playground.cluster.recording import Recording
 from playground.debugger.replicas import Replicas
 from playground.health.details import Detail
-from playground.report.on_screen.conclusion import Conclusion
-from playground.runner.result import RunResult
+from playground.live_report.conclusion import Conclusion
+from playground.record.run_record import RunRecord
 from tui.dashboard import layout
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.narrative import lines_of
@@ -78,7 +78,7 @@ class TileCamera:
         observers: Iterable[Observer | Watch],
         hidden: frozenset[Detail] = frozenset(),
         replicas: Replicas | None = None,
-        result: RunResult | None = None,
+        result: RunRecord | None = None,
         services: tuple[str, ...] = (),
     ) -> None:
         """Paint a tile for each of the `services`, or else for all.
@@ -204,7 +204,7 @@ class TileCamera:
             **self._cells.packed(),
         }
 
-    def _conclude(self, result: RunResult) -> None:
+    def _conclude(self, result: RunRecord) -> None:
         """Stop at the end as the dashboard does, so that the last picture has what only the final checks have found."""
         run = self._run
         run.finale = Finale(at=run.now, branch=run.branches.current, conclusion=Conclusion.without_text(result))

@@ -17,7 +17,7 @@ from playground.cluster.session import Session
 from playground.health.details import Detail
 from playground.health.state import ServiceState
 from playground.health.timeline import Timeline
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.model.log_line import LogLine
 from playground.model.spec import ServiceSpec
 from playground.system_api.followed import Followed

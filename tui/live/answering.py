@@ -20,9 +20,9 @@ from playground.debugger.time_travel.branches import Branch, Branches, Repetitio
 from playground.health.backlog import Unread
 from playground.health.group_history import Pause
 from playground.io.job import measure_progress
-from playground.metrics.incidents.ranking import Weight
-from playground.metrics.record import Outage
 from playground.model.spec import Spec
+from playground.record.figures import Outage
+from playground.record.incidents.ranking import Weight
 from tui.live.contrast import LEAST_UNREAD, Difference, Topic, differences, longest_unread, sentence
 from tui.live.effects import Effect, PostFaultRun
 from tui.live.last_fault import last_fault

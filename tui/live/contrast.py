@@ -15,13 +15,12 @@ from algorithms.units import MS
 from playground.experiments.compare.comparison_rows import LARGE
 from playground.health.backlog import Unread
 from playground.health.group_history import LaneState
-from playground.metrics.incidents.group_record import unread_times
-from playground.metrics.incidents.ranking import Weight
-from playground.metrics.measure.summary import named
-from playground.metrics.record import LoadWindow, Outage
-from playground.metrics.words.cost import outage_time
-from playground.metrics.words.labels import measure_of
-from playground.metrics.words.outages import what_is_down
+from playground.record.figures import LoadWindow, Outage
+from playground.record.incidents.group_record import unread_times
+from playground.record.incidents.ranking import Weight
+from playground.record.measured.summary import named
+from playground.record.words.labels import measure_of, outage_time
+from playground.record.words.outages import what_is_down
 from playground.text.phrases import at_least, lasting
 from tui.live.effects import Effect
 from tui.systems.what_if import FULLEST, MOVED_COPIES, SERVED_REQUESTS, STOPPED, STOPPED_PARTITIONS, Count

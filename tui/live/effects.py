@@ -18,13 +18,13 @@ from playground.debugger.time_travel.branches import Branch
 from playground.health.backlog import Unread
 from playground.health.group_history import Pause
 from playground.health.holdings import MemberChange, Move
-from playground.metrics.incidents.group_record import GroupRecord, has_open_pause, unread_times
-from playground.metrics.incidents.ranking import Impact, total_impact
-from playground.metrics.incidents.record import Incident
-from playground.metrics.measure.history import RequestHistory
-from playground.metrics.record import LoadWindow, Outage, ServiceFigures
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.live.outcome import Account
+from playground.record.figures import LoadWindow, Outage, ServiceFigures
+from playground.record.incidents.group_record import GroupRecord, has_open_pause, unread_times
+from playground.record.incidents.ranking import Impact, total_impact
+from playground.record.incidents.record import Incident
+from playground.record.measured.history import RequestHistory
 from tui.systems.what_if import FULLEST, MOVED, STOPPED
 
 LOOK = 100_000
@@ -131,8 +131,7 @@ class _Baseline:
     def effect(self, now: int) -> Effect:
         """Return what the clients have got since then."""
         # The first screen needs nothing of the reports.
-        from playground.report.groups_so_far import groups_so_far, record_since
-        from playground.report.so_far import incidents_since
+        from playground.live_report.so_far import groups_so_far, incidents_since, record_since
 
         service = self._service
         meter = service.meter

@@ -12,8 +12,8 @@ from playground.narration.live.monitor import Monitor
 from playground.narration.opening import Opening
 
 if TYPE_CHECKING:
-    from playground.report.on_screen.conclusion import Conclusion
-    from playground.report.on_screen.ending import Ending
+    from playground.live_report.conclusion import Conclusion
+    from playground.live_report.ending import Ending
 
 
 class Finale(Struct):
@@ -35,7 +35,7 @@ class Finale(Struct):
         scenario = branches.scenario
         if self.branch is not None or script is None or scenario is None or script.next_at() is not None or not now:
             return False
-        from playground.report.on_screen.ending import Ending  # The checkers are slow to import.
+        from playground.live_report.ending import Ending  # The checkers are slow to import.
 
         ending = Ending.of(scenario, script)
         if branches.current.typed or branches.current.parent is not None:

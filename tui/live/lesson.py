@@ -23,7 +23,7 @@ from functools import partial
 
 from playground.cluster.session import Session, play_again
 from playground.language import Command, write
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.model.spec import Spec
 from playground.narration.follow.walk import replay
 from playground.narration.live.monitor import Monitor

@@ -35,7 +35,7 @@ from playground.debugger.time_travel.branches import Branches
 from playground.debugger.time_travel.chronicle import Chronicle
 from playground.debugger.time_travel.journal import NO_PAST, Journal, past_of
 from playground.language import Command, write
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 from playground.narration.live.steps import NextStep
 from playground.system_api.running import Done

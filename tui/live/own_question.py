@@ -14,7 +14,8 @@ from playground.io.errors import BadInput
 from playground.language import parse
 from playground.model.sockets import is_socket_line
 from playground.model.spec import Spec
-from playground.scripts.files.script_header import MAY_FAIL, SETTLE
+from playground.record.weaknesses import MAY_FAIL
+from playground.scripts.files.script_header import SETTLE
 from playground.text.values import join_with_and
 from tui.live.answering import LONGEST
 from tui.live.last_fault import first_fault, last_fault

@@ -18,8 +18,8 @@ from tui.live.live import LiveRun
 
 if TYPE_CHECKING:
     from playground.health.causes import Cause
-    from playground.metrics.incidents.record import Incident
-    from playground.metrics.measure.requests import Request
+    from playground.record.incidents.record import Incident
+    from playground.record.measured.requests import Request
 
 SLOW = 500_000
 """The panel shows the latency of a request only from this duration on (us)."""
@@ -213,7 +213,7 @@ class Responses:
 
 def _recorded_cause(run: LiveRun, response: Response) -> Cause | None:
     """Find the request in the record of incidents, and return its cause."""
-    from playground.report.so_far import incidents_since  # The first screen needs nothing of the reports.
+    from playground.live_report.so_far import incidents_since  # The first screen needs nothing of the reports.
 
     if response.started_at is None:
         return None

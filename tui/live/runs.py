@@ -153,7 +153,7 @@ def go_to_result(run: LiveRun, recording: Recording, origin: Origin | None) -> N
     If the recording ends with a recovery phase, the run stops before that phase, as the report's metrics do.
     """
     # Imported here because most runs have no end, and start sooner without this module.
-    from playground.report.on_screen.ending import Ending
+    from playground.live_report.ending import Ending
 
     ending = Ending.of_recording(recording, origin)
     stop_at = ending.recording.until

@@ -6,7 +6,7 @@ from contextlib import closing
 
 from playground.cluster.session import Session, play_again
 from playground.io.job import Job
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.follow.walk import Walk, replay
 from playground.narration.live.monitor import Monitor
 from tui.live.live import LiveRun

@@ -27,7 +27,7 @@ from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import OBJECTIVES, Column, RunFigures, measured
 from playground.io.amounts import duration
 from playground.io.job import measure_progress
-from playground.report.so_far import overview_so_far
+from playground.live_report.so_far import overview_so_far
 from playground.text.phrases import lasting
 from tui.control.controls import Controls
 from tui.dashboard.board import Board

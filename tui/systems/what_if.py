@@ -7,10 +7,10 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
-from playground.metrics.incidents.record import Incident
-from playground.metrics.measure.history import RequestHistory
-from playground.metrics.record import Cost
 from playground.model.spec import ServiceSpec
+from playground.record.figures import Cost
+from playground.record.incidents.record import Incident
+from playground.record.measured.history import RequestHistory
 
 # The counts that are no recovery work: the replicas that moved, the imbalance after that, and the unread partitions.
 MOVED = "moved"

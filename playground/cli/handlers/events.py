@@ -17,7 +17,7 @@ from playground.cluster.session import Session
 from playground.debugger.event_report import first_violation
 from playground.io.output_file import Output
 from playground.io.terminal import say, tell
-from playground.metrics.recorder.traffic import Traffic
+from playground.meters.recorder.traffic import Traffic
 from playground.model.catalogue import BUILT_IN
 from playground.model.log_line import LogLine
 from playground.model.spec import Spec

@@ -48,6 +48,7 @@ from playground.io.garbage import freeze_loaded_code, with_lazy_collector
 from playground.io.output_file import Output
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_file, say_json, tell
+from playground.record.run_record import RunRecord
 from playground.report.json_report import as_json
 from playground.report.report import RunReport, report_of
 from playground.report.terminal import print_report
@@ -58,7 +59,6 @@ from playground.runner.evidence import (
     requires_evidence,
     with_evidence_verdict,
 )
-from playground.runner.result import RunResult
 from playground.runner.run import Run
 from playground.runner.suspects import with_suspects_tested
 from playground.scripts.files.built_in import is_built_in, source_of
@@ -99,7 +99,7 @@ class JointReports:
         self._chapters: list[Chapter] = []
         self._reports: list[RunReport] = []
 
-    def add(self, running: Run, result: RunResult, wall_seconds: float) -> None:
+    def add(self, running: Run, result: RunRecord, wall_seconds: float) -> None:
         """Add a finished run, and rewrite the files so that they exist even if the next run crashes."""
         junit_file = self._outputs.get("--junit")
         if junit_file or result.outcome != "pass":
@@ -358,7 +358,7 @@ class _Simulation(NamedTuple):
     """A run that has stopped, with the result of its checks."""
 
     run: Run
-    result: RunResult
+    result: RunRecord
     programs: ProgramWatcher
     """The observer of the user's own programs, if the cluster runs any."""
     interrupted: bool
@@ -406,7 +406,7 @@ def _run_to_end(run: Run, progress: RunProgress) -> bool:
 
 def _write_reports(
     run: Run,
-    result: RunResult,
+    result: RunRecord,
     wall_seconds: float,
     options: Options,
     outputs: dict[str, Output],
@@ -435,7 +435,7 @@ def _write_reports(
     print_report(result, wall_seconds, Report(), options.verbose, story=failure_trace, advice=advice)
 
 
-def _save_unrepeatable_failure(run: Run, result: RunResult, outputs: dict[str, Output]) -> str:
+def _save_unrepeatable_failure(run: Run, result: RunRecord, outputs: dict[str, Output]) -> str:
     """Save the recording of a failed run that its seed cannot reproduce, since nothing else can explain it.
 
     Return the command to suggest to the user, or "" for any other run.

@@ -22,7 +22,7 @@ from playground.cluster.recording import save
 from playground.io.escaping import visible
 from playground.io.output_file import Output
 from playground.model.spec import Spec
-from playground.runner.result import RunResult
+from playground.record.run_record import RunRecord
 from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario
 
@@ -72,7 +72,7 @@ class Recorders:
         if self.origin is not None:
             self.origin.follow(run.session)
 
-    def recording_with_record(self, run: Run, result: RunResult) -> bytes:
+    def recording_with_record(self, run: Run, result: RunRecord) -> bytes:
         """Return the content of the file of `--save`. A script's captions become its notes."""
         from playground.scripts.files.script_comments import commentary_of
         from playground.teaching.walkthroughs.stops import stops_at
@@ -89,8 +89,8 @@ class Recorders:
 
 
 def write_events(
-    recorder: Recorder, spec: Spec, result: RunResult, options: Options, outputs: dict[str, Output]
-) -> RunResult:
+    recorder: Recorder, spec: Spec, result: RunRecord, options: Options, outputs: dict[str, Output]
+) -> RunRecord:
     """Print or save the event log. Return the result with the relevant events attached to its findings."""
     from playground.cli.handlers.events import output_events
     from playground.debugger.event_report import with_evidence
@@ -109,8 +109,8 @@ def write_unchecked_events(recorder: Recorder | None, run: Run, options: Options
 
 
 def verify_determinism(
-    first_run: FirstRun, scenario: Scenario, options: Options, result: RunResult
-) -> tuple[RunResult, list[str]]:
+    first_run: FirstRun, scenario: Scenario, options: Options, result: RunRecord
+) -> tuple[RunRecord, list[str]]:
     """Repeat the run in another process, and compare the digests (the hashes of the two histories).
 
     Return the result, with a failed check added if the digests differ, and the lines that report the comparison.

@@ -33,7 +33,7 @@ from playground.io.processes import cores
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say_file, tell
 from playground.language import write_step
-from playground.runner.result import STEPS
+from playground.record.run_record import STEPS
 from playground.runner.run import Run
 from playground.runner.weaknesses import reports_loss
 from playground.scripts.files.scenario import Expectations, Scenario

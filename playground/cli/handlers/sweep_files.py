@@ -20,8 +20,8 @@ from playground.experiments.sweeps.store import Store, Summary, Total
 from playground.io.errors import BadInput
 from playground.io.output_file import Output, outputs
 from playground.io.terminal import say, tell
+from playground.record.run_record import EXERCISED
 from playground.report.junit import Case, Suite, annotate, junit
-from playground.runner.result import EXERCISED
 from playground.scripts.files.scenario import Scenario
 
 MOST_ON_A_PAGE = 200

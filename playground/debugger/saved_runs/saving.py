@@ -34,10 +34,10 @@ from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import brief
 from playground.io.release import this_release
 from playground.model.spec import Spec
+from playground.record.run_record import LIVENESS, STEPS, RunRecord, outcome_of
 from playground.report.json_report import as_json
 from playground.report.junit import complaint_of
 from playground.runner.expectations import check_names
-from playground.runner.result import LIVENESS, STEPS, RunResult, outcome_of
 from playground.runner.run import Run, played
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.system_api.planted_bugs.catalogue import with_bug
@@ -88,7 +88,7 @@ class OriginRecorder:
             self._log.commands = session.interventions
             self._log.world = session.world
 
-    def origin(self, running: Run, result: RunResult, checks: Sequence[CheckResult] | None = None) -> Origin:
+    def origin(self, running: Run, result: RunRecord, checks: Sequence[CheckResult] | None = None) -> Origin:
         """The origin of the run, which has ended. `checks` replace those of the result."""
         checks = result.checks if checks is None else checks
         end = running.session.world.now
@@ -122,7 +122,7 @@ class OriginRecorder:
         return origin
 
 
-def report_line(result: RunResult) -> bytes:
+def report_line(result: RunRecord) -> bytes:
     """Encode a result like `playground run --json`, with a wall time of 0, so that equal runs give equal files."""
     return as_json(result, wall_seconds=0) + b"\n"
 
@@ -140,7 +140,7 @@ def _packed_events(log: RunLog, checks: Sequence[CheckResult], end: int) -> Pack
 
 
 def origin_of(
-    recording: Recording, result: RunResult | None = None, whole: bool = True, expect: Expectations | None = None
+    recording: Recording, result: RunRecord | None = None, whole: bool = True, expect: Expectations | None = None
 ) -> Origin:
     """Replay a run of this release for its origin. The verdict is that of `result`, or else of the systems' checks.
 
@@ -172,7 +172,7 @@ def only_allowing(expect: Expectations, recording: Recording) -> Expectations:
 
 def keep_with_record(
     recording: Recording,
-    result: RunResult | None = None,
+    result: RunRecord | None = None,
     notes: tuple[SavedNote, ...] = (),
     expect: Expectations | None = None,
 ) -> Path:
@@ -187,7 +187,7 @@ def keep_with_record(
     return path
 
 
-def how_to_replay(recording: Recording, result: RunResult | None = None) -> str:
+def how_to_replay(recording: Recording, result: RunRecord | None = None) -> str:
     """Save a run with its record, and return the command that replays it, or why it could not be saved."""
     with suppress(BadInput):  # `how_to_see` reports it.
         keep_with_record(recording, result)

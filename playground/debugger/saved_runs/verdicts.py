@@ -14,7 +14,8 @@ from playground.cluster.origin import Origin, SavedCheck, Verdict
 from playground.debugger.saved_runs.saving import of_the_systems, verdict_of
 from playground.debugger.violations import expectations_of
 from playground.io.escaping import brief
-from playground.runner.result import EXERCISED, LIVENESS, STEPS, expected
+from playground.record.run_record import EXERCISED, LIVENESS, STEPS
+from playground.runner.expectations import expected
 from playground.runner.run import Run
 
 NOT_REPEATED = (LIVENESS, STEPS, EXERCISED)

@@ -28,9 +28,10 @@ from playground.model.requests import nodes_of, request_of
 from playground.model.spec import Spec
 from playground.model.steps import Wait
 from playground.model.values import Choice, Group, Named, OnLinks, Partition, Some
+from playground.record.weaknesses import may_fail_line
 from playground.scripts.files.scenario import Scenario, read_scenario, script_scenario
 from playground.scripts.files.script_comments import as_comment, tiles_comment
-from playground.scripts.files.script_header import SETTLE, may_fail_line
+from playground.scripts.files.script_header import SETTLE
 
 TITLE = "A session on the screen"
 ADD_NODE = "add node"

@@ -9,8 +9,8 @@ from msgspec import Struct, field
 
 if TYPE_CHECKING:
     from playground.health.values import Line
-    from playground.metrics.measure.history import RequestHistory
     from playground.narration.live.monitor import Monitor
+    from playground.record.measured.history import RequestHistory
 
 
 class Chronicle(Struct, frozen=True):

@@ -14,11 +14,11 @@ from msgspec.structs import replace
 from playground.cluster.recording import Intervention
 from playground.health.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
 from playground.language import write
-from playground.metrics.fault_spans import FaultSpan
-from playground.metrics.measure.intervals import Interval, covered, joined, times_of
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.labels import adds_nothing, numbers_of
 from playground.model.values import Calm
+from playground.record.fault_spans import FaultSpan
+from playground.record.figures import ServiceFigures
+from playground.record.measured.intervals import Interval, covered, joined, times_of
+from playground.record.words.labels import adds_nothing, numbers_of
 from playground.runner.leaving_out import Variant
 from playground.runner.run import Run
 from playground.system_api.planted_bugs.catalogue import with_bug

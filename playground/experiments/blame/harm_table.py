@@ -19,8 +19,8 @@ from playground.experiments.blame.harm import (
     Trial,
     harms,
 )
-from playground.metrics.words.labels import measure_of, written
-from playground.metrics.words.outages import instant
+from playground.record.words.labels import measure_of, written
+from playground.record.words.outages import instant
 from playground.report.figure_table import table_lines
 from playground.report.layout import wrapped
 from playground.text.phrases import lasting

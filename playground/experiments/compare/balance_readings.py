@@ -6,11 +6,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from playground.health.holdings import Held, Move, Shares
-from playground.metrics.incidents.group_record import GroupRecord, unread_times
-from playground.metrics.measure.moves import added_up, by_holding, expired_sessions
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.labels import measure_of, value_of, written
 from playground.model.metrics import DECLARED, Topic
+from playground.record.figures import ServiceFigures
+from playground.record.incidents.group_record import GroupRecord, unread_times
+from playground.record.measured.moves import added_up, by_holding, expired_sessions
+from playground.record.words.labels import measure_of, value_of, written
 
 FIGURES = tuple(figure.field for figure in DECLARED if figure.topic is Topic.BALANCE)
 BUSIEST = "busiest_share"

@@ -13,10 +13,10 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from algorithms.units import SECOND
-from playground.metrics.measure.intervals import joined
+from playground.record.measured.intervals import joined
+from playground.record.overview import Overview
 from playground.report.incident import steps_of
 from playground.report.phases import Phase, fault_windows, phase_during, rebalance_windows
-from playground.runner.overview import Overview
 
 SHORTEST_WINDOW = SECOND
 """A shorter time has too few requests for a percentile."""

@@ -28,10 +28,10 @@ from playground.experiments.compare.differences import (
 from playground.experiments.compare.fault_readings import AVAILABILITY, CLIENT_IMPACT, MEDIAN_LATENCY
 from playground.experiments.compare.group_rows import LAG, REPLACED, UNREAD_TOTAL
 from playground.health.backlog import LONG_UNREAD, NEVER_READ
-from playground.metrics.record import ServiceFigures
-from playground.metrics.request_stats import MIN_LATENCY_GAP
-from playground.metrics.words.labels import MEASURES
 from playground.model.metrics import OF_LOAD
+from playground.record.figures import ServiceFigures
+from playground.record.request_stats import MIN_LATENCY_GAP
+from playground.record.words.labels import MEASURES
 from playground.report.figure_table import COPIED_KEYS
 
 CEILING = "ceiling"

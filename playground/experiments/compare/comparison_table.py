@@ -29,10 +29,10 @@ from playground.experiments.compare.group_rows import LAG, UNREAD_NOTE, group_ro
 from playground.experiments.compare.topic_rows import topic_rows
 from playground.health.backlog import NEVER_READ, READ_TWICE
 from playground.io.escaping import visible
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.labels import MEASURES, measure_of, time_range
-from playground.metrics.words.load import lasting_overload
-from playground.metrics.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
+from playground.record.figures import ServiceFigures
+from playground.record.words.labels import MEASURES, measure_of, time_range
+from playground.record.words.load import lasting_overload
+from playground.record.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.report.holdings_table import by_hand_words
 from playground.report.lanes import as_text, paint_lanes
 from playground.report.layout import assumption_lines

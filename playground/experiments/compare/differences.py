@@ -24,19 +24,19 @@ from playground.experiments.compare.fault_readings import CLIENT_IMPACT, differi
 from playground.experiments.compare.unserved_requests import UnservedRequests, unserved_requests
 from playground.health.backlog import NEVER_READ, READ_TWICE
 from playground.io.escaping import visible
-from playground.metrics.incidents.group_record import GroupRecord
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, written
-from playground.metrics.words.sentences import RecordedOutages
 from playground.model.metrics import OF_LOAD
+from playground.record.account import ReportBlock
+from playground.record.figures import ServiceFigures
+from playground.record.incidents.group_record import GroupRecord
+from playground.record.run_record import STEPS, RunRecord
+from playground.record.weaknesses import DesignFinding
+from playground.record.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, written
+from playground.record.words.sentences import RecordedOutages
 from playground.report.incident_readings import IncidentSummary, incident_summaries, longest_outage
 from playground.report.junit import complaint_of
 from playground.report.phases import Phase
-from playground.runner.result import STEPS, RunResult
 from playground.runner.run import Run
-from playground.runner.weaknesses import DesignFinding
 from playground.scripts.files.scenario import Expectations, Scenario
-from playground.scripts.steps.show import ReportBlock
 from playground.system_api.planted_bugs.catalogue import with_bug
 
 # What stands in place of a service in the rows about the whole run.
@@ -121,7 +121,7 @@ class RunFigures(NamedTuple):
     unserved: Mapping[str, Mapping[str, UnservedRequests]] = {}
     """By service and topic; added by `with_incidents`. Empty if the run ended early because it was steady."""
 
-    def with_incidents(self, run: Run, result: RunResult) -> RunFigures:
+    def with_incidents(self, run: Run, result: RunRecord) -> RunFigures:
         """Return a copy with the record of the run's incidents. Random faults are too many to get a row each."""
         overview = result.overview or run.with_overview(result).overview
         products = product_names(run.session.spec)
@@ -144,7 +144,7 @@ class RunFigures(NamedTuple):
         return {record.name: record for record in summary.groups} if summary else {}
 
     @classmethod
-    def of(cls, result: RunResult) -> RunFigures:
+    def of(cls, result: RunRecord) -> RunFigures:
         broken = tuple(check.name for check in result.checks if check.holds is False and check.name != STEPS)
         repeat = result.repeat if result.typed else ""
         complaints = tuple(complaint_of(check) for check in result.checks if check.verdict != "pass")
@@ -169,7 +169,7 @@ class RunFigures(NamedTuple):
         )
 
 
-def _answers(result: RunResult) -> dict[str, ReportBlock]:
+def _answers(result: RunRecord) -> dict[str, ReportBlock]:
     """A label that comes again gets a number."""
     found = {}
     seen: Counter[str] = Counter()
@@ -181,7 +181,7 @@ def _answers(result: RunResult) -> dict[str, ReportBlock]:
     return found
 
 
-def _down_at_start(result: RunResult) -> tuple[str, ...]:
+def _down_at_start(result: RunRecord) -> tuple[str, ...]:
     """A run with one service may have no overview. There, the outage must have ended before the first fault."""
     if overview := result.overview:
         return tuple(filter(overview.is_down_at_start, overview.figures))

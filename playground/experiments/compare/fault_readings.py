@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.metrics.request_stats import MIN_FAILURE_GAP, MIN_LATENCY_GAP, MIN_LATENCY_RATIO, RequestStats
+from playground.record.request_stats import MIN_FAILURE_GAP, MIN_LATENCY_GAP, MIN_LATENCY_RATIO, RequestStats
 from playground.report.phases import Phase, PhaseRow
 
 AVAILABILITY = "availability"

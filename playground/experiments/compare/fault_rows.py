@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 from playground.experiments.compare.differences import FAILED, OUTAGE, REQUESTS, Column, MetricValue, Row, row_of
 from playground.io.escaping import visible
-from playground.metrics.incidents.ranking import Impact, total_impact
-from playground.metrics.words.labels import written
-from playground.metrics.words.outages import instant
+from playground.record.incidents.ranking import Impact, total_impact
+from playground.record.words.labels import written
+from playground.record.words.outages import instant
 from playground.report.incident_readings import FaultImpact, FaultKey
 
 SLOW = "slow"

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from playground.experiments.compare.differences import Column, MetricValue, Row, RunFigures, row_of
 from playground.health.backlog import READ_TWICE
 from playground.io.escaping import visible
-from playground.metrics.incidents.group_record import GroupIncidentKind, GroupRecord, has_open_pause, unread_times
-from playground.metrics.words.labels import measure_of, written
+from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord, has_open_pause, unread_times
+from playground.record.words.labels import measure_of, written
 
 LAG = "unread_for"
 UNREAD_TOTAL = "unread_total"

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from playground.experiments.compare.differences import Column, MetricValue, Row, RunFigures, row_of
 from playground.io.escaping import visible
-from playground.metrics.words.topics import outage_length
+from playground.record.words.topics import outage_length
 
 LABELS = {"longest_outage": "longest outage", "failed": "failed requests", "lost_writes": "lost writes"}
 """The metrics of a topic by their names in JSON, in the order of a table."""

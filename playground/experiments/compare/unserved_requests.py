@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from itertools import groupby
 from typing import NamedTuple
 
-from playground.metrics import topics
-from playground.metrics.experience import Experience
-from playground.metrics.measure.requests import End, Request
+from playground.record import topics
+from playground.record.experience import Experience
+from playground.record.measured.requests import End, Request
 
 WHOLE_SERVICE = ""
 """The key of all requests, among those of single topics."""

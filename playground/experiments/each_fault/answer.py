@@ -16,7 +16,7 @@ from playground.experiments.each_fault.table import (
 from playground.experiments.sweeps.batch import SeedResult
 from playground.health.unavailability import MissingResource, Work
 from playground.model.spec import Spec
-from playground.runner.result import STEPS
+from playground.record.run_record import STEPS
 from playground.scripts.files.single_fault import (
     ISOLATE,
     KILL,

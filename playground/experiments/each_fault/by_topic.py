@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from playground.experiments.each_fault.effects import Effect
 from playground.health.unavailability import Work
 from playground.io.escaping import visible
-from playground.metrics.record import TopicFigures
+from playground.record.figures import TopicFigures
 from playground.text.phrases import lasting
 
 

@@ -19,7 +19,7 @@ from playground.model.line import Line
 from playground.model.spec import Spec
 from playground.model.steps import After, At, Now, StepAction, requests
 from playground.model.values import Ask
-from playground.runner.weaknesses import LOST
+from playground.record.weaknesses import LOST
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.files.single_fault import NO_FAULT
 from playground.scripts.files.what_if import edited

@@ -17,11 +17,11 @@ from playground.experiments.sweeps.batch import SeedResult
 from playground.health.backlog import LONG_UNREAD, Unread
 from playground.health.unavailability import MissingResource, Unavailability, Work
 from playground.io.escaping import visible
-from playground.metrics.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.metrics.incidents.ranking import COMMIT_DISCOUNT, Impact
-from playground.metrics.record import ServiceFigures
-from playground.metrics.words.sentences import what_stopped
 from playground.model.spec import ServiceSpec, Spec
+from playground.record.figures import ServiceFigures
+from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
+from playground.record.incidents.ranking import COMMIT_DISCOUNT, Impact
+from playground.record.words.sentences import what_stopped
 from playground.scripts.files.single_fault import SingleFault, fault_duration
 from playground.system_api.registry import system_of
 

@@ -29,11 +29,11 @@ from playground.health.cause_words import in_words
 from playground.health.unavailability import MissingResource, Unavailability, Work
 from playground.io.escaping import visible
 from playground.language import write_step
-from playground.metrics.words.sentences import of_requests
 from playground.model.line import Line
+from playground.record.weaknesses import LOST
+from playground.record.words.sentences import of_requests
 from playground.report.layout import assumption_lines, wrapped
 from playground.runner.assumptions import CLIENT_LINKS, first_of_each_topic
-from playground.runner.weaknesses import LOST
 from playground.scripts.files.single_fault import (
     ISOLATE,
     KILL,

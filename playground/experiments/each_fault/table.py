@@ -11,10 +11,10 @@ from algorithms.machine import counted
 from playground.experiments.each_fault.effects import Effect
 from playground.health.unavailability import Work
 from playground.io.escaping import visible
-from playground.metrics.incidents.group_record import GroupIncidentKind
-from playground.metrics.measure.moves import expired_sessions
-from playground.metrics.words.labels import time_range
-from playground.metrics.words.topics import MOST_NAMED
+from playground.record.incidents.group_record import GroupIncidentKind
+from playground.record.measured.moves import expired_sessions
+from playground.record.words.labels import time_range
+from playground.record.words.topics import MOST_NAMED
 from playground.report.layout import wrapped
 from playground.scripts.files.single_fault import KINDS, NO_FAULT, SingleFault
 from playground.text.phrases import lasting, listed

@@ -22,7 +22,7 @@ from playground.io.errors import BadInput
 from playground.language import write
 from playground.model.requests import request_of
 from playground.model.workload import LOOP_TIMER, Workload
-from playground.runner.result import STEPS
+from playground.record.run_record import STEPS
 from playground.runner.run import Run
 from playground.system_api.planted_bugs.catalogue import with_bug
 from playground.system_api.registry import system_of

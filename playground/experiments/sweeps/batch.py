@@ -41,13 +41,13 @@ from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import visible_lines
 from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
-from playground.metrics.record import ServiceFigures
+from playground.record.figures import ServiceFigures
+from playground.record.overview import Overview
+from playground.record.run_record import RunRecord
+from playground.record.weaknesses import DesignFinding
 from playground.report.junit import complaint_of
 from playground.runner.evidence import ProgramWatcher, earned, evidence_of
-from playground.runner.overview import Overview
-from playground.runner.result import RunResult
 from playground.runner.run import Run
-from playground.runner.weaknesses import DesignFinding
 from playground.scripts.files.scenario import Scenario
 from playground.system_api.registry import system_of
 
@@ -287,7 +287,7 @@ def _with_fault_phase(figures: RunFigures, overview: Overview | None) -> RunFigu
     return figures._replace(fault_phase=log.phase(log.windows), request_log=log)
 
 
-def _collect_details(run: Run, result: RunResult, failed: list[CheckResult], programs: ProgramWatcher) -> Details:
+def _collect_details(run: Run, result: RunRecord, failed: list[CheckResult], programs: ProgramWatcher) -> Details:
     """Collect what the sweep's summary needs from a finished run. `failed` lists the checks that did not pass."""
     exceptions: list[str] = []
     for check in failed:

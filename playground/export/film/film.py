@@ -28,7 +28,7 @@ from playground.debugger.replicas import Replicas
 from playground.health.details import Detail
 from playground.io.escaping import brief
 from playground.model.log_line import LogLine, Sort
-from playground.runner.result import RunResult
+from playground.record.run_record import RunRecord
 
 SAMPLES = 600
 """How often at most the figures of a service are noted, apart from changes of a role."""
@@ -83,7 +83,7 @@ class _Camera:
         most_tiles: int,
         hidden: frozenset[Detail],
         replicas: Replicas | None,
-        result: RunResult | None,
+        result: RunRecord | None,
         tiles: tuple[str, ...],
     ) -> None:
         from tui.filming.tiles import TileCamera  # The screen's painters are loaded only when a page is made.
@@ -214,7 +214,7 @@ def film(
     most_tiles: int = MOST_TILES,
     hidden: frozenset[Detail] = frozenset(),
     replicas: Replicas | None = None,
-    result: RunResult | None = None,
+    result: RunRecord | None = None,
     tiles: tuple[str, ...] = (),
 ) -> dict[str, Any]:
     """Return the run from the instant `since` on as JSON, with an event for each violation that the `checks` found.

@@ -24,10 +24,10 @@ from playground.health.details import Detail
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible, visible_json, visible_lines
 from playground.io.notices import inform
-from playground.report.on_screen.ending import Ending
+from playground.live_report.ending import Ending
+from playground.record.run_record import RunRecord
 from playground.runner.background import in_background
 from playground.runner.evidence import earned
-from playground.runner.result import RunResult
 from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario
 from playground.system_api.planted_bugs.catalogue import with_bug
@@ -131,7 +131,7 @@ class _CheckedRun(NamedTuple):
     recording: Recording
     steps: Recording
     """The recording without the healing and the requests of the final checks."""
-    result: RunResult
+    result: RunRecord
     checks: list[CheckResult]
     origin: Origin
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from typing import NamedTuple
 
 from algorithms.hindsight import Declined
 from algorithms.machine import Failed, Record, Unknown
@@ -13,6 +12,7 @@ from playground.language.validity import ADD_NODE, REMOVE_NODE
 from playground.model.requests import verb_of
 from playground.model.values import Ask
 from playground.narration.captions.commands import is_operation
+from playground.record.account import AnswerCaption
 from playground.system_api.followed import Tone
 from playground.system_api.following import shown
 from playground.system_api.system import System
@@ -28,18 +28,6 @@ ANSWERS = {
     "propose": ("{} is chosen", ""),
 }
 """The gist and the detail by verb, where a bare value would not say what it is."""
-
-
-class AnswerCaption(NamedTuple):
-    """An answer in a few words. Answers with the same `gist` differ only in a `detail`, such as an offset."""
-
-    gist: str
-    detail: str = ""
-    tone: Tone = "plain"
-
-    @property
-    def words(self) -> str:
-        return f"{self.gist}, {self.detail}" if self.detail else self.gist
 
 
 def answer_words(ask: Ask, outcome: Record | None, system: System) -> tuple[str, Tone]:

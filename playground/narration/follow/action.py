@@ -12,10 +12,10 @@ from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from playground.cluster.commands.add_and_remove_nodes import changes_nodes
 from playground.cluster.session import Session
 from playground.language import Ask, parse, write
-from playground.metrics.fault_spans import command_label, resized_service
 from playground.model.requests import verb_of
 from playground.narration.follow.base import STALL_THRESHOLD, BaseFollower, following_of
 from playground.narration.live.monitor import Monitor
+from playground.record.fault_spans import command_label, resized_service
 from playground.system_api.followed import Followed
 from playground.system_api.following import Reaction, Trail, notes
 

@@ -12,11 +12,11 @@ from playground.cluster.commands.implied_targets import service_named
 from playground.cluster.recording import Recording
 from playground.cluster.session import Session, play_again
 from playground.language import Ask
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.follow.walk import Walk, replay
 from playground.narration.live.monitor import Monitor
+from playground.record.account import WalkBlock
 from playground.scripts.steps.follow import FollowedCommand
-from playground.scripts.steps.show import WalkBlock
 
 CUT_SHORT = 'The script stops following here. To see the rest, put a longer "wait" after the command.'
 

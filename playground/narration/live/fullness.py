@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.metrics.measure.load import PresentLoad
+from playground.record.measured.load import PresentLoad
 from playground.text.phrases import they
 
 MANY_RETRIES = 0.2

@@ -14,9 +14,9 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from playground.health.response import Response, Stage
-from playground.metrics.measure.load import PresentLoad
-from playground.metrics.record import Cost
-from playground.metrics.recorder.live import LiveService
+from playground.meters.recorder.live import LiveService
+from playground.record.figures import Cost
+from playground.record.measured.load import PresentLoad
 from playground.text.phrases import as_sentence
 
 

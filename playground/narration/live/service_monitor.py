@@ -19,17 +19,17 @@ from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG
 from playground.health.state import WHOLE, ServiceState
 from playground.health.timeline import Timeline
 from playground.health.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, Status
-from playground.metrics.measure.load import PresentLoad
-from playground.metrics.measure.requests import End
-from playground.metrics.measure.summary import present_outage
-from playground.metrics.record import Outage
-from playground.metrics.recorder.live import LiveService
-from playground.metrics.words.outages import what_is_down
+from playground.meters.recorder.live import LiveService
 from playground.model.spec import LoadSpec
 from playground.narration.live.episode import Episode
 from playground.narration.live.fullness import fullness_words
 from playground.narration.live.losses import Losses
 from playground.narration.live.outcome import Account, Outcome, Totals
+from playground.record.figures import Outage
+from playground.record.measured.load import PresentLoad
+from playground.record.measured.requests import End
+from playground.record.measured.summary import present_outage
+from playground.record.words.outages import what_is_down
 from playground.system_api.registry import system_of
 from playground.text.phrases import fitted, lasting, listed, they
 

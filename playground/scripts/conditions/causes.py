@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from playground.metrics.experience import Experience, experience_of_topic
-from playground.metrics.record import ServiceFigures
-from playground.metrics.recorder.full import FullRecorder, full_recorder_of
-from playground.metrics.words.load import of_load
-from playground.metrics.words.moves import balance_sentences
-from playground.metrics.words.sentences import (
+from playground.meters.recorder.full import FullRecorder, full_recorder_of
+from playground.model.conditions import Call, Word
+from playground.model.metrics import BY_QUESTION, Topic
+from playground.record.experience import Experience, experience_of_topic
+from playground.record.figures import ServiceFigures
+from playground.record.words.load import of_load
+from playground.record.words.moves import balance_sentences
+from playground.record.words.sentences import (
     RecordedOutages,
     of_held_back,
     of_misread,
@@ -18,8 +20,6 @@ from playground.metrics.words.sentences import (
     of_stayed_down,
     of_unread,
 )
-from playground.model.conditions import Call, Word
-from playground.model.metrics import BY_QUESTION, Topic
 
 if TYPE_CHECKING:
     from playground.cluster.session import Session
@@ -71,7 +71,7 @@ def _behind(call: Call, run: FullRecorder) -> Iterator[str]:
 
 def _recorded_outages(service: str, experience: Experience, run: FullRecorder) -> RecordedOutages:
     """Return the outages so far, as the table of a report lists them."""
-    from playground.metrics.incidents.building import incidents_of  # Imported lazily, since most conditions hold.
+    from playground.record.incidents.building import incidents_of  # Imported lazily, since most conditions hold.
 
     record = incidents_of(service, experience, run.fault_spans())
     return {outage.period: outage.by_cause for outage in record.outages}

@@ -20,12 +20,12 @@ from playground.health.backlog import NEVER_READ, READ_TWICE
 from playground.io.errors import BadInput
 from playground.language.names import no_such
 from playground.language.validity import checks_of, declared_names
-from playground.metrics.experience import Experience, experience_of_topic
-from playground.metrics.record import GroupFigures, ServiceFigures
-from playground.metrics.recorder.full import LOOK, FullRecorder, full_recorder_of
-from playground.metrics.recorder.second_run import SecondRun
-from playground.metrics.topics import percentile_of, shards_by_topic
+from playground.meters.recorder.full import LOOK, FullRecorder, full_recorder_of
+from playground.meters.recorder.second_run import SecondRun
 from playground.model.metrics import BY_QUESTION, SERVICE_OR_TOPIC, Figure, Topic
+from playground.record.experience import Experience, experience_of_topic
+from playground.record.figures import GroupFigures, ServiceFigures
+from playground.record.topics import percentile_of, shards_by_topic
 from playground.scripts.conditions.subjects import Subjects
 
 POLLING = 20_000

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.metrics.recovery import kinds_of_work
+from playground.meters.recovery import kinds_of_work
 from playground.model.conditions import Both, Call, Condition, Either, Negation, Word
 from playground.model.spec import Spec
 from playground.model.steps import Expect, ExpectFor, Sometimes, Step, WaitUntil

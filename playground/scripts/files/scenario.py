@@ -22,7 +22,6 @@ from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from difflib import get_close_matches
 from pathlib import Path
-from typing import Literal
 
 from msgspec.structs import replace
 
@@ -58,6 +57,7 @@ from playground.nemesis.drawing import SwarmDraw, draw, draw_for_programs
 from playground.nemesis.fitting import for_production, preserving_settings
 from playground.nemesis.profiles import Chaos, profile_of, with_profile
 from playground.nemesis.subject import kinds_for, survived_kinds
+from playground.record.weaknesses import MAY_FAIL, Syntax
 from playground.scripts.files.built_in import (
     EXAMPLES,
     LABS,
@@ -80,7 +80,6 @@ from playground.scripts.files.chaos_script import (
     with_waits,
 )
 from playground.scripts.files.compared_designs import Alternatives, first_design
-from playground.scripts.files.script_header import MAY_FAIL
 from playground.scripts.files.single_fault import FAULT, SingleFault
 from playground.scripts.files.toml_tables import (
     NO_PROGRAMS,
@@ -104,10 +103,6 @@ SIMILAR = 0.65
 
 _LAB_TEST_NAME = re.compile(r"[\w-]+(/[\w-]+)+")
 """The name of a test in a built-in lab: a relative path with at least two parts, and without dots."""
-
-
-Syntax = Literal["toml", "script", "python"]
-"""How a scenario was written, and therefore how a report spells the lines that it suggests."""
 
 
 class Expectations(Record, frozen=True):

@@ -11,7 +11,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
@@ -29,12 +28,11 @@ from playground.io.ranges import WHOLE
 from playground.io.tables import Table
 from playground.migrations import is_retired
 from playground.model.spec import Spec
+from playground.record.weaknesses import MAY_FAIL
 from playground.scripts.files.compared_designs import Alternatives, read_alternatives
 
 SETTLE = "expect.settle"
 """The setting for the time that the healed cluster has to recover. It belongs to the scenario, not to the cluster."""
-MAY_FAIL = "expect.may_fail"
-"""The setting for the checks whose failure the script accepts. It belongs to the scenario too."""
 
 _HEADER = re.compile(r"\s*(use|seed|compare|set(?=\s+[\w.-]+\s*=))[\s=:]+(.*?)(?:\s#.*)?", re.IGNORECASE)
 """A line of the header. The groups are its keyword and the rest, without a comment."""
@@ -157,11 +155,6 @@ def read_checks(text: str, place: str) -> tuple[str, ...]:
     value = value_of(text)
     table = Table({"may_fail": [value] if isinstance(value, str) else value}, place, path=("expect",))
     return table.texts("may_fail")
-
-
-def may_fail_line(checks: Sequence[str]) -> str:
-    """Format the header line that accepts the failure of these checks."""
-    return f"set {MAY_FAIL}={json.dumps(checks)}"
 
 
 def _read_seed(text: str, place: str) -> int:

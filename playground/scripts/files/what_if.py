@@ -34,9 +34,10 @@ from playground.model.spec import Spec
 from playground.model.steps import Show, commands_in
 from playground.model.values import AnyOf, Partition
 from playground.nemesis.fitting import for_production, preserving_settings
+from playground.record.weaknesses import MAY_FAIL
 from playground.scripts.files.chaos_script import after_real_start, has_real_start, names_after
 from playground.scripts.files.scenario import Scenario, ScriptSource, load, script_scenario
-from playground.scripts.files.script_header import MAY_FAIL, read_checks
+from playground.scripts.files.script_header import read_checks
 from playground.scripts.files.single_fault import FAULT, ONLY_FAULT, with_fault, without_fault
 from playground.scripts.steps.show import VALUE_PLACEHOLDER
 

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from algorithms.machine import Record
 from playground.health.holdings import Held
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
@@ -16,6 +15,7 @@ from playground.language import write_term
 from playground.model.catalogue import names
 from playground.model.conditions import Call, Word
 from playground.model.steps import HOLDINGS, Show
+from playground.record.account import ReportBlock
 from playground.scripts.conditions.evaluation import Bound, format_answer, look_up, with_unit
 from playground.system_api.registry import load_system, system_of
 
@@ -25,34 +25,6 @@ if TYPE_CHECKING:
 
 VALUE_PLACEHOLDER = "{}"
 """A label with this is a sentence, and the answer takes its place. It states the result of a run that passes."""
-
-
-class ReportBlock(Record, frozen=True):
-    """An optional table followed by lines, as of `at` (microseconds of the scenario)."""
-
-    at: int
-    label: str
-    columns: tuple[str, ...]
-    rows: tuple[tuple[str, ...], ...]
-    lines: tuple[str, ...]
-    answer: str = ""
-    """A single value, with its unit."""
-    number: float | None = None
-    """The same value, if it is a number."""
-    is_of_holdings: bool = False
-    service: str = ""
-    """The one whose holdings the table has."""
-    summary: str = ""
-    """A line for the timeline, which takes the place of a table of holdings in a brief report."""
-
-    @property
-    def answers(self) -> list[str]:
-        """For a block without a table: its lines without the label."""
-        return [line.removeprefix(f"{self.label}: ") for line in self.lines]
-
-
-class WalkBlock(ReportBlock, frozen=True):
-    """The numbered steps of a followed command, as its `lines`."""
 
 
 class ShowEvaluator:

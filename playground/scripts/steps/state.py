@@ -15,6 +15,7 @@ from playground.model.conditions import Condition
 from playground.model.line import Claim, Line
 from playground.model.steps import StepAction
 from playground.model.values import Group, Who
+from playground.record.account import ReportBlock
 from playground.scripts.conditions.evaluation import Bound, explain, holds, look_up, named
 from playground.scripts.conditions.inquiry import Inquiry
 from playground.scripts.steps.evaluated_steps import EvaluatedStep, open_questions
@@ -22,7 +23,6 @@ from playground.scripts.steps.follow import FollowedCommand
 from playground.scripts.steps.member_changes import MemberChanges
 from playground.scripts.steps.request_outcomes import StepRequest
 from playground.scripts.steps.saved_steps import is_saved_session
-from playground.scripts.steps.show import ReportBlock
 
 if TYPE_CHECKING:
     from playground.cluster.session import Session

@@ -10,7 +10,7 @@ from algorithms.broker.commands import AlterTopic, CreateTopic, DeleteTopic
 from algorithms.broker.declared_topics import DeclaredTopic
 from playground.health.unavailability import MissingResource
 from playground.language.faults import LOSSY
-from playground.metrics.words.moves import REASSIGNMENT
+from playground.record.words.moves import REASSIGNMENT
 from playground.system_api.assumptions import CUTS, NO_BATCHING, STARTS, STOPS, Assumption, ServiceFacts, data_size
 from playground.system_api.faults import write_list
 from playground.systems.broker.topic_settings import TopicSettings

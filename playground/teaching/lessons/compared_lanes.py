@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import closing
 
-from playground.metrics.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.metrics.recorder.second_run import second_run
-from playground.report.groups_so_far import groups_so_far, record_since
+from playground.live_report.so_far import groups_so_far, record_since
+from playground.meters.recorder.second_run import second_run
+from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
 from playground.report.lanes import Panel, as_text, paint_lanes
 from playground.teaching.lessons.lesson import Lesson
 from playground.teaching.lessons.scene import scene_at

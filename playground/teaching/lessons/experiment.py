@@ -20,9 +20,9 @@ from playground.health.state import WHOLE, ServiceState
 from playground.health.timeline import Timeline
 from playground.health.values import Health, Status
 from playground.io.escaping import visible
-from playground.metrics.measure.moves import added_up, by_holding, net_hand_overs
-from playground.metrics.words.moves import FEW
 from playground.narration.live.monitor import Monitor
+from playground.record.measured.moves import added_up, by_holding, net_hand_overs
+from playground.record.words.moves import FEW
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.stored_values import Values, changed_values, stored_values, with_absent_servers
 

@@ -19,7 +19,7 @@ from playground.cluster.session import Session
 from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
 from playground.language import write
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.model.spec import Spec
 from playground.narration.live.monitor import Monitor
 from playground.system_api.client_panel import KEY, column_of

@@ -24,7 +24,7 @@ from playground.debugger.sequence.conversation import Conversation
 from playground.debugger.sequence.selection import ColumnValue, Selection
 from playground.io.errors import BadInput
 from playground.language.resolve import bind, bind_node, resolve, resolve_node
-from playground.metrics.recorder.second_run import breaks_something
+from playground.meters.recorder.second_run import breaks_something
 from playground.model.conditions import Condition, Term, asks
 from playground.model.line import Claim, Line
 from playground.model.spec import Spec

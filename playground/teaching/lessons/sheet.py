@@ -29,7 +29,7 @@ from playground.debugger.why.diagram import Diagram
 from playground.debugger.why.graph import Graph
 from playground.io.amounts import duration
 from playground.io.browser import IN_BROWSER
-from playground.metrics.recorder.second_run import second_run
+from playground.meters.recorder.second_run import second_run
 from playground.model.conditions import Condition
 from playground.model.spec import Spec
 from playground.model.steps import Let, Step, Wait, commands_in

@@ -10,8 +10,8 @@ from rich.cells import cell_len, set_cell_size
 from algorithms.machine import Failed, Unknown
 from playground.cluster.requests import comparable
 from playground.io.escaping import brief, visible
+from playground.record.account import ReportBlock
 from playground.runner.run import Run
-from playground.scripts.steps.show import ReportBlock
 from playground.teaching.lessons.passage import Passage
 from playground.teaching.lessons.prediction import rounded
 from playground.teaching.walkthroughs.stops import Position, start_of

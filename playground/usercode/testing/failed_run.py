@@ -23,7 +23,7 @@ from playground.io.run_limits import OVER_LIMIT
 from playground.model.catalogue import PROGRAM
 from playground.model.spec import Spec
 from playground.nemesis.program_lives import Lives
-from playground.runner.result import STEPS, RunResult
+from playground.record.run_record import STEPS, RunRecord
 from playground.runner.run import Run
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.usercode.hosts.program.activity import Activity
@@ -64,7 +64,7 @@ class FailedRun(NamedTuple):
     expect: Expectations
     check: CheckResult
     lines: list[Printed]
-    result: RunResult
+    result: RunRecord
     settings: tuple[str, ...] = ()
     """The settings that its seed has drawn."""
     background: Background = Background()
@@ -108,7 +108,7 @@ def played(
     is_wanted: Callable[[CheckResult], bool],
     expect: Expectations,
     has_switches: bool = True,
-) -> tuple[RunResult, FailedRun | None]:
+) -> tuple[RunRecord, FailedRun | None]:
     """The result of a run, and its first failure that is wanted. Raises RunFailed."""
     transcript = Transcript()
     boots = list[Turn]()

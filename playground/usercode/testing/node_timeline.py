@@ -15,7 +15,7 @@ from playground.checks.verdict import Finding
 from playground.cluster.session import replay
 from playground.debugger.event_report import what_led
 from playground.io.escaping import visible
-from playground.runner.result import LIVENESS
+from playground.record.run_record import LIVENESS
 from playground.usercode.hosts.maelstrom.rules.declared import ASSERTIONS
 from playground.usercode.hosts.maelstrom.search.values import Writer
 from playground.usercode.hosts.maelstrom.server import NO_CRASH, PROTOCOL

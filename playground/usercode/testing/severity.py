@@ -19,7 +19,7 @@ from playground.checks.verdict import CheckResult
 from playground.config.own_code import is_hosted
 from playground.experiments.causes import CONSEQUENCES, is_minor
 from playground.io.run_limits import OVER_LIMIT
-from playground.runner.result import LIVENESS, RunResult
+from playground.record.run_record import LIVENESS, RunRecord
 from playground.usercode.hosts.program.no_crash import NO_CRASH
 from playground.usercode.testing.failed_run import FailedRun
 
@@ -47,7 +47,7 @@ def distinct_causes(causes: Sequence[str]) -> list[str]:
     return [*causes[:1], *(cause for cause in causes[1:] if cause.partition(":")[0] not in consequences)]
 
 
-def has_crash(result: RunResult) -> bool:
+def has_crash(result: RunRecord) -> bool:
     return any(
         check.name.endswith(NO_CRASH) and check.holds is False and not is_minor(check) for check in result.checks
     )

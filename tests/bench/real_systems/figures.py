@@ -22,11 +22,11 @@ from typing import NamedTuple
 from algorithms.machine import Record
 from algorithms.units import SECOND
 from playground.health.slow_threshold import SLOW_THRESHOLD, VERY_LONG
-from playground.metrics.measure.diagnosis import Diagnoses
-from playground.metrics.measure.latencies import percentile
-from playground.metrics.measure.outages import Outages
-from playground.metrics.measure.requests import End, OpenRequest
-from playground.metrics.measure.service_context import ServiceContext
+from playground.meters.outages.outages import Outages
+from playground.record.measured.diagnosis import Diagnoses
+from playground.record.measured.latencies import percentile
+from playground.record.measured.requests import End, OpenRequest
+from playground.record.measured.service_context import ServiceContext
 
 Figures = dict[str, float | bool | list[str] | None]
 """None stands for something that did not happen in the run."""

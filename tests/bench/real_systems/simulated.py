@@ -21,7 +21,7 @@ from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from playground.language.validity import ADD_NODE, REMOVE_NODE
 from playground.model.requests import verb_of
-from playground.runner.result import RunResult
+from playground.record.run_record import RunRecord
 from playground.runner.run import Run
 from playground.systems.broker.lookup import newest_image
 from playground.systems.keeper.narration.report import KeeperFacts
@@ -110,7 +110,7 @@ def _answers_to_changes(run: Run) -> Iterator[str]:
             yield f"{verb}: {figures.DONE if outcome else 'no answer'}"
 
 
-def reported(result: RunResult) -> dict[str, Any]:
+def reported(result: RunRecord) -> dict[str, Any]:
     """What the report of a run says, also if a check has failed."""
     (found,) = result.figures.values()
     expiries = (each.facts.sessions_expired for each in result.sections if isinstance(each.facts, KeeperFacts))
@@ -131,7 +131,7 @@ def reported(result: RunResult) -> dict[str, Any]:
     }
 
 
-def timeline_of(result: RunResult) -> Timeline:
+def timeline_of(result: RunRecord) -> Timeline:
     faults = [fault for command in (*result.faults, *result.requests) for fault in _faults_of(command.text, command.at)]
     return Timeline(0, result.overview.until / SECOND, faults, load=0)
 

@@ -3,7 +3,7 @@
 import re
 from typing import NamedTuple
 
-from playground.metrics.incidents.ranking import Weight
+from playground.record.incidents.ranking import Weight
 from playground.report.cost_cells import Quantity
 from tui.dashboard.cost_rows import count_rows
 from tui.dashboard.cost_table import MOST_LINES, columns_of

@@ -20,7 +20,7 @@ from playground.cluster.session import Session
 from playground.config.default_cluster import unlimited_showcase
 from playground.config.set_option import apply_set_options
 from playground.io.errors import BadInput
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.model.spec import Spec, service_of
 from playground.narration.follow.follower import Follower
 from playground.narration.live.monitor import Monitor

@@ -12,8 +12,8 @@ from markdown_it import MarkdownIt
 
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import Column, RunFigures
-from playground.metrics.record import ServiceFigures
-from playground.metrics.request_stats import RequestStats
+from playground.record.figures import ServiceFigures
+from playground.record.request_stats import RequestStats
 from playground.report.phases import Phase, PhaseRow
 
 MS = 1_000

@@ -14,7 +14,7 @@ from playground.debugger.saved_runs.saving import origin_of
 from playground.debugger.why.graph import Graph
 from playground.export.page import chapter
 from playground.io.errors import BadInput
-from playground.metrics.recorder.second_run import second_run
+from playground.meters.recorder.second_run import second_run
 from playground.model.steps import Wait
 from playground.runner.run import Run
 from playground.scripts.files.scenario import load, script_scenario

@@ -14,7 +14,7 @@ from helpers.tiers import cases
 
 from playground.cluster.session import Session
 from playground.config.default_cluster import APPLICATION, showcase
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 
 SECOND = 1_000_000

@@ -11,7 +11,7 @@ from playground.checks.histories.history import HistoryRecorder
 from playground.cluster.session import Session
 from playground.cluster.timelines import state_of
 from playground.health.values import HEADLINE, SENTENCE, Health
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from nodes.observation import Watch
 from playground.cluster.session import Session
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.follow.follower import Follower
 from playground.narration.live.monitor import Monitor
 from playground.runner.run import Run

@@ -13,7 +13,7 @@ from nodes.observation import Turn
 from playground.cluster.session import Session
 from playground.health.response import SHORTEST, Stage
 from playground.io.errors import BadInput
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
 from tui.input.actions import add_machine
 from tui.input.key_commands import CannotNow

@@ -8,7 +8,7 @@ from helpers.tiers import cases
 
 from playground.cluster.session import Session
 from playground.health.servers import Servers
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.narration.live import actions
 from playground.narration.live.monitor import Monitor
 from playground.protocols.redis_server import following as redis

@@ -14,7 +14,7 @@ from playground.debugger.why.why import of_event
 from playground.health import timeline
 from playground.health.state import ServiceState
 from playground.health.values import Health
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.model.spec import Spec, service_of
 from playground.narration.live import monitor as limits
 from playground.narration.live.monitor import Monitor

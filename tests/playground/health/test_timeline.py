@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from playground.cluster.session import Session
-from playground.metrics.recorder.live import LiveRecorder
+from playground.meters.recorder.live import LiveRecorder
 from playground.model.catalogue import forget_plugins
 from playground.model.spec import Spec, service_of
 from playground.narration.live.monitor import Monitor

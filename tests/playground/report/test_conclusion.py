@@ -11,9 +11,9 @@ from playground.checks.harm import Harm
 from playground.checks.histories.history import Operation
 from playground.checks.stale_reads import stale_reads
 from playground.cluster.session import Session
-from playground.metrics.words.labels import value_of
-from playground.report.on_screen.conclusion import conclude
-from playground.report.on_screen.ending import Ending
+from playground.live_report.conclusion import conclude
+from playground.live_report.ending import Ending
+from playground.record.words.labels import value_of
 from playground.scripts.files.scenario import load, read_scenario
 from playground.scripts.files.what_if import edited
 from playground.scripts.steps.script import Script

@@ -13,8 +13,8 @@ from playground.cluster.recording import Intervention
 from playground.debugger.event_report import story_of
 from playground.export.page import chapter
 from playground.io.terminal import IN_ASCII
-from playground.metrics.fault_spans import fault_spans
-from playground.metrics.record import ServiceFigures
+from playground.record.fault_spans import fault_spans
+from playground.record.figures import ServiceFigures
 from playground.report.figure_table import Spread, sweep_rows
 from playground.report.json_report import as_json
 from playground.runner.run import Run

@@ -8,11 +8,11 @@ from helpers.measured import MS, SECOND, flowing, script
 from playground.health.group_history import Coordinator, GroupHistory, LaneState, Pause, Rebalance, Stretch
 from playground.health.holdings import Held, Shares
 from playground.io.errors import BadInput
-from playground.metrics.incidents.group_building import EPISODE_BREAK
-from playground.metrics.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord
-from playground.metrics.words.moves import has_spare_consumers
-from playground.metrics.words.outages import instant
-from playground.report.group_sentences import group_headline, unread_phrases
+from playground.record.incidents.group_building import EPISODE_BREAK
+from playground.record.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord
+from playground.record.words.groups import group_headline, unread_phrases
+from playground.record.words.moves import has_spare_consumers
+from playground.record.words.outages import instant
 from playground.report.headline import headline
 from playground.report.lanes import window_of
 from playground.systems.broker.narration.lag import CLAUSES

@@ -15,11 +15,11 @@ from playground.export.page import chapter
 from playground.health.cause_words import in_words
 from playground.health.causes import Cause, Missing, Reason
 from playground.health.elections import ElectionState
-from playground.metrics.measure.diagnosis import Diagnosis
-from playground.metrics.measure.shard_outages import ShardOutages
-from playground.metrics.record import Overload
-from playground.metrics.words.outages import of_period
-from playground.metrics.words.sentences import format_unavailability
+from playground.meters.outages.shard_outages import ShardOutages
+from playground.record.figures import Overload
+from playground.record.measured.diagnosis import Diagnosis
+from playground.record.words.outages import of_period
+from playground.record.words.sentences import format_unavailability
 from playground.report import outage_table
 from playground.report.headline import headline
 from playground.report.incident import steps_of

@@ -6,7 +6,7 @@ import pytest
 from helpers.measured import MS, SECOND, flowing, script
 from msgspec.structs import replace
 
-from playground.metrics.record import Period
+from playground.record.figures import Period
 from playground.report.client_recovery import MIN_NORMAL_REQUESTS, RecoveryState
 from playground.report.cost_cells import Present, cell_of
 from playground.report.headline import headline

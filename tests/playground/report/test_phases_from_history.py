@@ -9,7 +9,7 @@ from typing import NamedTuple
 import pytest
 
 from nodes.observation import Turn
-from playground.metrics.incidents.fault_index import repeated_faults
+from playground.record.incidents.fault_index import repeated_faults
 from playground.report.client_recovery import RecoveryState
 from playground.report.report import report_of
 from playground.runner.run import Run

@@ -9,7 +9,7 @@ from helpers.measured import script
 from rich.console import Console
 
 from playground.debugger.event_report import story_of
-from playground.metrics.words.moves import _one_of
+from playground.record.words.moves import _one_of
 from playground.report.terminal import print_report
 
 TOO_SOON = "set expect.settle=1ms\n"

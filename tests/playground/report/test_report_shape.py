@@ -15,7 +15,7 @@ from playground.cluster.event_log.notation import Notations
 from playground.cluster.recording import Intervention
 from playground.report.sentences import brief_lines, check_lines, next_command
 from playground.report.terminal import print_report
-from playground.runner.result import expected
+from playground.runner.expectations import expected
 from playground.scripts.files.built_in import source_of
 from playground.text.values import disagreement
 

@@ -4,9 +4,9 @@ import pytest
 from helpers.scripted import script_run
 
 from algorithms.units import MS
-from playground.metrics.measure.history import Quality, RequestHistory
-from playground.metrics.measure.requests import End
-from playground.metrics.words.labels import SIGNS, legend_of, legend_width
+from playground.record.measured.history import Quality, RequestHistory
+from playground.record.measured.requests import End
+from playground.record.words.labels import SIGNS, legend_of, legend_width
 from playground.report.strips import Strips
 from playground.text.phrases import lasting
 

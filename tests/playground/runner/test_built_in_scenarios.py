@@ -15,21 +15,22 @@ from algorithms.replicated.client_settings import LogClientSettings
 from playground.model.catalogue import BUILT_IN
 from playground.model.spec import ServiceSpec
 from playground.nemesis.schedule import Chaos
-from playground.runner.run import Run, RunResult
+from playground.record.run_record import RunRecord
+from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario, built_in, load
 
 SECOND = 1_000_000
 DIGESTS = json.loads(TABLE.read_text(encoding="utf-8"))
 
 
-def result_of(scenario: Scenario, seed: int | None = None) -> RunResult:
+def result_of(scenario: Scenario, seed: int | None = None) -> RunRecord:
     run = Run(scenario, seed)
     for _ in run.go_on():
         pass
     return run.result()
 
 
-def failed(result: RunResult) -> list[tuple[str, str]]:
+def failed(result: RunRecord) -> list[tuple[str, str]]:
     return [(check.name, check.detail) for check in result.checks if check.verdict != "pass"]
 
 

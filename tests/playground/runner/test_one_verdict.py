@@ -15,7 +15,7 @@ from playground.debugger.violations import fatal_moment
 from playground.experiments.shrinking import attempt
 from playground.io.errors import NothingFails
 from playground.language import parse
-from playground.runner.result import LIVENESS, STEPS
+from playground.record.run_record import LIVENESS, STEPS
 from playground.runner.run import Run, played
 from playground.scripts.files.scenario import read_file
 from playground.scripts.files.what_if import edited

@@ -19,11 +19,12 @@ from playground.checks.verdict import CheckResult
 from playground.cluster.digest import Digest
 from playground.cluster.session import replay
 from playground.io.errors import BadInput
+from playground.record.run_record import RunRecord
 from playground.report.json_report import as_json
 from playground.report.terminal import print_report
 from playground.runner.evidence import run_scenario as run
-from playground.runner.result import expected
-from playground.runner.run import Run, RunResult, check_names
+from playground.runner.expectations import expected
+from playground.runner.run import Run, check_names
 from playground.scripts.files.scenario import Scenario, load, read_scenario
 
 SECOND = 1_000_000
@@ -34,11 +35,11 @@ def scenario(steps: str, rest: str = "") -> Scenario:
     return read_scenario(f'title = "T"\nsteps = """\n{steps}\n"""\n{rest}', "t", "t.toml")
 
 
-def verdict(result: RunResult, name: str) -> str:
+def verdict(result: RunRecord, name: str) -> str:
     return next(check.verdict for check in result.checks if check.name == name)
 
 
-def detail(result: RunResult, name: str) -> str:
+def detail(result: RunRecord, name: str) -> str:
     return next(check.detail for check in result.checks if check.name == name)
 
 
@@ -85,18 +86,18 @@ def busy_run() -> Run:
 
 
 @pytest.fixture(scope="module")
-def busy_result(busy_run: Run) -> RunResult:
+def busy_result(busy_run: Run) -> RunRecord:
     return busy_run.result()
 
 
 @pytest.mark.slow
-def test_the_same_seed_gives_the_same_result_and_another_one_another(busy_result: RunResult) -> None:
+def test_the_same_seed_gives_the_same_result_and_another_one_another(busy_result: RunRecord) -> None:
     assert busy_result == run(BUSY, 4)
     assert busy_result.digest != run(BUSY, 5).digest
 
 
 @pytest.mark.slow
-def test_looking_while_it_goes_on_changes_nothing(busy_result: RunResult) -> None:
+def test_looking_while_it_goes_on_changes_nothing(busy_result: RunRecord) -> None:
     """A progress bar reads the state at arbitrary times."""
     watched = Run(BUSY, 4)
     for _ in watched.go_on():
@@ -252,7 +253,7 @@ def test_a_check_that_does_not_exist_cannot_be_expected_to_fail() -> None:
 # ---------------------------------------------------------------- reports
 
 
-def halfway(scenario: Scenario) -> Iterator[RunResult]:
+def halfway(scenario: Scenario) -> Iterator[RunRecord]:
     running = Run(scenario, 4)
     for number, _ in enumerate(running.go_on()):
         if number == 5:
@@ -293,7 +294,7 @@ def test_the_json_report_has_exactly_the_stated_fields() -> None:
 
 
 def printed(
-    result: RunResult, width: int = 100, terminal: bool = False, verbose: bool = False, wall_seconds: float = 0.5
+    result: RunRecord, width: int = 100, terminal: bool = False, verbose: bool = False, wall_seconds: float = 0.5
 ) -> str:
     console = Console(width=width, force_terminal=terminal, color_system=None)
     with console.capture() as capture:
@@ -354,7 +355,7 @@ def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int) -> No
 
 
 @pytest.mark.slow
-def test_a_piped_report_keeps_its_sentences_on_their_lines(busy_result: RunResult) -> None:
+def test_a_piped_report_keeps_its_sentences_on_their_lines(busy_result: RunRecord) -> None:
     """This way grep finds them."""
     assert any(line.startswith("  clients: ") and "outage" in line for line in printed(busy_result, 80).split("\n"))
 

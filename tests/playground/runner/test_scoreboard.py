@@ -9,11 +9,12 @@ import pytest
 from algorithms.kv import Get
 from algorithms.machine import Send, TimerFired
 from nodes.observation import Turn
-from playground.metrics.record import ServiceFigures
 from playground.model.catalogue import names as systems
+from playground.record.account import COLUMNS
+from playground.record.figures import ServiceFigures
 from playground.report.json_report import as_json
 from playground.runner.evidence import run_scenario as run
-from playground.runner.scoreboard import COLUMNS, Tally, scoreboard
+from playground.runner.scoreboard import Tally, scoreboard
 from playground.scripts.files.scenario import read_scenario
 from playground.system_api.registry import system_of
 

@@ -8,7 +8,7 @@ from helpers.dialing import Dial, cluster_of, warmed_up
 
 from nodes.observation import Watch
 from playground.protocols.kafka.observer import KafkaObserver
-from playground.runner.real_clients import ClientReport
+from playground.record.real_clients import ClientReport
 from playground.serve.experience import Experience
 
 pytestmark = pytest.mark.slow

@@ -6,20 +6,21 @@ import pytest
 
 from algorithms.keeper.recipes.lock import LockRecipe
 from playground.cluster import recording
+from playground.record.run_record import RunRecord
 from playground.runner.evidence import run_scenario as run
-from playground.runner.run import Run, RunResult
+from playground.runner.run import Run
 from playground.scripts.files.scenario import load, read_scenario, source_of
 
 pytestmark = pytest.mark.slow
 
 
-def changed(name: str, old: str, new: str) -> RunResult:
+def changed(name: str, old: str, new: str) -> RunRecord:
     source = source_of(name)
     assert old in source
     return run(read_scenario(source.replace(old, new), name, name))
 
 
-def failed(result: RunResult) -> list[str]:
+def failed(result: RunRecord) -> list[str]:
     return [check.name for check in result.checks if check.verdict != "pass"]
 
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from playground.io.errors import BadInput
-from playground.metrics.incidents.group_record import unread_times
+from playground.record.incidents.group_record import unread_times
 from playground.teaching.lessons import parser
 from playground.teaching.lessons.compared_lanes import WIDTH, compared_panels, lanes_drawing
 from playground.teaching.lessons.passage import Passage

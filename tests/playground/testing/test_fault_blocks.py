@@ -4,7 +4,7 @@ import pytest
 import trio
 
 from playground import BadInput, Spec, open_cluster, run_simulated
-from playground.metrics.recorder.full import full_recorder_of
+from playground.meters.recorder.full import full_recorder_of
 from playground.runner.run import Run
 
 pytestmark = pytest.mark.cluster(nodes=3)

@@ -9,7 +9,7 @@ from helpers.tiers import cases
 
 from nodes.faults import Kill
 from playground import BadInput, ChecksFailed, Cluster, Session, Spec, load_scenario, open_cluster, run_simulated
-from playground.metrics.recorder.full import FullRecorder, full_recorder_of
+from playground.meters.recorder.full import FullRecorder, full_recorder_of
 from playground.testing.markers import read_markers
 from playground.testing.trial import Trial
 

@@ -19,7 +19,7 @@ from playground.cluster.session import Session
 from playground.config.default_cluster import showcase, unlimited_showcase
 from playground.debugger.sharing.as_script import as_script
 from playground.health.cause_words import in_words
-from playground.report.so_far import overview_so_far
+from playground.live_report.so_far import overview_so_far
 from playground.runner.run import Run, played
 from playground.scripts.files.scenario import load
 from playground.system_api.client_panel import Operation

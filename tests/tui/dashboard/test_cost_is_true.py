@@ -19,8 +19,8 @@ from playground.checks.stale_reads import stale_reads
 from playground.cluster.commands.standing_faults import StandingFaults
 from playground.config.default_cluster import showcase
 from playground.health.slow_threshold import SLOW_THRESHOLD
-from playground.metrics.incidents.ranking import Weight
-from playground.metrics.recorder.full import FullRecorder
+from playground.meters.recorder.full import FullRecorder
+from playground.record.incidents.ranking import Weight
 from playground.report import cost_cells
 from tui.dashboard.cost_rows import MOST_UPDATED
 from tui.live.pace import AUTOMATIC

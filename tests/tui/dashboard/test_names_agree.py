@@ -9,7 +9,7 @@ import pytest
 from helpers.screen.boards import Watched, alone
 
 from algorithms.units import MS, SECOND
-from playground.metrics.fault_spans import fault_spans
+from playground.record.fault_spans import fault_spans
 from tui.dashboard.layout import EVENTS, NODE, TABS, TILE
 from tui.dashboard.short_names import ShortNames
 from tui.dashboard.sides import partition_command

@@ -11,12 +11,12 @@ from algorithms.units import SECOND
 from playground.cluster.recording import read, save
 from playground.debugger.saved_runs.saving import OriginRecorder, stored_run_of
 from playground.debugger.time_travel.keyframes import Keyframes
-from playground.metrics.recorder import live as live_recorder
+from playground.live_report.conclusion import conclude
+from playground.live_report.ending import Ending
+from playground.live_report.so_far import overview_so_far
+from playground.meters.recorder import live as live_recorder
 from playground.report.figure_table import run_rows
-from playground.report.on_screen.conclusion import conclude
-from playground.report.on_screen.ending import Ending
 from playground.report.results import results_of
-from playground.report.so_far import overview_so_far
 from playground.report.strips import Strips
 from playground.runner.run import played
 from tui.filming.replay import Replay

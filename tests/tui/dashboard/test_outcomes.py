@@ -12,8 +12,8 @@ from helpers.tiers import cases
 
 from algorithms.units import SECOND
 from playground.health.response import done
-from playground.metrics.measure.history import Quality, RequestHistory, Spans
 from playground.narration.live.outcome import Outcome
+from playground.record.measured.history import Quality, RequestHistory, Spans
 from tui.dashboard.narrative import given_at
 from tui.dashboard.request_strip import ACTION
 from tui.input.keys import KEYS

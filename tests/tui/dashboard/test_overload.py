@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from algorithms.units import MS, SECOND
 from playground.config.default_cluster import showcase, unlimited_showcase
 from playground.config.variation import varied
-from playground.report.so_far import overview_so_far
+from playground.live_report.so_far import overview_so_far
 from tui.input.actions import add_machine
 from tui.live.answering import answer_to
 from tui.live.last_fault import last_fault

@@ -8,7 +8,7 @@ from helpers.tiers import cases
 
 from playground.config.default_cluster import showcase
 from playground.debugger.sharing.as_script import as_script
-from playground.report.on_screen.conclusion import conclude
+from playground.live_report.conclusion import conclude
 from playground.runner.run import played
 from playground.scripts.files.scenario import script_scenario
 from tui.dashboard.about import description_of

@@ -17,8 +17,8 @@ from nodes.observation import Turn
 from playground.cluster.session import Session
 from playground.config.variation import varied
 from playground.debugger.saved_runs.saving import origin_of
-from playground.report.on_screen.conclusion import conclude
-from playground.report.on_screen.ending import Ending
+from playground.live_report.conclusion import conclude
+from playground.live_report.ending import Ending
 from playground.systems.ring.checks.reads import Reads
 from tui.dashboard.sides import partition_command
 

@@ -16,8 +16,8 @@ from textual.geometry import Size
 
 from playground.debugger.sharing.sharing import recorded
 from playground.health.values import Line
+from playground.live_report.conclusion import conclude
 from playground.model.spec import Spec
-from playground.report.on_screen.conclusion import conclude
 from playground.scripts.files.scenario import built_in, load, read_scenario
 from tui.app import PlaygroundApp, prepared
 from tui.config import Config

@@ -11,8 +11,8 @@ from helpers.screen.costs import false_cells
 from helpers.tiers import cases
 
 from algorithms.units import MS, SECOND
+from playground.live_report.so_far import overview_so_far
 from playground.report.incident import steps_of
-from playground.report.so_far import overview_so_far
 from playground.text.phrases import lasting
 from tui.dashboard.cost_rows import CostRows
 from tui.frame.screen_time import ScreenTime

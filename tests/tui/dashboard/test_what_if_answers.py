@@ -19,12 +19,12 @@ from playground.config.variation import varied
 from playground.health.backlog import Unread
 from playground.health.state import WHOLE
 from playground.io.job import Job
-from playground.metrics.incidents.record import Incident, IncidentKind
-from playground.metrics.measure.history import RequestHistory
-from playground.metrics.measure.intervals import Interval
-from playground.metrics.record import Period, ServiceFigures
 from playground.model.spec import Spec
 from playground.narration.live.outcome import Account
+from playground.record.figures import Period, ServiceFigures
+from playground.record.incidents.record import Incident, IncidentKind
+from playground.record.measured.history import RequestHistory
+from playground.record.measured.intervals import Interval
 from playground.scripts.files.scenario import load
 from tui.dialogs.progress import Progress
 from tui.dialogs.waiting import Waiting

@@ -12,8 +12,8 @@ from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BalancerView, WorkerView
 from playground.health.holdings import imbalance
 from playground.health.values import Health
-from playground.metrics.measure.latencies import percentile
 from playground.model.spec import ServiceSpec
+from playground.record.measured.latencies import percentile
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip

@@ -10,14 +10,14 @@ from algorithms.units import MS, SECOND
 from playground.health.backlog import NEVER_READ
 from playground.health.group_history import GroupHistory, LaneState
 from playground.io.escaping import visible
-from playground.metrics.incidents.group_record import (
+from playground.record.incidents.group_record import (
     GroupIncident,
     GroupIncidentKind,
     GroupRecord,
     has_open_pause,
     unread_times,
 )
-from playground.report.group_sentences import unread_phrases
+from playground.record.words.groups import unread_phrases
 from playground.text.phrases import at_least, lasting
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
@@ -61,7 +61,10 @@ def news_of(scene: Scene) -> list[GroupNews]:
     histories = recorder.services[scene.spec.name].groups.histories(None)
     if not any(_may_have_news(history, scene.world.now) for history in histories):
         return []
-    from playground.report.groups_so_far import groups_so_far, record_since  # A calm group needs no record.
+    from playground.live_report.so_far import (
+        groups_so_far,  # A calm group needs no record.
+        record_since,
+    )
 
     records = groups_so_far(recorder, scene.spec.name, scene.world.now - RECENT)
     news = []

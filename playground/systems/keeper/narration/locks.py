@@ -15,7 +15,7 @@ from algorithms.machine import counted
 from nodes.world import World
 from playground.health.summary_rows import SummaryValue
 from playground.io.escaping import visible
-from playground.metrics.words.outages import instant
+from playground.record.words.outages import instant
 from playground.systems.keeper.lookup import client_of
 from playground.text.phrases import lasting
 

@@ -14,8 +14,8 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder, Operation
 from playground.io.escaping import visible
 from playground.language import write_duration
-from playground.metrics.measure.latencies import percentile
-from playground.metrics.recorder.statistics import latencies
+from playground.meters.recorder.statistics import latencies
+from playground.record.measured.latencies import percentile
 from playground.system_api.system import Section
 from playground.usercode.hosts.maelstrom.client import ClientLives, WindDown
 from playground.usercode.hosts.maelstrom.evidence import has_succeeded

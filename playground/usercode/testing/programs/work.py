@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from playground.checks.evidence import Evidence, Remark, Seen
 from playground.io.escaping import as_argument, brief
-from playground.runner.result import EXERCISED
+from playground.record.run_record import EXERCISED
 from playground.text.values import join_with_and
 from playground.usercode.hosts.program.calls import ERROR, INFO
 from playground.usercode.hosts.program.checks import ALWAYS, AT_LEAST_ONCE, DURABLE_OUTPUT, PROMISE, RECORDS_PROCESSED

@@ -10,7 +10,7 @@ from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import Column, RunFigures
 from playground.export.comparison_files import as_page
 from playground.health.holdings import Held, Shares
-from playground.metrics.record import Outage, Period, ServiceFigures
+from playground.record.figures import Outage, Period, ServiceFigures
 from playground.scripts.files.compared_designs import heading_of
 
 MS = 1_000

@@ -14,7 +14,7 @@ from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import Column, RunFigures
 from playground.experiments.each_fault.effects import Effect
 from playground.experiments.sweeps.batch import run_seed
-from playground.metrics.record import ServiceFigures
+from playground.record.figures import ServiceFigures
 from playground.report.junit import suite_of
 from playground.report.sentences import tally
 from playground.scripts.files.single_fault import SingleFault

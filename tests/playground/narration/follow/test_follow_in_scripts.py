@@ -5,10 +5,10 @@ import pytest
 from playground.io.errors import BadInput
 from playground.model.steps import Wait
 from playground.narration.follow.in_report import CUT_SHORT
+from playground.record.account import WalkBlock
 from playground.runner.run import Run
 from playground.scripts.files.chaos_script import read_script
 from playground.scripts.files.scenario import load
-from playground.scripts.steps.show import WalkBlock
 
 
 @pytest.fixture

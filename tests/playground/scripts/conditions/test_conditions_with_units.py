@@ -5,8 +5,8 @@ from helpers.measured import SECOND, scenario_of, script, toml_scenario
 
 from playground import BadInput
 from playground.language import parse, parse_condition
-from playground.metrics.words.labels import written
 from playground.model.metrics import DECLARED, Unit
+from playground.record.words.labels import written
 from playground.scripts.conditions.evaluation import evaluate, explain
 
 ASKED = [figure for figure in DECLARED if figure.question]

@@ -8,10 +8,10 @@ import re
 import pytest
 from rich.console import Console
 
+from playground.record.run_record import RunRecord
 from playground.report.json_report import as_json
 from playground.report.terminal import print_report
 from playground.runner.evidence import run_scenario as run
-from playground.runner.run import RunResult
 from playground.scripts.files.scenario import Scenario, read_scenario
 
 RING = '[cluster]\nservices = ["ring"]\nnodes = ["A", "B", "C"]\n[cluster.ring]\nn = 2\n'
@@ -21,7 +21,7 @@ def scenario(steps: str, cluster: str = RING) -> Scenario:
     return read_scenario(f'title = "T"\nsteps = """\n{steps}\n"""\n{cluster}', "t", "t.toml")
 
 
-def printed(result: RunResult) -> str:
+def printed(result: RunRecord) -> str:
     console = Console(width=100, force_terminal=False, no_color=True)
     with console.capture() as capture:
         print_report(result, 0.5, console)

@@ -12,7 +12,7 @@ from playground.config.timings import cluster_line
 from playground.config.variation import varied
 from playground.health.causes import Reason
 from playground.health.holdings import Belongings
-from playground.metrics.measure.moves import expired_sessions
+from playground.record.measured.moves import expired_sessions
 from playground.report.headline import headline
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario, script_scenario

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from algorithms.synod.agents import Proposer
+from playground.record.run_record import RunRecord
 from playground.runner.evidence import run_scenario as run
-from playground.runner.run import RunResult
 from playground.scripts.files.scenario import read_scenario
 
 pytestmark = pytest.mark.slow
@@ -35,11 +35,11 @@ gap = "100ms"
 '''
 
 
-def result_of(seed: int) -> RunResult:
+def result_of(seed: int) -> RunRecord:
     return run(read_scenario(CHAOS, "chaos", "chaos.toml"), seed)
 
 
-def failed(result: RunResult) -> list[tuple[str, str]]:
+def failed(result: RunRecord) -> list[tuple[str, str]]:
     return [(check.name, check.detail) for check in result.checks if check.verdict != "pass"]
 
 

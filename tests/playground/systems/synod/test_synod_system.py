@@ -12,8 +12,9 @@ from playground.checks.histories.history import Operation
 from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
 from playground.model.spec import NetworkSpec, ServiceSpec, Spec, service_of
+from playground.record.run_record import RunRecord
 from playground.runner.evidence import run_scenario as run
-from playground.runner.run import Run, RunResult
+from playground.runner.run import Run
 from playground.scripts.conditions.evaluation import Nodes, look_up
 from playground.scripts.files.scenario import Scenario, read_scenario
 from playground.systems.synod.checks.translator import SynodTranslator
@@ -38,7 +39,7 @@ def scenario(steps: str = "wait 1s", rest: str = "") -> Scenario:
     return read_scenario(text, "t", "t.toml")
 
 
-def verdicts(result: RunResult) -> dict[str, str]:
+def verdicts(result: RunRecord) -> dict[str, str]:
     return {each.name: each.verdict for each in result.checks}
 
 

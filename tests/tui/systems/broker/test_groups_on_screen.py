@@ -10,8 +10,8 @@ from helpers.tiers import cases
 
 from playground.cluster.session import play_again
 from playground.config.variation import varied
-from playground.metrics.incidents.group_record import GroupIncidentKind, unread_times
-from playground.report.groups_so_far import groups_so_far
+from playground.live_report.so_far import groups_so_far
+from playground.record.incidents.group_record import GroupIncidentKind, unread_times
 from playground.report.lanes import BARS, Sign
 from playground.systems.broker.rebalance_protocol import KEY, PROTOCOLS
 from playground.text.phrases import lasting

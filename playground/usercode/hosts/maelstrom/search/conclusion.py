@@ -9,7 +9,7 @@ from algorithms.machine import counted
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import Lead
 from playground.experiments.failure_description import Fact
-from playground.runner.result import LIVENESS
+from playground.record.run_record import LIVENESS
 from playground.text.values import join_with_and
 from playground.usercode.hosts.maelstrom.search.clients import READ
 from playground.usercode.hosts.maelstrom.search.endings import Broken

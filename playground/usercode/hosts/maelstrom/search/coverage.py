@@ -9,7 +9,7 @@ from msgspec import Struct, field
 
 from algorithms.maelstrom.protocol import OWN
 from playground.checks.evidence import Evidence, Remark, Seen, heard, leaders
-from playground.runner.result import LIVENESS
+from playground.record.run_record import LIVENESS
 from playground.usercode.hosts.maelstrom.checks import SAME_STORE
 from playground.usercode.hosts.maelstrom.evidence import of_elections, of_servers, of_type
 from playground.usercode.hosts.maelstrom.rules.declared import requests_of

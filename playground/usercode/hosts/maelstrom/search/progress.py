@@ -13,7 +13,7 @@ from algorithms.maelstrom.protocol import OWN
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import Finding
 from playground.language import write_duration
-from playground.runner.result import LIVENESS
+from playground.record.run_record import LIVENESS
 from playground.usercode.hosts.maelstrom.retrying import allowance, attempts
 from playground.usercode.hosts.maelstrom.search.clients import CAS, READ, WRITE, Request
 from playground.usercode.hosts.maelstrom.search.cluster import NAP, Cluster

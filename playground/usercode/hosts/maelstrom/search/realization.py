@@ -18,7 +18,7 @@ from playground.io.errors import BadInput
 from playground.language import write_duration
 from playground.model.spec import DiskSpec, NetworkSpec, Spec
 from playground.model.values import Ask, PluginRequest
-from playground.runner.result import LIVENESS
+from playground.record.run_record import LIVENESS
 from playground.runner.run import Run
 from playground.usercode.hosts.maelstrom.members import ADD, REMOVE
 from playground.usercode.hosts.maelstrom.search.clients import NAMES

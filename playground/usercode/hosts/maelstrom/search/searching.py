@@ -41,7 +41,7 @@ from playground.io.escaping import visible, visible_sentence
 from playground.io.processes import processes, result_of
 from playground.model.spec import Spec
 from playground.nemesis.fault_kinds import GROUPS
-from playground.runner.result import LIVENESS
+from playground.record.run_record import LIVENESS
 from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario
 from playground.usercode.hosts.maelstrom.guests.guest import Input

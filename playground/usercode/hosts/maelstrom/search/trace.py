@@ -14,7 +14,7 @@ from algorithms.units import MS
 from playground.checks.histories.history import Operation
 from playground.experiments.failure_description import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED
 from playground.language import write_duration
-from playground.runner.result import LIVENESS
+from playground.record.run_record import LIVENESS
 from playground.text.values import join_with_and
 from playground.usercode.hosts.maelstrom.rules.declared import requests_of
 from playground.usercode.hosts.maelstrom.search.aftermath import Aftermath

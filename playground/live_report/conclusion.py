@@ -1,0 +1,249 @@
+"""What the screen shows of a run's report: the same headline, tables and timeline, with what matters most on top."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from msgspec.structs import replace
+from rich.text import Text
+
+from playground.checks.harm import Harm
+from playground.checks.verdict import CheckResult
+from playground.io.escaping import visible
+from playground.live_report.ending import Cell, Ending
+from playground.model.line import Claim
+from playground.record.account import COLUMNS, ReportBlock, WalkBlock
+from playground.record.run_record import LIVENESS, STEPS, RunRecord, without_background
+from playground.report.headline import broken_checks, lasting_harm
+from playground.report.layout import (
+    assumption_lines,
+    caveat_lines,
+    distribution_lines,
+    headed_table,
+    outage_lines,
+    phase_table_lines,
+    remark_lines,
+    summary_lines,
+    timeline_lines,
+    wrapped,
+)
+from playground.report.report import RunReport, report_of
+from playground.report.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
+from playground.runner.evidence import ProgramWatcher, earned
+from playground.runner.expectations import expectations_for_replay, expected
+from playground.runner.run import Run
+from playground.runner.suspects import with_suspects_tested
+from playground.scripts.steps.show import VALUE_PLACEHOLDER
+from playground.system_api.followed import Tone
+from playground.text.phrases import as_sentence
+
+LATE = "This includes the final checks, which clear all faults and send more requests off screen."
+STYLES: dict[Tone, str] = {"plain": "", "good": "green", "waiting": "yellow", "bad": "red"}
+
+
+@dataclass
+class Conclusion:
+    """The `result` of a run, for the screen. It begins with the report's `sentence`, and the `notes` follow."""
+
+    result: RunRecord
+    sentence: Cell
+    notes: tuple[Cell, ...]
+    harm: dict[str, str]
+    """A few words for each service that lost data or broke a check; "" is the run itself."""
+    is_late: bool
+    """Whether some harm may have come only with the final checks. A run that goes on need not meet it."""
+    _lines: dict[int, list[Text]] = field(default_factory=dict)
+    report: RunReport | None = None
+    """The report of the `result`, if it has been built already."""
+
+    @classmethod
+    def without_text(cls, result: RunRecord) -> Conclusion:
+        """Return only what the tiles and the impact table need of a result."""
+        return cls(result, Cell(""), (), _harm(result), is_late=False)
+
+    @property
+    def has_violation(self) -> bool:
+        return bool(broken_checks(self.result))
+
+    def lines(self, width: int) -> list[Text]:
+        """All of it, so many columns wide."""
+        if width not in self._lines:
+            self._lines = {width: list(self._laid_out(max(1, width)))}
+        return self._lines[width]
+
+    def _laid_out(self, width: int) -> Iterator[Text]:
+        result = self.result
+        color = STYLES[self.sentence.tone] or STYLES["waiting"]  # A plain sentence reports trouble that is over.
+        yield from _paragraphs([self.sentence.text], width, f"bold {color}")
+        for note in self.notes:
+            yield from _paragraphs([note.text], width, STYLES[note.tone])
+        report = self.report or _report(result)
+        yield from _paragraphs(list(assumption_lines(report.decisive_assumptions, width)), width, "dim")
+        if report.results is not None:
+            yield from summary_lines(report.summary_table(is_narrow=True), width)
+            yield Text()
+            if phases := phase_table_lines(report.results, width):
+                yield from (*phases, Text())
+            if outages := list(outage_lines(report.results.outages, width)):
+                yield from (*outages, Text())
+            yield from timeline_lines(report.results.events, width)
+            yield from distribution_lines(report.holdings, width)
+            yield from remark_lines(report, width)
+            yield from caveat_lines(report, width)
+        # The sections describe the servers after the final healing, which the picture does not show.
+        yield from _paragraphs(brief_lines(replace(result, sections=()), with_faults=False), width)
+        for block in result.shown:
+            is_table = bool(block.columns) and not result.is_summed_up(block)
+            if is_table or result.account is None:  # The timeline has single values.
+                yield from _shown(block, width)
+        yield from _paragraphs(list(assumption_lines(report.minor_assumptions, width)), width, "dim")
+
+
+def conclude(ending: Ending) -> Conclusion:
+    """Play the run again with all checks, let it settle, and sum it up. This takes as long as `playground run`."""
+    run, result = _played(ending) if ending.is_as_written else _replayed(ending)
+    result = without_background(run.with_overview(result))
+    is_late = _is_late(ending, result)
+    notes = [*_own_words(run, result), *_complaints(ending, result)]
+    if is_late:
+        notes.append(Cell(LATE))
+    report = _report(result)
+    sentence = Cell(_sentence(report), _tone(report))
+    return Conclusion(result, sentence, tuple(notes), _harm(result), is_late, report=report)
+
+
+def _report(result: RunRecord) -> RunReport:
+    """Build the report with every step. The screen has no -v, but it can scroll."""
+    brief = report_of(result)
+    full = report_of(result, verbose=True)
+    return brief._replace(results=full.results, caveats=full.caveats)
+
+
+# ---------------------------------------------------------------- the run
+
+
+def _played(ending: Ending) -> tuple[Run, RunRecord]:
+    run = Run(ending.scenario, ending.recording.seed)
+    programs = ProgramWatcher(run)
+    result = earned(run, run.play().result(), programs)
+    return run, with_suspects_tested(result, ending.scenario)
+
+
+def _replayed(ending: Ending) -> tuple[Run, RunRecord]:
+    """The commands take the place of the steps, whose outcome the ending has."""
+    scenario = ending.scenario
+    recording = ending.recording
+    expect = expectations_for_replay(scenario)
+    run = Run(replace(scenario, spec=recording.spec, lines=(), chaos=None, expect=expect), recording.seed)
+    run.replay(recording.interventions, recording.until)
+    run.script.claims += [
+        Claim(line=0, text="", at=recording.until, held=False, detail=detail) for detail in ending.unmet
+    ]
+    # Servers that are played from a transcript cannot go on after its end, and would be blamed for that.
+    can_settle = not any(getattr(service.settings, "transcript", "") for service in recording.spec.services)
+    if can_settle:
+        run.finish()
+        run.reconsider(scenario.lines)
+    result = run.result()
+    checks = (check for check in result.checks if can_settle or check.name != LIVENESS)
+    adjusted = (expected(check, (), ending.allowed) if check.verdict == "fail" else check for check in checks)
+    return run, replace(result, checks=tuple(adjusted), cluster_line="")
+
+
+def _is_late(ending: Ending, result: RunRecord) -> bool:
+    """Whether there is more harm than the screen has shown, or a check that fails only after the last step."""
+    for name, figures in result.figures.items():
+        seen = ending.seen.get(name)
+        if seen and ((figures.lost_writes or 0) > seen.lost or (figures.stale_reads or 0) > seen.stale):
+            return True
+    return any(_is_after(check, ending.recording.until) for check in broken_checks(result))
+
+
+def _is_after(check: CheckResult, end: int) -> bool:
+    return check.name == LIVENESS or all((finding.at or 0) > end for finding in check.violations)
+
+
+# ---------------------------------------------------------------- the words
+
+
+def _sentence(report: RunReport) -> str:
+    """As in the report, the checks come first unless they pass."""
+    result = report.result
+    checks = verdict_line(result, verbose=True)
+    if result.outcome == "pass":
+        return " ".join(report.headline) or checks
+    return f"{checks} {lasting_harm(result)}".rstrip()
+
+
+def _tone(report: RunReport) -> Tone:
+    """Choose green only if nothing was down, failed, lost or stale, because the sentence reports those.
+
+    A guarantee that is broken on purpose is still broken.
+    """
+    result = report.result
+    if result.outcome == "fail" or broken_checks(result):
+        return "bad"
+    is_stale = any(figures.stale_reads for figures in result.figures.values())
+    is_harmed = is_stale or result.excused or result.unserved or lasting_harm(result)
+    if is_harmed or result.is_undecided:
+        return "waiting"
+    has_recovered = any(figures.failed or figures.outage for figures in result.figures.values())
+    return "plain" if has_recovered and report.headline else "good"
+
+
+def _harm(result: RunRecord) -> dict[str, str]:
+    """Stale reads that break no check raise no alarm, as during the run."""
+    harm = {}
+    for check in reversed(broken_checks(result)):
+        harm[check.service] = f"the check {check.name.rpartition(':')[2]} fails"
+    for name, figures in result.figures.items():
+        if figures.lost_writes or (figures.stale_reads and name in harm):
+            harm[name] = Harm(figures.lost_writes or 0, figures.stale_reads or 0).words
+    return harm
+
+
+def _own_words(run: Run, result: RunRecord) -> Iterator[Cell]:
+    """The scenario's point, and its reason for a failure. They may be false if the run has gone otherwise."""
+    if result.outcome != "pass" or result.failed_steps or run.scenario.is_edited:
+        return
+    names = (*run.session.world.names, *run.session.timelines)
+    points = [line for block in run.script.shown if VALUE_PLACEHOLDER in block.label for line in block.lines]
+    reasons = [result.because.strip()] if result.because and broken_checks(result) else []
+    yield from (Cell(as_sentence(clause, names)) for clause in (*points, *reasons))
+
+
+def _complaints(ending: Ending, result: RunRecord) -> Iterator[Cell]:
+    """The first step and the first check that have failed, since later ones build on them, and what is undecided."""
+    if result.unserved:
+        yield Cell(unserved_line(result), "waiting")
+    if any(check.name == STEPS and check.verdict == "fail" for check in result.checks):
+        yield from (Cell(_failed_step(step, ending), "bad") for step in result.failed_steps[:1])
+    for check in broken_checks(result)[:1]:
+        _, violation, *_ = check_lines(check)
+        yield Cell(f"{check.name}: {violation}", "bad")
+    for check in result.checks:
+        if check.verdict != "pass" and check.holds is not False:
+            yield Cell(f"{check.name}: {check_lines(check)[0]}", "waiting")
+
+
+def _failed_step(step: Claim, ending: Ending) -> str:
+    """Who has written a script knows its lines. Who watches a scenario has seen only their captions."""
+    if ending.unmet and not (step.line and ending.scenario.is_script):
+        return ending.unmet[0]
+    return f"line {step.line}: {step.text}, at {seconds(step.at)}: {step.detail}"
+
+
+def _shown(block: ReportBlock, width: int) -> Iterator[Text]:
+    """The answer to a `show` step. The screen has walks of its own, and the table has a scoreboard's figures."""
+    if isinstance(block, WalkBlock) or block.columns == COLUMNS:
+        return
+    if block.columns:
+        yield Text()
+        yield from _paragraphs([f"{block.label}, as of {seconds(block.at)}:"], width)
+        yield from headed_table([block.columns, *([*map(visible, row)] for row in block.rows)], width)
+    yield from _paragraphs(block.lines, width)
+
+
+def _paragraphs(sentences: Sequence[str], width: int, style: str = "") -> Iterator[Text]:
+    return (Text(line, style) for sentence in sentences for line in wrapped(visible(sentence), width))

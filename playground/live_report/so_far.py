@@ -1,0 +1,130 @@
+"""The overview of a run that still goes on: what its report would show if it ended here."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, NamedTuple
+
+from msgspec.structs import replace
+
+from playground.health.slow_threshold import CLIENT_IDLE_TIME
+from playground.meters.recorder.base import Recorder, overview_of
+from playground.meters.recorder.live import LiveRecorder
+from playground.record.incidents.building import incidents_of
+from playground.record.incidents.fault_index import FaultIndex
+from playground.record.incidents.group_building import group_records
+from playground.record.incidents.group_record import GroupRecord
+from playground.record.incidents.record import Incident
+from playground.record.overview import Overview
+from playground.report.incident import Step, steps_of
+from playground.report.step_times import boundaries_of
+from playground.report.timeline import Entry, entries_of
+
+
+class RecentSteps(NamedTuple):
+    """The last steps of a run."""
+
+    steps: list[Step]
+    without_effect: set[int]
+    """The start times of the steps that only repair what is not broken, or break what already is."""
+
+
+def overview_so_far(recorder: LiveRecorder, services: Sequence[str]) -> Overview:
+    """The overview of these services, without the losses and the recovery that show only after the healing."""
+    overview = _whole_overview(recorder, services)
+    hidden = {*recorder.services} - {*services}
+    faults = tuple(span for span in overview.faults if span.setting.partition(".")[0] not in hidden)
+    return replace(overview, faults=faults)
+
+
+def recent_steps(recorder: LiveRecorder, services: Sequence[str], most: int) -> RecentSteps:
+    """Return the last steps of the `overview_so_far`, at a cost that hardly grows with the run.
+
+    A lost write stands in the step in which it became known, since only the final checks can tell when it was written.
+    """
+    overview = _actions_so_far(recorder)
+    boundaries = boundaries_of(overview)
+    # The first fault may split an outage of the start, for which a step needs the figures of the whole run.
+    if len(boundaries) <= most + 1:
+        overview = _whole_overview(recorder, services)
+    else:
+        since = boundaries[-most].at - CLIENT_IDLE_TIME  # Requests are in flight when a fault strikes.
+        overview = _with_recent_experiences(overview, recorder, services, since)
+    steps = steps_of(overview, lost_at=_lost_at(recorder, services), latest=most)
+    return RecentSteps(steps, {boundary.at for boundary in boundaries if not boundary.has_effect})
+
+
+def incidents_since(recorder: LiveRecorder, service: str, since: int) -> list[Incident]:
+    """Return the incidents that reach beyond the instant `since`, at a cost that hardly grows with the run."""
+    experience = recorder.services[service].measurement.recent_experience(recorder.until, since - CLIENT_IDLE_TIME)
+    record = incidents_of(service, experience, recorder.fault_spans())
+    return [incident for incident in record.all if incident.period.until >= since]
+
+
+def step_entry(recorder: LiveRecorder, services: Sequence[str], service: str, at: int) -> Entry | None:
+    """Return the timeline's entry for the step that begins at this instant, with only the lines about `service`.
+
+    The timeline is that of the `overview_so_far` of all `services`. Return None if it has no such step.
+    """
+    overview = overview_so_far(recorder, services)
+    steps = []
+    for step in steps_of(overview, lost_at=_lost_at(recorder, services)):
+        events = [event for event in step.events if event.setting.partition(".")[0] in ("", service)]
+        steps.append(step._replace(events=events))
+
+    labels = ("", overview.label_of(service))
+    for step, entry in zip(steps, entries_of(overview, steps), strict=True):
+        if step.time.start == at and not step.is_start:
+            lines = [(label, sentence) for label, sentence in entry.lines_with_services() if label in labels]
+            return entry._replace(lines=lines)
+    return None
+
+
+def _lost_at(recorder: LiveRecorder, services: Sequence[str]) -> dict[str, list[int]]:
+    # A wiped disk loses its writes in the very instant of the command, which would count as before it.
+    return {name: [at + 1 for at in recorder.services[name].lost_at] for name in services}
+
+
+def count_actions(recorder: LiveRecorder) -> int:
+    """Count the steps of the `overview_so_far` that begin with an action."""
+    boundaries = boundaries_of(_actions_so_far(recorder))
+    return sum(bool(boundary.faults or boundary.ended or boundary.repairs) for boundary in boundaries)
+
+
+def _actions_so_far(recorder: LiveRecorder) -> Overview:
+    """An overview that has the faults, the repairs and the cluster's own events, and no service yet."""
+    faults = recorder.fault_spans()
+    return Overview(recorder.until, faults, experiences={}, figures={}, unloaded={}, repairs=recorder.repair_spans())
+
+
+def _whole_overview(recorder: LiveRecorder, services: Sequence[str]) -> Overview:
+    experiences = recorder.experiences(*services)
+    figures = {name: recorder.figures_of(name, experience) for name, experience in experiences.items()}
+    return overview_of(recorder, experiences, figures)
+
+
+def _with_recent_experiences(
+    overview: Overview, recorder: LiveRecorder, services: Sequence[str], since: int
+) -> Overview:
+    experiences = {}
+    figures = {}
+    for name in services:
+        service = recorder.services[name]
+        experiences[name] = service.measurement.recent_experience(overview.until, since)
+        figures[name] = service.balance.added_to(experiences[name].figures)
+    return replace(overview, experiences=experiences, figures=figures)
+
+
+def groups_so_far(recorder: Recorder[Any], service: str, since: int) -> list[GroupRecord]:
+    """Return the record of each group of a service. Only the outages from `since` on are used to explain its lag."""
+    experience = recorder.services[service].measurement.recent_experience(recorder.until, since)
+    return group_records(experience, FaultIndex(recorder.fault_spans(), service, experience.log.context))
+
+
+def record_since(record: GroupRecord, since: int) -> GroupRecord:
+    """Return a group's record without the incidents and pauses that had ended before the instant `since`."""
+    incidents = []
+    for incident in record.incidents:
+        if incident.until >= since:
+            incidents.append(incident._replace(pauses=[pause for pause in incident.pauses if pause.until >= since]))
+    return record._replace(incidents=incidents)

@@ -1,5 +1,0 @@
-"""Puts figures and their causes into words, alike in reports and on the screen.
-
-Start with `sentences`, which says what a service went through. `outages` has the sentence for one period, `labels` the
-name and the format of each number, and `cost` the words on a tile.
-"""
