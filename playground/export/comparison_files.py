@@ -8,9 +8,11 @@ from typing import Any, NamedTuple
 import msgspec
 
 from playground.debugger.time_travel.comparison import Divergence
-from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import CHECK, Cell, Column, Row
-from playground.experiments.compare.fault_rows import FaultRows
+from playground.experiments.compare.comparison_table import ComparisonTable, complaints_of, repeat_of
+from playground.experiments.compare.differences import CHECK, Cell, FaultRows, Row, answers_of, violated_checks
+from playground.experiments.experiment import Column
+from playground.record.incidents.group_record import GROUP
+from playground.record.run_record import RunRecord
 from playground.report.json_report import lanes_json
 from playground.report.terminal import MARKS
 from playground.scripts.files.compared_designs import Design
@@ -39,18 +41,26 @@ def _columns(table: ComparisonTable, designs: Sequence[Design]) -> list[dict[str
     for place, (column, design) in enumerate(zip(table.columns, designs, strict=True)):
         figures: dict[str, dict[str, Any]] = {}
         for row in table.all_rows:
-            if row.service != CHECK and not row.group and (facts := _figure(row.cells[place], column)):
+            if row.service != CHECK and GROUP not in row.labels and (facts := _figure(row.cells[place], column)):
                 figures.setdefault(row.service, {})[row.figure] = facts
-        runs = [
-            {"seed": run.seed, "verdict": run.outcome, "failed_checks": run.broken, "complaints": run.complaints}
-            | {"remarks": list(map(str, run.step_warnings)), "repeat": run.repeat}
-            | {"shown": {label: it.answer if it.number is None else it.number for label, it in run.shown.items()}}
-            for run in column.runs
-        ]
+        runs = list(map(_run, column.runs))
         facts = {"settings": design, "verdict": table.outcomes[place], "figures": figures, "runs": runs}
         faults = [_fault(fault, place, column) for fault in table.all_faults]
         columns.append(facts | {"faults": faults, "groups": _groups(table.group_rows, place, column)})
     return columns
+
+
+def _run(run: RunRecord) -> dict[str, Any]:
+    shown = {label: block.answer if block.number is None else block.number for label, block in answers_of(run).items()}
+    return {
+        "seed": run.seed,
+        "verdict": run.outcome,
+        "failed_checks": violated_checks(run),
+        "complaints": complaints_of(run),
+        "remarks": list(map(str, run.shortfalls)),
+        "repeat": repeat_of(run),
+        "shown": shown,
+    }
 
 
 def _groups(rows: Sequence[Row], place: int, column: Column) -> list[dict[str, Any]]:
@@ -58,7 +68,7 @@ def _groups(rows: Sequence[Row], place: int, column: Column) -> list[dict[str, A
     figures: dict[tuple[str, str], dict[str, Any]] = {}
     for row in rows:
         if facts := _figure(row.cells[place], column):
-            figures.setdefault((row.service, row.group), {})[row.group_metric] = facts
+            figures.setdefault((row.service, row.labels[GROUP]), {})[row.name] = facts
 
     groups = []
     for (service, name), own in figures.items():
@@ -72,7 +82,7 @@ def _fault(fault: FaultRows, place: int, column: Column) -> dict[str, Any]:
     figures: dict[str, dict[str, Any]] = {}
     for row in fault.rows:
         figures.setdefault(row.service, {})[row.figure] = _figure(row.cells[place], column)
-    return {"command": fault.fault.command, "at": fault.at, "figures": figures}
+    return {"command": fault.command, "at": fault.at, "figures": figures}
 
 
 def _figure(cell: Cell, column: Column) -> dict[str, Any]:
@@ -82,7 +92,7 @@ def _figure(cell: Cell, column: Column) -> dict[str, Any]:
     readings = {name: reading for name, place in places.items() if (reading := cell.readings[place])}
     return {name: reading.value for name, reading in readings.items()} | {
         "worst_seed": column.runs[cell.worst].seed,
-        "repeat": column.runs[cell.worst].repeat,
+        "repeat": repeat_of(column.runs[cell.worst]),
         "at_least": [name for name, reading in readings.items() if reading.is_lower_bound],
         "values": [reading and reading.value for reading in cell.readings],
         "may_be_chance": cell.may_be_chance,
@@ -102,7 +112,7 @@ def as_page(table: ComparisonTable, headline: str, verdict: str, notes: Sequence
     """`notes` follow those of the table."""
     figures = (row for row in table.rows if row.service != CHECK and not row.is_zero)
     plotted = (row for row in figures if row.differs or table.has_one_design)
-    plots = {f"{table.name_of(row.service)}: {row.label}": _bars(table, row) for row in plotted}
+    plots = {f"{table.name_of(row.service)}: {row.title}": _bars(table, row) for row in plotted}
     sentences = [*map(str, table.assumptions()), *table.notes(), *notes]
     return grid_as_page(table.grid(), headline, verdict, sentences, table, plots)
 
@@ -136,7 +146,7 @@ def grid_as_page(
 
 def _bars(table: ComparisonTable, row: Row) -> list[Bar]:
     """The axis begins at 0, so that a small difference looks small. That of a share ends at the whole."""
-    readings = [reading for cell in row.cells for reading in cell.readings if reading]
+    readings = row.readings
     most = 1.0 if any(reading.whole for reading in readings) else max(reading.size for reading in readings)
     bars = []
     for column, cell, text in zip(table.columns, row.cells, table.cells(row), strict=True):

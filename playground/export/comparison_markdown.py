@@ -14,11 +14,12 @@ from algorithms.machine import counted
 from playground.config.timings import short_timeouts
 from playground.config.variation import format_for_title
 from playground.experiments.compare.comparison_lanes import ComparedLanes
-from playground.experiments.compare.comparison_table import BY_FAULT, CHANCE, ComparisonTable
-from playground.experiments.compare.differences import CHECK, NETWORK, OUTAGE, SHOWN, Cell, Row
-from playground.experiments.compare.fault_readings import AVAILABILITY
-from playground.experiments.compare.group_rows import UNREAD_NOTE
+from playground.experiments.compare.comparison_table import BY_FAULT, CHANCE, UNREAD_NOTE, ComparisonTable
+from playground.experiments.compare.differences import CHECK, SHOWN, Cell, Row
+from playground.experiments.during_faults import AVAILABILITY
 from playground.record.account import RunSetup
+from playground.record.metrics import OUTAGE
+from playground.record.run_record import NETWORK
 from playground.report.lanes import as_text, paint_lanes
 from playground.report.markdown import LANES_WIDTH
 from playground.report.setup_lines import add_setup
@@ -198,9 +199,9 @@ def _grid(table: ComparisonTable) -> list[tuple[str, ...]]:
     rows = [*table.rows, *equal_rows]
     services = list(dict.fromkeys(row.service for row in rows))
     rows.sort(key=lambda row: services.index(row.service))
-    grid += [(table.name_of(row.service), row.label, *table.cells(row)) for row in rows]
+    grid += [(table.name_of(row.service), row.title, *table.cells(row)) for row in rows]
     for fault in table.faults:
-        grid += [(table.name_of(row.service), f"{fault.heading}: {row.label}", *table.cells(row)) for row in fault.rows]
+        grid += [(table.name_of(row.service), f"{fault.heading}: {row.title}", *table.cells(row)) for row in fault.rows]
     return grid
 
 
@@ -252,7 +253,7 @@ def _answer(table: ComparisonTable) -> Iterator[str]:
         passing = sum(run.outcome == "pass" for run in table.columns[0].runs)
         yield f"{passing:,} of {counted(len(table.seeds), 'run')} passed."
         for service, rows in by_service.items():
-            totals = [row for row in rows if not row.client][:MOST_METRICS]
+            totals = [row for row in rows if not (row.client and row.fault_metric)][:MOST_METRICS]
             values = [f"{_label(row)} is {_with_worst(row.cells[0])}" for row in totals]
             yield f"{_scope(service, table)} {join_with_and(values)}."
         return
@@ -288,7 +289,7 @@ def _scope(service: str, table: ComparisonTable) -> str:
 
 
 def _label(row: Row) -> str:
-    return f'"{row.label}" during the faults' if row.fault_metric else f'"{row.label}"'
+    return f'"{row.title}" during the faults' if row.fault_metric else f'"{row.title}"'
 
 
 def _values(table: ComparisonTable, row: Row) -> str:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from algorithms.machine import Record
 
 
@@ -24,3 +26,10 @@ class SummaryValue(Record, frozen=True):
     """Less important phrases, which a terminal omits if the table has several services."""
     headline: str = ""
     """A sentence for the report's headline, if the value is a risk that a reader must not miss."""
+
+    @classmethod
+    def of_count(cls, label: str, count: int | None, details: Sequence[str] = ()) -> SummaryValue:
+        """Create the value of a count, which is None if it was not measured."""
+        if count is None:
+            return cls(label, "not measured")
+        return cls(label, f"{count:,}", count, tuple(details))

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from msgspec.structs import replace
 
 from playground.health.slow_threshold import CLIENT_IDLE_TIME
-from playground.meters.recorder.base import Recorder, overview_of
+from playground.meters.recorder.base import Recorder
 from playground.meters.recorder.live import LiveRecorder
 from playground.record.incidents.building import incidents_of
 from playground.record.incidents.fault_index import FaultIndex
@@ -16,6 +16,7 @@ from playground.record.incidents.group_building import group_records
 from playground.record.incidents.group_record import GroupRecord
 from playground.record.incidents.record import Incident
 from playground.record.overview import Overview
+from playground.record.run_record import RunRecord
 from playground.report.incident import Step, steps_of
 from playground.report.step_times import boundaries_of
 from playground.report.timeline import Entry, entries_of
@@ -35,6 +36,12 @@ def overview_so_far(recorder: LiveRecorder, services: Sequence[str]) -> Overview
     hidden = {*recorder.services} - {*services}
     faults = tuple(span for span in overview.faults if span.setting.partition(".")[0] not in hidden)
     return replace(overview, faults=faults)
+
+
+def record_so_far(recorder: LiveRecorder, services: Sequence[str]) -> RunRecord:
+    """Return the record of these services. It has no checks, because the live recorder runs none."""
+    overview = overview_so_far(recorder, services)
+    return RunRecord(seed=recorder.session.seed, overview=overview, figures=overview.figures)
 
 
 def recent_steps(recorder: LiveRecorder, services: Sequence[str], most: int) -> RecentSteps:
@@ -93,14 +100,13 @@ def count_actions(recorder: LiveRecorder) -> int:
 
 def _actions_so_far(recorder: LiveRecorder) -> Overview:
     """An overview that has the faults, the repairs and the cluster's own events, and no service yet."""
-    faults = recorder.fault_spans()
-    return Overview(recorder.until, faults, experiences={}, figures={}, unloaded={}, repairs=recorder.repair_spans())
+    return recorder.overview(experiences={}, figures={})
 
 
 def _whole_overview(recorder: LiveRecorder, services: Sequence[str]) -> Overview:
     experiences = recorder.experiences(*services)
     figures = {name: recorder.figures_of(name, experience) for name, experience in experiences.items()}
-    return overview_of(recorder, experiences, figures)
+    return recorder.overview(experiences, figures)
 
 
 def _with_recent_experiences(

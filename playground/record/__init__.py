@@ -2,6 +2,9 @@
 
     run_record      `RunRecord`: the verdict, the checks, the metrics and the findings of one run
     overview        its measured part, which the dashboard also has for a run in progress
+    service_record  one service's part; `Metric`, `ServiceFinding`, and the `Reporting` with which a system adds its own
+    metrics         derives the labelled metrics
+    findings        derives the impacts that a headline and a comparison must state
     figures         the totals of one service, in which None means "not measured"
     experience      the requests and outages of one service; `topics` divides them, and `request_stats` counts any group
     end_state       the servers at the last step

@@ -1,17 +1,24 @@
-"""The services of a run side by side."""
+"""The measured part of a run's record: its faults, and the requests, outages and totals of each service."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING
 
 from msgspec import field
+from msgspec.structs import replace
 
 from algorithms.machine import Record
+from playground.checks.verdict import CheckResult
+from playground.cluster.recording import Intervention
+from playground.config.production import product_names
+from playground.model.spec import Spec
 from playground.record.end_state import EndState
 from playground.record.experience import Experience
 from playground.record.fault_spans import FaultSpan
 from playground.record.figures import ServiceFigures
+from playground.record.service_record import ServiceRecord
 
 if TYPE_CHECKING:
     from playground.record.incidents.record import Incidents
@@ -23,11 +30,12 @@ MANY_TYPED = 50
 class Overview(Record, frozen=True, dict=True, gc=True):
     """The services by name, up to the final healing at `until` (us)."""
 
+    spec: Spec
     until: int
     faults: tuple[FaultSpan, ...]
     experiences: dict[str, Experience]
     figures: dict[str, ServiceFigures]
-    unloaded: dict[str, str]
+    unloaded: dict[str, str] = field(default_factory=dict)
     """The services without a workload, each with the `prerequisite` of one."""
     is_script: bool = False
     """Whether advice must be lines of a chaos script, and not of TOML."""
@@ -39,8 +47,13 @@ class Overview(Record, frozen=True, dict=True, gc=True):
     """The commands that only end faults, such as `heal`."""
     end_states: dict[str, EndState] = field(default_factory=dict)
     """The state of each service's servers at the instant `until`."""
-    products: dict[str, str] = field(default_factory=dict)
-    """In `production`: the real system that each service imitates, such as "etcd"."""
+    commands: tuple[Intervention, ...] = ()
+    """The recorded commands, to which the `place` of a fault refers."""
+
+    @cached_property
+    def products(self) -> dict[str, str]:
+        """In `production`: the real system that each service imitates, such as "etcd"."""
+        return product_names(self.spec)
 
     @cached_property
     def incidents(self) -> dict[str, Incidents]:
@@ -48,6 +61,17 @@ class Overview(Record, frozen=True, dict=True, gc=True):
         from playground.record.incidents.building import incidents_of
 
         return {name: incidents_of(name, experience, self.faults) for name, experience in self.experiences.items()}
+
+    def service(self, name: str, checks: Sequence[CheckResult] = ()) -> ServiceRecord:
+        """Return one service's part. `checks` are those of the whole run."""
+        figures = replace(self.figures[name], title=self.title_of(name))
+        own = [check for check in checks if check.service == name]
+        experience = self.experiences[name]
+        return ServiceRecord(name, self.spec, figures, experience, self.incidents[name], self.end_states[name], own)
+
+    def has_requests(self, service: str) -> bool:
+        """Return whether clients sent requests to a service, under the faults if there were any."""
+        return bool(self.figures[service].requests) and service not in self.idle
 
     def label_of(self, service: str) -> str:
         """Return the service's name for the rows and columns of a report."""

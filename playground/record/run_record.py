@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import pickle
+import zlib
+from collections.abc import Collection, Iterable, Mapping
+from functools import cached_property
+from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec import field
 from msgspec.structs import replace
@@ -20,13 +24,21 @@ from playground.record.account import Account, ReportBlock, RunSetup
 from playground.record.figures import ServiceFigures
 from playground.record.overview import Overview
 from playground.record.real_clients import ClientReport
+from playground.record.service_record import SERVICE, Labels, Metric, ServiceFinding
 from playground.record.weaknesses import DesignFinding
 from playground.system_api.system import Section
+
+if TYPE_CHECKING:
+    from playground.record.incidents.group_record import GroupRecord
+    from playground.record.incidents.record import Incidents
+    from playground.record.words.sentences import RecordedOutages
 
 LIVENESS = "liveness"
 IDLE_CORE = "a healthy majority served nobody"
 """The `Finding.which` of a failure of liveness that only the fault schedule can tell, and its commands alone cannot."""
 STEPS = "steps"
+NETWORK = "network"
+"""Stands in place of a service in the labels of the metrics on all messages."""
 EXERCISED = "exercised"
 """The check that is undecided if a run has too little evidence for a pass. Other runs do not have it."""
 
@@ -42,18 +54,18 @@ class LeaderTerm(Record, frozen=True):
 class Stats(Record, frozen=True):
     """Counts of a run. Times are microseconds."""
 
-    leaders: int
-    highest_term: int
-    messages_sent: int
-    messages_lost: int
-    faults: int
-    crashes: int
-    boots: int
-    operations_ok: int
-    operations_refused: int
-    operations_unknown: int
-    operations_under_way: int
-    longest_gap: int
+    leaders: int = 0
+    highest_term: int = 0
+    messages_sent: int = 0
+    messages_lost: int = 0
+    faults: int = 0
+    crashes: int = 0
+    boots: int = 0
+    operations_ok: int = 0
+    operations_refused: int = 0
+    operations_unknown: int = 0
+    operations_under_way: int = 0
+    longest_gap: int = 0
     """The longest time between two successes of any service, whether or not a client asked meanwhile."""
     longest_outage: int = 0
     """The longest outage of any service, followed beyond the last step to its end."""
@@ -63,20 +75,29 @@ class Stats(Record, frozen=True):
     """The nodes that have crashed by themselves or failed to start, each once. `crashes` counts every time."""
 
 
-class RunRecord(Record, frozen=True):
+class Packed(NamedTuple):
+    """What a packed record has in place of its requests: their compressed form, and all that was derived from them."""
+
+    overview: bytes
+    incidents: Mapping[str, Incidents]
+    metrics: tuple[Metric, ...]
+    findings: tuple[ServiceFinding, ...]
+
+
+class RunRecord(Record, frozen=True, dict=True, gc=True):
     """The result of a run. `verdict` is `pass` or `fail`; times are microseconds of simulated time."""
 
-    scenario: str
-    title: str
-    seed: int | str
-    verdict: str
-    digest: str
-    turns: int
-    messages: int
-    virtual_time: int
-    checks: tuple[CheckResult, ...]
-    stats: Stats
-    leaders: tuple[LeaderTerm, ...]
+    scenario: str = ""
+    title: str = ""
+    seed: int | str = 1
+    verdict: str = "pass"
+    digest: str = ""
+    turns: int = 0
+    messages: int = 0
+    virtual_time: int = 0
+    checks: tuple[CheckResult, ...] = ()
+    stats: Stats = Stats()
+    leaders: tuple[LeaderTerm, ...] = ()
     because: str = ""
     interrupted: bool = False
     typed: str = ""
@@ -132,6 +153,93 @@ class RunRecord(Record, frozen=True):
     """What a report tells of the steps; see `Run.with_overview`. Programs and real clients have none."""
     setup: RunSetup | None = None
     """The cluster and the script, for a report; see `Run.with_overview`."""
+    has_ended_early: bool = False
+    """Whether the last wait was cut short because the run had reached a steady state."""
+    impossible: tuple[Intervention, ...] = ()
+    """In a rerun without some faults: the other commands that could not be executed."""
+    packed: Packed | None = None
+
+    # What is derived from the overview is built on first use. A search for failures needs none of it.
+
+    @property
+    def incidents(self) -> Mapping[str, Incidents]:
+        """The outages and degradations of each service; empty without an overview."""
+        if self.packed:
+            return self.packed.incidents
+        return self.overview.incidents if self.overview else {}
+
+    @cached_property
+    def metrics(self) -> tuple[Metric, ...]:
+        """All numbers of the run, with labels for their scopes. Random faults are too many to have their own."""
+        if self.packed:
+            return self.packed.metrics
+        from playground.record.metrics import count_metric, fault_metrics, metrics_of
+
+        metrics: list[Metric] = []
+        for service, figures in self.figures.items():
+            metrics += metrics_of(service, figures, self.overview)
+        for name, count in (("messages", self.stats.messages_sent), ("messages-lost", self.stats.messages_lost)):
+            metrics.append(count_metric(name, {SERVICE: NETWORK}, count, name.replace("-", " "), hides_zero=False))
+        if self.overview and not self.has_random_faults:
+            metrics += fault_metrics(self.overview)
+        return tuple(metrics)
+
+    @cached_property
+    def findings(self) -> tuple[ServiceFinding, ...]:
+        """The impacts that the run's headline states, service by service."""
+        if self.packed:
+            return self.packed.findings
+        from playground.record.findings import all_findings
+
+        return tuple(all_findings(self.overview, self.checks)) if self.overview else ()
+
+    def metric(self, name: str, labels: Labels) -> Metric | None:
+        """Return the metric that has this name and exactly these labels; None if it was not measured."""
+        return next((metric for metric in self.metrics if metric.name == name and metric.labels == labels), None)
+
+    def outages_of(self, service: str) -> RecordedOutages:
+        """Return the outages of a service and of its clients, each divided by cause."""
+        if service not in self.incidents:
+            return dict.fromkeys(self.figures[service].periods, ())
+        return {outage.period: outage.by_cause for outage in self.incidents[service].outages}
+
+    def groups_of(self, service: str) -> dict[str, GroupRecord]:
+        """Return the records of a service's consumer groups by name."""
+        return {group.name: group for group in self.incidents[service].groups} if service in self.incidents else {}
+
+    def pack(self, further: Iterable[Metric] = ()) -> RunRecord:
+        """Return a copy with `further` metrics that takes little memory, because its requests are compressed.
+
+        Its overview has no experiences, and its incidents have no requests, until `unpack` restores them.
+        """
+        incidents = {}
+        for service, record in self.incidents.items():
+            incidents[service] = record._replace(all=[incident._replace(requests=()) for incident in record.all])
+        compressed = zlib.compress(pickle.dumps(self.overview), level=1)
+        packed = Packed(compressed, incidents, (*self.metrics, *further), self.findings)
+        return replace(self, overview=self.overview and replace(self.overview, experiences={}), packed=packed)
+
+    def unpack(self) -> RunRecord:
+        """Return the record as it was before `pack`."""
+        if self.packed is None:
+            return self
+        return replace(self, overview=pickle.loads(zlib.decompress(self.packed.overview)), packed=None)
+
+    def of_services(self, names: Collection[str]) -> RunRecord:
+        """Return the record without any other services. It must not be packed."""
+        figures = {name: own for name, own in self.figures.items() if name in names}
+        others = self.figures.keys() - figures.keys()
+        overview = self.overview
+        if overview is not None:
+            experiences = {name: overview.experiences[name] for name in figures}
+            overview = replace(overview, figures=figures, experiences=experiences)
+        return replace(
+            self,
+            figures=figures,
+            overview=overview,
+            shortfalls=tuple(warning for warning in self.shortfalls if warning.service not in others),
+            sections=tuple(section for section in self.sections if section.service not in others),
+        )
 
     def is_summed_up(self, block: ReportBlock) -> bool:
         """Whether the timeline has a line in place of this table."""
@@ -190,12 +298,4 @@ def without_background(result: RunRecord) -> RunRecord:
     """The result for a brief report."""
     if result.overview is None or not result.background:
         return result
-    figures = {name: own for name, own in result.figures.items() if name not in result.background}
-    experiences = {name: result.overview.experiences[name] for name in figures}
-    return replace(
-        result,
-        figures=figures,
-        overview=replace(result.overview, figures=figures, experiences=experiences),
-        shortfalls=tuple(warning for warning in result.shortfalls if warning.service not in result.background),
-        sections=tuple(section for section in result.sections if section.service in figures),
-    )
+    return result.of_services(result.figures.keys() - {*result.background})

@@ -17,6 +17,8 @@ from playground.record.measured.latencies import Latencies, Percentile
 from playground.record.measured.requests import Request
 from playground.record.measured.summary import OutageLog, summary
 
+TOPIC = "topic"
+"""The label of the metrics of one topic."""
 LOST_WRITE = "lost-write"
 """The check that finds the acknowledged writes that were lost."""
 

@@ -16,7 +16,7 @@ These modules provide its content:
     timeline        the steps and events, with `step_events`, `step_labels`, `leader_notes` and `moments`
     client_recovery when the clients were back to normal
     summary         the rows at the end, with a column for each service
-    headline        the opening sentences, with the findings on each service and the `outcomes` of changes
+    headline        the opening sentences, with the findings on each service and the outcomes of changes
     check_entries   the checks and steps that failed; `shown_blocks` has what the script prints
     strips          the diagram of faults and outages over time
     holdings_table  the distribution of data

@@ -1,36 +1,42 @@
 """The headline of a report: a paragraph for each affected service, the worst first, then what moved, and the verdict.
 
-The checks run after all faults are cleared, so they alone would hide what stayed down. `impact` has the sentences on
-outages, failed requests and latency.
+The paragraphs consist of the `findings` of the record, so a comparison can state the same ones.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
-from playground.health.backlog import LONG_UNREAD, Unread
-from playground.health.faults import together
+from playground.health.holdings import Held
 from playground.io.escaping import visible
 from playground.record.figures import LoadWindow, ServiceFigures
+from playground.record.findings import (
+    as_statement,
+    consumer_sentences,
+    findings_of,
+    harm_sentence,
+    is_risk,
+    lasting_harm_in,
+    loss_clauses,
+    stale_reads_sentence,
+    stuck_consumers,
+)
 from playground.record.overview import Overview
 from playground.record.run_record import STEPS, RunRecord
-from playground.record.weaknesses import HANGING, HARMS, harm_of_check
-from playground.record.words.groups import group_headline, group_title
+from playground.record.weaknesses import HANGING, HARMS
 from playground.record.words.impact import ServiceImpact, unaffected_sentences
-from playground.record.words.load import load_headline, overload_sentence
-from playground.record.words.moves import expired_sentence, moved_sentence
-from playground.record.words.sentences import what_stopped
-from playground.record.words.topics import topic_outages_sentence
-from playground.report.outcomes import leader_outcome, outcome_sentences
+from playground.record.words.load import load_headline
+from playground.record.words.moves import expired_sentence, has_spare_consumers, idle_words, moved_sentence
+from playground.record.words.outages import instant
 from playground.report.results import Results, results_of
 from playground.report.sentences import tally, verdict_line
-from playground.text.phrases import as_sentence, at_least, lasting, they
+from playground.text.phrases import as_sentence, they
 from playground.text.phrases import listed as few_listed
 from playground.text.values import join_with_and
 
@@ -46,11 +52,11 @@ def headline_sentences(result: RunRecord, results: Results | None) -> list[str]:
 
     A run with too few requests to summarize has a headline only if it had a lasting impact, or if data moved.
     """
-    stuck_consumers = list(_stuck_consumers(result))
+    stuck = list(stuck_consumers(result.checks))
     if results is None:
-        sentences = _sentences(list(result.figures.values()), stuck_consumers, impact=())
+        sentences = _sentences(list(result.figures.values()), stuck, impact=())
     else:
-        sentences = measured_sentences(results, stuck_consumers)
+        sentences = measured_sentences(results, stuck)
     if result.outcome != "pass" or result.interrupted:
         return sentences
 
@@ -62,7 +68,7 @@ def headline_sentences(result: RunRecord, results: Results | None) -> list[str]:
         verdict = "The scenario accepts that loss."
     elif result.excused:
         verdict = f"{_nothing_lost(result)} This configuration allows {_allowed(result)}.".lstrip()
-    elif any(_losses(services)):  # Skipping deleted records breaks no guarantee, but the consumers have lost them.
+    elif any(loss_clauses(services)):  # Skipping deleted records breaks no guarantee, but the consumers have lost them.
         return sentences
     elif any(service.stale_reads for service in services):
         verdict = "No guarantee was broken: this configuration allows stale reads."
@@ -90,61 +96,30 @@ def measured_sentences(results: Results, found_by_checks: Sequence[str] = ()) ->
     paragraphs = []
     unaffected = []
     for name in sorted(services, key=lambda name: impacts[name].impact.severity, reverse=True):
-        paragraph = _paragraph(name, services[name], impacts[name], results)
-        if paragraph:
-            paragraphs.append(paragraph)
-        elif _has_requests(name, overview):
+        findings = findings_of(overview, name, results.latency_rises.get(name, ()))
+        if sentences := [finding.text for finding in findings if not is_risk(finding)]:
+            paragraphs.append(" ".join([*sentences, *_remarks(name, impacts[name], overview)]))
+        elif overview.has_requests(name):
             unaffected.append(impacts[name])
 
     is_alone = len(services) == 1
     for sentence in unaffected_sentences(unaffected, with_latency=is_alone and overview.has_load):
-        paragraphs.append(" ".join([sentence, *(leader_outcome(overview) if is_alone else ())]))
+        paragraphs.append(" ".join([sentence, *(_leader_outcome(overview) if is_alone else ())]))
     everything = list(services.values())
     load = "" if any(figures.overloads for figures in everything) else load_headline(everything, calm_windows)
-    stuck = [_sentence(clause) for clause in found_by_checks]
+    stuck = [as_statement(clause) for clause in found_by_checks]
     return list(filter(None, [*stuck, *paragraphs, *risks, load, _changes(everything)]))
 
 
-def _has_requests(service: str, overview: Overview) -> bool:
-    return bool(overview.figures[service].requests) and service not in overview.idle
-
-
-def _paragraph(service: str, figures: ServiceFigures, impact: ServiceImpact, results: Results) -> str:
-    """Describe one service: lost data first, then its worst outage and the outcome. It is empty if all went well."""
-    overview = results.overview
-    has_incidents = impact.is_affected and _has_requests(service, overview)
-    losses = list(_losses([figures]))
-    remaining = list(_behind([figures]))
-    if not (has_incidents and impact.states_what_lasts):
-        remaining = [*_down([figures]), *_unserved([figures]), *remaining]
-
-    sentences = [_sentence("; ".join(losses)) if losses else ""]
-    is_overload_first = impact.is_due_to_overload or not has_incidents
-    if figures.overloads and is_overload_first:
-        sentences.append(overload_sentence(figures))
-    if has_incidents:
-        sentences.append(impact.text())
-    if has_incidents or service in overview.idle:  # Idle topics have outages even without any requests.
-        sentences.append(topic_outages_sentence(figures))
-    if figures.overloads and not is_overload_first:
-        sentences.append(overload_sentence(figures, with_requests=False))
-    if remaining:
-        sentences.append(f"At the end, {together(remaining)}.")
-    groups = overview.incidents[service].groups
-    sentences += [_stale_reads([figures]), *(text for group in groups for text in group_headline(group))]
-    sentences.append(_consumers([figures]))
-    if not any(sentences):
-        return ""
-
-    if not impact.is_affected and _has_requests(service, overview):
-        sentences += unaffected_sentences([impact], with_latency=False)
-    end_states = {service: overview.end_states[service]} if service in overview.end_states else {}
-    sentences += leader_outcome(replace(overview, end_states=end_states))
-    return " ".join(filter(None, sentences))
+def _remarks(service: str, impact: ServiceImpact, overview: Overview) -> Iterator[str]:
+    """Yield what follows the findings of a service: that its requests were unaffected, and who was elected."""
+    if not impact.is_affected and overview.has_requests(service):
+        yield from unaffected_sentences([impact], with_latency=False)
+    yield from _leader_outcome(replace(overview, end_states={service: overview.end_states[service]}))
 
 
 def _changes(services: Sequence[ServiceFigures]) -> str:
-    changes = [moved_sentence(services), *outcome_sentences(services), expired_sentence(services)]
+    changes = [moved_sentence(services), *_outcome_sentences(services), expired_sentence(services)]
     return " ".join(filter(None, changes))
 
 
@@ -155,48 +130,14 @@ def _sentences(
     windows: Sequence[LoadWindow] = (),
 ) -> list[str]:
     """Describe a run that has too few requests for a paragraph on each service."""
-    damage = _harm(services, found_by_checks)
+    damage = harm_sentence(services, found_by_checks)
     load = load_headline(services, windows)
     # An overload explains what stayed down, so it comes first unless data was lost.
-    is_load_first = any(service.overloads for service in services) and not any(_losses(services))
+    is_load_first = any(service.overloads for service in services) and not any(loss_clauses(services))
     opening = [load, damage] if is_load_first else [damage, load]
 
-    sentences = [*opening, *impact, _stale_reads(services), _consumers(services), _changes(services)]
+    sentences = [*opening, *impact, stale_reads_sentence(services), consumer_sentences(services), _changes(services)]
     return list(filter(None, sentences))
-
-
-def _consumers(services: Sequence[ServiceFigures]) -> str:
-    """Report the records that were consumed twice, and any consumer lag that no outage of its length explains."""
-    sentences = []
-    for service in services:
-        lag = service.unread_for or 0
-        if lag - (service.longest_outage or 0) >= LONG_UNREAD:
-            records = counted(service.peak_lag or 0, "record")
-            place = service.title
-            if len(service.groups) > 1:
-                group = max(service.groups, key=lambda name: service.groups[name].unread_for)
-                place = group_title(group)
-                records = counted(service.groups[group].peak_lag, "record")
-            time = f"at least {at_least(lag)}" if service.is_lower_bound("unread_for") else lasting(lag)
-            sentences += [f"Consumer lag in {place} reached {time} ({records}).", _hot_partition(service.unread)]
-        sentences.append(_duplicates(service))
-    return " ".join(filter(None, sentences))
-
-
-def _hot_partition(longest: Unread | None) -> str:
-    if longest is None or not longest.hot_share:
-        return ""
-    traffic = f"{visible(longest.shard)}, which received {longest.hot_share}% of its topic's records"
-    return f"The longest lag was in {traffic}. Only one consumer of a group can read a partition."
-
-
-def _duplicates(service: ServiceFigures) -> str:
-    late = service.read_twice_in_healing
-    in_time = (service.read_twice or 0) - late
-    if not in_time:
-        return f"Consumers received {counted(late, 'record')} twice after the last step." if late else ""
-    more = f" (and {late:,} more after the last step)" if late else ""
-    return f"Consumers received {counted(in_time, 'record')} twice{more}."
 
 
 def own_words(result: RunRecord) -> list[str]:
@@ -217,7 +158,7 @@ def closing_words(result: RunRecord, verbose: bool) -> str:
     which = f" ({few_listed(expected)})" if expected else ""
     if not lasting_harm(result):
         return f"{tally(result)}{which}." if expected else verdict_line(result, verbose)
-    harm = "data was lost" if any(_losses(list(result.figures.values()))) else "the run ended in a degraded state"
+    harm = "data was lost" if any(loss_clauses(list(result.figures.values()))) else "the run ended in a degraded state"
     return f"{tally(result)}{which}, but {harm}."
 
 
@@ -225,11 +166,6 @@ def broken_checks(result: RunRecord) -> list[CheckResult]:
     """The checks that fail, unless by design. The invariants come last, because they say least."""
     failed = (check for check in result.checks if check.holds is False and check.name not in (STEPS, *result.excused))
     return sorted(failed, key=lambda check: (check.is_expected_failure, check.name.endswith(INVARIANTS)))
-
-
-def _stale_reads(services: Sequence[ServiceFigures]) -> str:
-    stale = _total(services, lambda service: service.stale_reads, "stale read")
-    return f"Clients got {stale}." if stale else ""
 
 
 def _noticed(result: RunRecord) -> list[tuple[str, str, int]]:
@@ -266,97 +202,63 @@ def _allowed(result: RunRecord) -> str:
 
 def lasting_harm(result: RunRecord) -> str:
     """Describe the data that is lost or blocked, and what was down or behind at the last step; empty if nothing was."""
-    return lasting_harm_in(list(result.figures.values()), list(_stuck_consumers(result)))
+    return lasting_harm_in(list(result.figures.values()), list(stuck_consumers(result.checks)))
 
 
-def lasting_harm_in(services: Sequence[ServiceFigures], found_by_checks: Sequence[str] = ()) -> str:
-    """Describe the lasting damage to these services, or else the overloads that still delay their clients."""
-    overloaded = [service for service in services if service.is_lower_bound("overloaded_for") and service.waiting]
-    return _harm(services, found_by_checks) or load_headline(overloaded)
+def _outcome_sentences(services: Sequence[ServiceFigures]) -> Iterator[str]:
+    """Yield when data had moved and was fully replicated again, which voters and locks changed, and who is idle."""
+    yield from _data_outcome(services)
+    for figures in services:
+        yield from _voter_outcome(figures)
+        yield from _lock_outcome(figures)
+        yield from _idle_consumers(figures)
 
 
-def _harm(services: Sequence[ServiceFigures], found_by_checks: Sequence[str] = ()) -> str:
-    clauses = [*_losses(services), *found_by_checks]
-    if at_the_end := [*_down(services), *_unserved(services), *_behind(services)]:
-        clauses.append(f"at the end, {together(at_the_end)}")
-    return _sentence("; ".join(clauses)) if clauses else ""
+def _leader_outcome(overview: Overview) -> Iterator[str]:
+    """Yield the last election of each service whose clients use its leader, or that the faults have caused none."""
+    for end in overview.end_states.values():
+        elections = len(end.elected) - 1
+        if elections > 0 and not end.has_shard_leaders:
+            last = end.elected[-1]
+            count = f", in the last of {elections:,} elections" if elections > 1 else ""
+            yield f"{last.node} was elected leader at {instant(last.since)}{count}."
+        elif elections == 0 and end.leader and overview.faults and not end.has_shard_leaders:
+            yield f"{end.leader} remained the leader."
 
 
-def _sentence(clause: str) -> str:
-    return f"{clause[0].upper()}{clause[1:]}."
+def _data_outcome(services: Sequence[ServiceFigures]) -> Iterator[str]:
+    moves = [move for figures in services for move in figures.moves if move.kind.is_data and move.gained]
+    if any(move.is_open for move in moves):
+        yield "Data was still moving when the run ended."
+    elif moves:
+        yield f"The last move ended at {instant(max(move.until for move in moves))}."
+
+    under_replicated = [figures.title for figures in services if any(period.is_open for period in figures.shortages)]
+    if under_replicated:
+        yield f"Some data in {join_with_and(under_replicated)} was still under-replicated at the end."
 
 
-def _losses(services: Sequence[ServiceFigures]) -> Iterator[str]:
-    if lost := _total(services, lambda service: service.lost_writes, "acknowledged write"):
-        yield f"data was lost: {lost}"
-    if missed := _total(services, lambda service: service.never_read, "record"):
-        yield f"consumers skipped {missed}"
+def _idle_consumers(figures: ServiceFigures) -> Iterator[str]:
+    for group in figures.holdings:
+        if has_spare_consumers(group):
+            yield visible(f'In the group "{group.group}", {idle_words(group)}.')
 
 
-def _stuck_consumers(result: RunRecord) -> Iterator[str]:
-    checks = (check for check in result.checks if harm_of_check(check.name) == HANGING)
-    if count := sum(check.total for check in checks):
-        yield f"consumers of committed records are stuck at {counted(count, HANGING)}"
-
-
-def _total(services: Sequence[ServiceFigures], figure: Callable[[ServiceFigures], int | None], noun: str) -> str:
-    """`3 writes in the ring and 4 in the broker`; empty if no service has any."""
-    parts: list[str] = []
-    for service in services:
-        if count := figure(service):
-            amount = f"{count:,}" if parts else counted(count, noun)
-            parts.append(f"{amount} in {service.title}")
-    return join_with_and(parts) if parts else ""
-
-
-def _down(services: Sequence[ServiceFigures]) -> Iterator[str]:
-    subjects = [subject for service in services for subject in _what_is_down(service)]
-    subjects.sort(key=lambda subject: subject[1])  # In "reads from A, B and C", B and C would be misread.
-    if subjects:
-        is_plural = len(subjects) > 1 or subjects[0][1]
-        yield f"{join_with_and([words for words, _ in subjects])} {'are' if is_plural else 'is'} still unavailable"
-
-
-def _what_is_down(figures: ServiceFigures) -> Iterator[tuple[str, bool]]:
-    """Each in words, and whether these are a plural."""
-    periods = [period for period in figures.periods if period.lasts and not period.client]
-    if not periods:
-        stayed = (
-            unavailability for unavailability in figures.further_stoppages if unavailability in figures.stayed_down
-        )
-        for unavailability in stayed:
-            whose = "new clients' " if unavailability.has_fenced_leader else ""
-            yield f"{whose}{what_stopped(unavailability, figures.shard_noun)} in {figures.title}", True
+def _voter_outcome(figures: ServiceFigures) -> Iterator[str]:
+    moves = [move for move in figures.moves if move.kind is Held.VOTES and (move.joined or move.left)]
+    if not moves:
         return
-    count = len({shard for period in periods for shard in period.shards})
-    total = max(period.shard_count for period in periods)
-    is_part = all(period.shards for period in periods) and count < total
-    place = f"{count:,} of {figures.title}'s {counted(total, figures.shard_noun)}" if is_part else figures.title
-    if is_part and any(period.has_all_asked and not period.only for period in periods):
-        # A count would suggest that the others are served.
-        yield f"every {figures.shard_noun} that clients ask for in {figures.title}", False
-        return
-    kinds = {period.only for period in periods if is_part or not period.shards} or {period.only for period in periods}
-    if kinds == {"reads"}:
-        yield f"reads from {place}", True
-    elif kinds == {"writes"}:
-        yield f"writes to {place}", True
-    else:
-        yield place, is_part and count > 1
+    last = moves[-1]
+    change = they(last.joined, "joined", "joined") if last.joined else they(last.left, "left", "left")
+    voters = counted(len(last.after.counts), "voter")
+    yield f"{change} {figures.title} at {instant(last.until)} (now {voters})."
 
 
-def _unserved(services: Sequence[ServiceFigures]) -> Iterator[str]:
-    stranded = [
-        (period, service.title) for service in services for period in service.periods if period.lasts and period.client
-    ]
-    if stranded:
-        clients = sorted({period.client for period, _ in stranded})
-        titles = list(dict.fromkeys(title for _, title in stranded))
-        verb = "is" if len(titles) == 1 else "are"
-        yield f"{join_with_and(titles)} {verb} unavailable to {join_with_and(clients)}"
-
-
-def _behind(services: Sequence[ServiceFigures]) -> Iterator[str]:
-    names = [f'"{visible(name)}"' for service in services for name, group in service.groups.items() if group.is_behind]
-    if names:
-        yield f"the {'group' if len(names) == 1 else 'groups'} {they(names, 'is', 'are')} behind"
+def _lock_outcome(figures: ServiceFigures) -> Iterator[str]:
+    """Yield the handover of a lock, if there was exactly one. More of them are the routine of a workload."""
+    moves = [move for move in figures.moves if move.kind is Held.LOCKS]
+    handovers = [(move.until, handover) for move in moves for handover in move.hand_overs if handover.new]
+    if len(handovers) == 1:
+        at, handover = handovers[0]
+        if handover.old and handover.new != handover.old:
+            yield visible(f"The lock {handover.item} passed from {handover.old} to {handover.new} at {instant(at)}.")

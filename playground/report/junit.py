@@ -15,10 +15,10 @@ from playground.io.escaping import visible_lines
 from playground.io.terminal import WorkflowCommand
 from playground.language import write_duration
 from playground.record.figures import Outage, Period, ServiceFigures
+from playground.record.metrics import longest_outage
 from playground.record.run_record import STEPS, RunRecord
 from playground.record.words.labels import MEASURES, numbers_of
 from playground.record.words.outages import extent_of
-from playground.report.incident_readings import longest_outage
 from playground.report.sentences import check_lines, failed_lines
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.steps.claims import which_step

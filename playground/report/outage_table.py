@@ -16,10 +16,10 @@ from playground.record.figures import CausePhase, Period, ServiceFigures
 from playground.record.incidents.record import Incident, IncidentKind, worst_first
 from playground.record.measured.service_context import MANY
 from playground.record.overview import Overview
+from playground.record.words.impact import topics_of
 from playground.record.words.labels import AT_LEAST
 from playground.record.words.outages import NO_CAUSE, NOTICEABLE, instant, main_phases, of_divided_period
 from playground.record.words.sentences import format_unavailability
-from playground.record.words.topics import topics_of
 from playground.report.request_notes import error_counts, error_sentence
 from playground.text.phrases import at_least, capitalized, in_tenths, lasting, listed
 from playground.text.values import join_with_and

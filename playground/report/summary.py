@@ -1,21 +1,19 @@
 """Builds the summary at the end of a report, with a column for each service.
 
 A system has the same rows in every run, including those that are zero, so that "it did not happen" cannot be confused
-with "it was not measured". A plug-in adds rows with `Inspection.summary`. Times are microseconds.
+with "it was not measured". A system adds rows with `Inspection.summary` or `Reporting`. Times are microseconds.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import attrgetter
-from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
 from playground.checks.verdict import CheckResult
-from playground.health.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
 from playground.health.holdings import Held
 from playground.health.servers import CUT_OFF
 from playground.health.slow_threshold import CLIENT_IDLE_TIME
@@ -23,17 +21,22 @@ from playground.health.summary_rows import SummaryValue
 from playground.io.escaping import visible
 from playground.model.metrics import OF_LOAD
 from playground.record.end_state import UP, EndState
-from playground.record.experience import Experience
-from playground.record.figures import ServiceFigures, TopicFigures
-from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
+from playground.record.figures import ServiceFigures
 from playground.record.measured.moves import expired_sessions
 from playground.record.measured.requests import End
+from playground.record.metrics import metrics_of
 from playground.record.overview import Overview
+from playground.record.service_record import Metric, ServiceRecord, part_in
 from playground.record.topics import lost_by_shard
-from playground.record.words.groups import unread_phrases
-from playground.record.words.labels import adds_nothing, has_load_row, measure_of, numbers_of, value_of, written
+from playground.record.words.labels import (
+    MEASURES,
+    adds_nothing,
+    has_load_row,
+    measure_of,
+    numbers_of,
+    value_of,
+)
 from playground.record.words.outages import instant
-from playground.record.words.topics import outage_length
 from playground.report.client_recovery import ClientRecovery, RecoveryState
 from playground.text.phrases import lasting, listed
 
@@ -45,26 +48,23 @@ ORDER = (
     "leadership",
     "members",
     "sessions",
-    "consumer group",
     "lost writes",
     "stale reads",
-    "duplicates",
-    "skipped records",
     "replication",
     "last failure",
     "latency normal again",
     "client recovery",
 )
 """The labels of the standard rows, which are also their keys in JSON. The rows of plug-ins follow them."""
+DESCRIBED = (
+    *("availability", "served_in_time", "latency_p50", "latency_p99", "lost_writes", "stale_reads"),
+    *("longest_outage", "outage_count", "total_outage", "stayed_down_for"),
+    *("unread_for", "peak_lag", "held_back_for", "never_read", "read_twice"),
+)
+"""The declared metrics that the standard rows, a system's rows or the table of outages cover. Others get a row."""
 DISPLAYED_LABELS = {"availability": "requests succeeded", "client recovery": ""}
 """The labels that tables show differently, or not at all. An availability of 100% would deny a long outage in which
 every request was retried until it succeeded."""
-GROUP_PREFIX = "group "
-"""Starts the label of a row for one consumer group. A service has these if it has several groups."""
-TOPIC_PREFIX = "topic "
-"""Starts the label of a row for one topic. A service has these if it has several topics."""
-DUPLICATE_CHECK = "duplicate"
-"""The check that finds records which were written more than once."""
 MAX_NAMED = 3
 """The number of leaders, clients or shards that a cell names."""
 UNCOMMITTED_ENTRIES = 2
@@ -78,18 +78,6 @@ class SummaryRow(Record, frozen=True):
     values: dict[str, SummaryValue]
 
 
-class _Service(NamedTuple):
-    """The data from which one service's column is made."""
-
-    figures: ServiceFigures
-    experience: Experience
-    end: EndState
-    checks: Sequence[CheckResult]
-    lost_at: Sequence[int]
-    recovery: ClientRecovery
-    groups: Sequence[GroupRecord]
-
-
 def summary_rows(
     overview: Overview,
     recoveries: Mapping[str, ClientRecovery],
@@ -97,34 +85,33 @@ def summary_rows(
     lost_at: Mapping[str, Sequence[int]],
 ) -> list[SummaryRow]:
     """Build the rows of the summary. `lost_at` has the times at which each service acknowledged its lost writes."""
-    by_label: dict[str, dict[str, SummaryValue]] = {label: {} for label in ORDER}
-    for name, figures in overview.figures.items():
-        end = overview.end_states.get(name)
-        if end is None:  # A program has built the overview itself.
-            continue
-        own_checks = [check for check in checks if check.service == name]
-        service = _Service(
-            figures=figures,
-            experience=overview.experiences[name],
-            end=end,
-            checks=own_checks,
-            lost_at=lost_at.get(name, ()),
-            recovery=recoveries[name],
-            groups=overview.incidents[name].groups,
-        )
-        for value in (*_standard_values(service), *end.own_rows):
+    by_label: dict[str, dict[str, SummaryValue]] = {}
+    places = {label: (place, 0) for place, label in enumerate(ORDER)}
+    for name in overview.figures:
+        service = overview.service(name, checks)
+        values = list(_standard_values(service, recoveries[name], lost_at.get(name, ())))
+        for preceding, own in service.reporting.summary(service).items():
+            values += own
+            places |= {value.label: (ORDER.index(preceding), 1) for value in own}
+        values += _further_metrics(service, metrics_of(name, service.figures, overview))
+        for value in (*values, *service.end.own_rows):
             by_label.setdefault(value.label, {})[name] = value
-    labels = sorted(by_label, key=_place_of)
-    return [SummaryRow(label, by_label[label]) for label in labels if by_label[label]]
+    labels = sorted(by_label, key=lambda label: places.get(label, (len(ORDER), 0)))
+    return [SummaryRow(label, by_label[label]) for label in labels]
 
 
-def _place_of(label: str) -> int:
-    """Return the place of a row in `ORDER`. A group's row follows that of all groups, and a topic's the latency."""
-    if label.startswith(GROUP_PREFIX):
-        label = "consumer group"
-    elif label.startswith(TOPIC_PREFIX):
-        label = "latency p50/p99"
-    return ORDER.index(label) if label in ORDER else len(ORDER)
+def _further_metrics(service: ServiceRecord, metrics: Iterable[Metric]) -> Iterator[SummaryValue]:
+    """Yield a row for each declared metric, and for each part of the service, that has no description of its own."""
+    by_part: dict[tuple[str, str], list[Metric]] = {}
+    for metric in filter(attrgetter("is_notable"), metrics):
+        part = part_in(metric.labels)
+        if part and part[0] not in service.reporting.summarized:
+            by_part.setdefault(part, []).append(metric)
+        elif len(metric.labels) == 1 and metric.name in MEASURES and metric.name not in DESCRIBED:
+            yield SummaryValue(metric.title, metric.text, int(metric.value))
+    for (kind, name), own in by_part.items():
+        first, *others = (f"{metric.title} {metric.text}" for metric in own)
+        yield SummaryValue(f"{kind} {name}", first, int(own[0].value), tuple(others))
 
 
 def summary_grid(rows: Sequence[SummaryRow], overview: Overview, *, is_narrow: bool = False) -> list[tuple[str, ...]]:
@@ -150,14 +137,15 @@ def _cell(value: SummaryValue | None, *, with_remarks: bool) -> str:
     return visible(f"{value.text} ({', '.join(phrases)})" if phrases else value.text)
 
 
-def _standard_values(service: _Service) -> Iterator[SummaryValue]:
+def _standard_values(
+    service: ServiceRecord, recovery: ClientRecovery, lost_at: Sequence[int]
+) -> Iterator[SummaryValue]:
     figures = service.figures
     end = service.end
     kinds = {shares.kind for shares in figures.holdings}
 
     yield _availability(figures)
     yield _latency(figures)
-    yield from (_one_topic(name, topic) for name, topic in figures.topics.items())
     if figures.shows_load:
         for name in OF_LOAD:
             if has_load_row(name, [figures]):
@@ -169,14 +157,8 @@ def _standard_values(service: _Service) -> Iterator[SummaryValue]:
         expired = len(expired_sessions(figures.moves))
         yield SummaryValue("sessions", f"{expired:,} expired", expired)
 
-    yield _lost_writes(service)
-    if end.has_consumers:
-        yield _consumer_group(service)
-        if len(service.groups) > 1:
-            yield from (_one_group(group, figures) for group in service.groups)
-        yield _duplicates(service)
-        yield _skipped_records(service)
-    else:
+    yield _lost_writes(service, lost_at)
+    if not end.has_consumers:
         yield _stale_reads(service)
 
     if any(kind.is_data for kind in kinds):
@@ -184,14 +166,8 @@ def _standard_values(service: _Service) -> Iterator[SummaryValue]:
     elif end.leader_noun:
         yield _log_replication(service)
     yield _last_failure(service)
-    yield _latency_normal_again(service.recovery)
-    yield _client_recovery(service.recovery)
-
-
-def _count(label: str, count: int | None, details: Sequence[str] = ()) -> SummaryValue:
-    if count is None:
-        return SummaryValue(label, NOT_MEASURED)
-    return SummaryValue(label, f"{count:,}", count, tuple(details))
+    yield _latency_normal_again(recovery)
+    yield _client_recovery(recovery)
 
 
 def _shares(counts: Counter[str]) -> list[str]:
@@ -230,7 +206,7 @@ def _latency(figures: ServiceFigures) -> SummaryValue:
     return SummaryValue("latency p50/p99", text, figures.latency_p50)
 
 
-def _last_failure(service: _Service) -> SummaryValue:
+def _last_failure(service: ServiceRecord) -> SummaryValue:
     failed = [request for request in service.experience.requests if not request.is_served]
     last = max((request for request in failed if request.end is not End.WAITING), key=attrgetter("ended"), default=None)
     if last is None:
@@ -301,7 +277,7 @@ def _leadership(end: EndState) -> SummaryValue:
     return SummaryValue("leadership", counted(changes, "leader change"), changes, vacancy, remarks)
 
 
-def _member_states(service: _Service) -> dict[str, str]:
+def _member_states(service: ServiceRecord) -> dict[str, str]:
     """Return the state of each member. A server that has been removed, or has not joined, is not a member."""
     end = service.end
     spread = service.figures.spread
@@ -311,7 +287,7 @@ def _member_states(service: _Service) -> dict[str, str]:
     return {name: end.members.get(name, "down") for name in names or end.members}
 
 
-def _members(service: _Service) -> SummaryValue:
+def _members(service: ServiceRecord) -> SummaryValue:
     states = _member_states(service)
     by_state: dict[str, list[str]] = {}
     for name, state in states.items():
@@ -350,7 +326,7 @@ def _hint_remarks(end: EndState) -> tuple[str, ...]:
     return stored_phrase, f"last delivered or expired at {instant(cleared_at)}"
 
 
-def _log_replication(service: _Service) -> SummaryValue:
+def _log_replication(service: ServiceRecord) -> SummaryValue:
     """Count the members that have the leader's log, except for the entries of the last second."""
     end = service.end
     states = _member_states(service)
@@ -367,113 +343,19 @@ def _log_replication(service: _Service) -> SummaryValue:
 # ---------------------------------------------------------------- data
 
 
-def _lost_writes(service: _Service) -> SummaryValue:
+def _lost_writes(service: ServiceRecord, lost_at: Sequence[int]) -> SummaryValue:
     """Count the lost writes, by partition if the checks have dated all of them."""
     lost = service.figures.lost_writes
     by_partition = None
     if lost and service.end.has_shard_leaders:
-        by_partition = lost_by_shard(service.experience.requests, service.lost_at, lost)
-    return _count("lost writes", lost, _shares(by_partition) if by_partition else ())
+        by_partition = lost_by_shard(service.experience.requests, lost_at, lost)
+    return SummaryValue.of_count("lost writes", lost, _shares(by_partition) if by_partition else ())
 
 
-def _one_topic(name: str, topic: TopicFigures) -> SummaryValue:
-    details = []
-    if topic.outage:
-        details.append(f"{topic.shards_down:,} of {counted(len(topic.shards), 'partition')}")
-    if topic.lost_writes:
-        details.append(f"{counted(topic.lost_writes, 'write')} lost")
-
-    remarks = []
-    if not topic.requests:
-        details.append(f"no traffic; set topic.{name}.traffic to add some")
-    elif topic.failed:
-        details.append(f"{topic.failed:,} of {counted(topic.requests, 'request')} failed")
-    else:
-        remarks.append(f"0 of {counted(topic.requests, 'request')} failed")
-    if topic.waiting:
-        details.append(f"{topic.waiting:,} pending")
-    if topic.latency_p99 is not None:
-        remarks.append(f"p99 {written('latency_p99', topic.latency_p99, bool(topic.waiting))}")
-
-    text = f"longest outage {outage_length(topic)}" if topic.outage else "no outage"
-    return SummaryValue(f"{TOPIC_PREFIX}{name}", text, topic.longest_outage, tuple(details), tuple(remarks))
-
-
-def _stale_reads(service: _Service) -> SummaryValue:
+def _stale_reads(service: ServiceRecord) -> SummaryValue:
     stale = service.figures.stale_reads
     by_client = Counter(service.experience.stale_clients)
     if not stale or by_client.total() != stale:
-        return _count("stale reads", stale)
+        return SummaryValue.of_count("stale reads", stale)
     remarks = (*_shares(by_client), f"the last at {instant(service.experience.stale_at[-1])}")
     return SummaryValue("stale reads", f"{stale:,}", stale, remarks=remarks)
-
-
-def _consumer_group(service: _Service) -> SummaryValue:
-    figures = service.figures
-    if not figures.groups:
-        return SummaryValue("consumer group", "none")
-    rebalances = service.end.recovery.get("rebalances", 0)
-    text = counted(rebalances, "rebalance")
-    if len(service.groups) > 1:
-        return SummaryValue("consumer group", f"{text} in {len(service.groups):,} groups", rebalances)
-
-    unread = [phrase for group in service.groups for phrase in _unread_phrase(group)]
-    lag = value_of(figures, "unread_for") if figures.unread_for else "0 ms"
-    lag_phrase = f"max lag {lag} and {counted(figures.peak_lag or 0, 'record')}"
-    # Lag counts only the records that consumers can read.
-    held_back = [f"records invisible for {value_of(figures, 'held_back_for')}"] if figures.held_back_for else []
-    if (figures.unread_for or 0) >= LONG_UNREAD:
-        return SummaryValue("consumer group", text, rebalances, details=(lag_phrase,), remarks=(*unread, *held_back))
-    return SummaryValue("consumer group", text, rebalances, remarks=(*unread, lag_phrase, *held_back))
-
-
-def _one_group(group: GroupRecord, figures: ServiceFigures) -> SummaryValue:
-    own = figures.groups[group.name]
-    is_open = own.longest is not None and own.longest.is_open
-    lag = written("unread_for", own.unread_for, is_open) if own.unread_for else "0 ms"
-    details = (f"max lag {lag} and {counted(own.peak_lag, 'record')}",)
-
-    remarks = list(_unread_phrase(group))
-    if own.held_back:
-        remarks.append(f"records invisible for {written('held_back_for', own.held_back.length, own.held_back.is_open)}")
-    for kind, noun in ((READ_TWICE, "consumed twice"), (NEVER_READ, "skipped")):
-        misread = [records for records in figures.misread if (records.group, records.kind) == (group.name, kind)]
-        if count := sum(records.count for records in misread):
-            remarks.append(f"{count:,} {noun}")
-    rebalances = group.history.rebalance_count
-    label = f"{GROUP_PREFIX}{group.name}"
-    return SummaryValue(label, counted(rebalances, "rebalance"), rebalances, details, tuple(remarks))
-
-
-def _unread_phrase(group: GroupRecord) -> list[str]:
-    """Describe the time for which the group's partitions were unread in the whole run; empty if they never were."""
-    return unread_phrases(group.pauses, len(group.history.lanes), marks_sums=True)[:1]
-
-
-def _skipped_records(service: _Service) -> SummaryValue:
-    """Count the records that groups were owed and will never get. Those before a group's start are not owed."""
-    details = []
-    for group in service.groups:
-        if missed := group.count_records(GroupIncidentKind.LATE_START):
-            details.append(f"{group.name} started after the first {missed:,}")
-    return _count("skipped records", service.figures.never_read, details)
-
-
-def _duplicates(service: _Service) -> SummaryValue:
-    checks = [check for check in service.checks if check.name.rpartition(":")[2] == DUPLICATE_CHECK]
-    consumed_twice = service.figures.read_twice
-    if not checks and consumed_twice is None:
-        return _count("duplicates", None)
-
-    written_twice = sum(check.total for check in checks if check.holds is False)
-    consumed_twice = consumed_twice or 0
-    late = service.figures.read_twice_in_healing
-    details = []
-    if late == consumed_twice > 0:
-        details.append("consumed after the last step" if written_twice else "all after the last step")
-    elif late:
-        details.append(f"{late:,} more after the last step")
-
-    kinds = {"written twice": written_twice, "consumed twice": consumed_twice - late or late}
-    parts = [f"{count:,} {kind}" for kind, count in kinds.items() if count]
-    return SummaryValue("duplicates", ", ".join(parts) or "0", written_twice + consumed_twice, tuple(details))

@@ -24,7 +24,7 @@ from playground.runner.run import Run
 WHERE = "the run without a fault"
 
 
-class Variant(NamedTuple):
+class Rerun(NamedTuple):
     """A run in which only these `commands` are given. Another process can play it."""
 
     recording: Recording
@@ -32,7 +32,7 @@ class Variant(NamedTuple):
     settle: int
 
     @classmethod
-    def of(cls, run: Run, without: Collection[FaultSpan]) -> Variant:
+    def of(cls, run: Run, without: Collection[FaultSpan]) -> Rerun:
         """The run, which has ended, without these of its `fault_spans`."""
         recording = run.recording_before_settling
         omitted = {span.place for span in without if span.is_command}

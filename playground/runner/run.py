@@ -37,7 +37,6 @@ from playground.cluster.session import Session
 from playground.config.timings import cluster_line, short_timeouts
 from playground.io.errors import BadInput
 from playground.language import parse
-from playground.meters.recorder.base import overview_of
 from playground.meters.recorder.full import LOOK as LOOK
 from playground.meters.recorder.full import CheckedService, FullRecorder
 from playground.meters.recorder.statistics import Statistics, unserved
@@ -400,6 +399,7 @@ class Run(FullRecorder):
             cluster_line=cluster_line(scenario.spec, scenario.cluster),
             background=in_background(scenario, commands, raw_checks),
             failed_steps=self._explain_failed_claims(by_design),
+            has_ended_early=self.has_ended_early,
         )
 
     def with_overview(self, result: RunRecord) -> RunRecord:
@@ -484,7 +484,7 @@ class Run(FullRecorder):
         is_script = self.scenario.is_script
         without_workload = [service for service in self._checked if spec.work(service.name) is None]
         unloaded = {service.name: service.kind.workloads.prerequisite for service in without_workload}
-        overview = replace(overview_of(self, experiences, figures), unloaded=unloaded, is_script=is_script)
+        overview = replace(self.overview(experiences, figures), unloaded=unloaded, is_script=is_script)
         if not is_script:
             return overview
 

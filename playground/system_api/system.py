@@ -90,6 +90,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     """The module whose `COLUMN` is the system's column in the client panel. A store with `put` and `get` needs none."""
     capacity: str = ""
     """The module whose `CAPACITY` defines the cost of the system's work. Without it, all work is free."""
+    reporting: str = ""
+    """The module whose `REPORTING` adds the system's own metrics, findings and summary rows to all reports."""
     has_own_queues: bool = False
     """Whether the servers can saturate even in a cluster without a capacity, so that their load is always measured."""
     adapter: str = ""

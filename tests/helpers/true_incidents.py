@@ -11,7 +11,7 @@ from playground.record.measured.requests import Kind
 from playground.report.cost_cells import Present, Weight, cell_of
 from playground.report.json_report import report_facts
 from playground.report.report import report_of
-from playground.runner.leaving_out import Variant
+from playground.runner.leaving_out import Rerun
 
 NEEDED_FOR = 0.1
 """A fault counts as needed if an outage loses at least this fraction of its downtime without it."""
@@ -103,7 +103,7 @@ def agreement_with_reruns(run, result):
 
     def remaining(outage, faults):
         if faults not in reruns:
-            reruns[faults] = Variant.of(run, faults).play()[0]
+            reruns[faults] = Rerun.of(run, faults).play()[0]
         log = reruns[faults].experiences(outage.service)[outage.service].log
         intervals = [*log.outages, *log.unasked, *log.of_clients.get(outage.period.client, ())]
         down = sum(

@@ -13,7 +13,7 @@ from playground.record.measured.requests import Kind
 from playground.record.words.outages import NOTICEABLE, main_phases
 from playground.report.results import results_of
 from playground.report.strips import Strips, names_of_strips
-from playground.runner.leaving_out import Variant
+from playground.runner.leaving_out import Rerun
 
 OUTAGE, PARTLY_DOWN = "_░"
 WIDTH = 78
@@ -93,7 +93,7 @@ def wrongly_blamed(run):
 
     def stays(without, service, period, phase):
         if without not in runs:
-            runs[without] = Variant.of(run, without).play()[0]
+            runs[without] = Rerun.of(run, without).play()[0]
         return _time_down(runs[without], service, period, phase) > _time_down(run, service, period, phase) / 2
 
     for service, figures in run.figures().items():

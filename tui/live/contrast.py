@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS
-from playground.experiments.compare.comparison_rows import LARGE
+from playground.experiments.significance import differ_much
 from playground.health.backlog import Unread
 from playground.health.group_history import LaneState
 from playground.record.figures import LoadWindow, Outage
@@ -134,7 +134,7 @@ def _harm(old: Effect, new: Effect) -> Iterator[Difference]:
         (old.figures.stale_reads or 0, new.figures.stale_reads or 0, "read", "stale", Weight.ERRORS),
     )
     for before, after, noun, harm, weight in kinds:
-        if bool(before) != bool(after) or _differ(before, after, LEAST_COUNT):
+        if bool(before) != bool(after) or differ_much(before, after, LEAST_COUNT):
             amounts = (f"{before:,} {harm}", f"{after:,} {harm}")
             sizes: tuple[int, int] | None = (before, after)
             if _trades_stale_reads(old, new):
@@ -165,7 +165,7 @@ def _waiting(old: Effect, new: Effect) -> Iterator[Difference]:
         (old.figures.slow, new.figures.slow, "slow", Weight.DELAY),
     )
     for before, after, state, weight in counts:
-        if _differ(before, after, LEAST_COUNT):
+        if differ_much(before, after, LEAST_COUNT):
             clause = _count_change(before, after, f"{state} requests")
             yield Difference(Topic.WAITING, clause, after > before, weight=weight)
 
@@ -177,7 +177,7 @@ def _downtimes_differ(old: Effect, new: Effect) -> bool:
         return bool(worse.outages)
     # No request can tell a smaller difference than this on one shard.
     least = old.history.slow_threshold // max(1, better.outages[0].period.shard_count)
-    return not better.is_still_down and _differ(better.outage_impact.downtime, worse.outage_impact.downtime, least)
+    return not better.is_still_down and differ_much(better.outage_impact.downtime, worse.outage_impact.downtime, least)
 
 
 def _outage(old: Effect, new: Effect) -> Difference:
@@ -240,9 +240,9 @@ def _longest_pause(effect: Effect) -> str:
 def _pauses_differ(old: Effect, new: Effect) -> bool:
     """A pause that has not ended may go on for any time, so it cannot be the shorter one."""
     shorter, longer = sorted((old, new), key=lambda effect: effect.longest_pause)
-    if _differ(old.count(STOPPED), new.count(STOPPED), 1):
+    if differ_much(old.count(STOPPED), new.count(STOPPED), 1):
         return longer.longest_pause >= LEAST_PAUSE
-    return not shorter.is_still_paused and _differ(shorter.longest_pause, longer.longest_pause, LEAST_PAUSE)
+    return not shorter.is_still_paused and differ_much(shorter.longest_pause, longer.longest_pause, LEAST_PAUSE)
 
 
 def _reading(old: Effect, new: Effect) -> Iterator[Difference]:
@@ -264,7 +264,7 @@ def _reading(old: Effect, new: Effect) -> Iterator[Difference]:
 def _latency(old: Effect, new: Effect) -> Iterator[Difference]:
     before = old.figures.latency_p50
     after = new.figures.latency_p50
-    if before and after and _differ(before, after, LEAST_LATENCY):
+    if before and after and differ_much(before, after, LEAST_LATENCY):
         clause = f"median latency is {lasting(after)} instead of {lasting(before)}"
         amounts = f"{lasting(before)} each", f"{lasting(after)} each"
         yield Difference(Topic.LATENCY, clause, after > before, amounts, Weight.DELAY, (before, after))
@@ -275,7 +275,7 @@ def _moved(old: Effect, new: Effect) -> Difference:
     before, _ = old.reassigned_replicas()
     after, pending = new.reassigned_replicas()
     verb = "have to move" if pending else "move"
-    if _differ(before, after, LEAST_COUNT):
+    if differ_much(before, after, LEAST_COUNT):
         clause = f"{after or 'no'} replicas {verb} instead of {before or 'none'}"
     elif before or after:
         clause = f"about as many replicas {verb}: {after} instead of {before}"
@@ -294,7 +294,7 @@ def _recovery(old: Effect, new: Effect, count: Count) -> Iterator[Difference]:
             clause = f"the largest node holds {after}% {count.noun} {other}"
             amounts = f"largest {before}%", f"largest {after}%"
             yield Difference(Topic.RECOVERY, clause, after > before, amounts, sizes=(before, after))
-    elif _differ(before, after, LEAST_COUNT):
+    elif differ_much(before, after, LEAST_COUNT):
         clause = f"{after or 'no'} {count.noun} {count.verb} instead of {before or 'none'}"
         amounts = f"{before:,} {count.noun}", f"{after:,} {count.noun}"
         yield Difference(Topic.RECOVERY, clause, after > before, amounts, sizes=(before, after))
@@ -303,14 +303,10 @@ def _recovery(old: Effect, new: Effect, count: Count) -> Iterator[Difference]:
 # ---------------------------------------------------------------- comparing and wording
 
 
-def _differ(one: int, other: int, least: int) -> bool:
-    return abs(one - other) >= least and max(one, other) > LARGE * min(one, other)
-
-
 def _last_differently(one: Unread | None, other: Unread | None, least: int) -> bool:
     """What has not ended may go on for any time, so it cannot be the shorter one."""
     shorter, longer = sorted((one, other), key=_length)
-    return not (shorter and shorter.is_open) and _differ(_length(shorter), _length(longer), least)
+    return not (shorter and shorter.is_open) and differ_much(_length(shorter), _length(longer), least)
 
 
 def _length(time: Unread | None) -> int:

@@ -22,12 +22,13 @@ from playground.config.variation import format_for_title
 from playground.debugger.time_travel.branches import Branch
 from playground.debugger.time_travel.comparison import Divergence, divergence
 from playground.debugger.time_travel.keyframes import Keyframe, Keyframes
-from playground.experiments.compare.comparison_rows import MAIN
+from playground.experiments.compare.comparison_rows import MAIN, OBJECTIVES
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import OBJECTIVES, Column, RunFigures, measured
+from playground.experiments.experiment import Column, unjudged
 from playground.io.amounts import duration
 from playground.io.job import measure_progress
-from playground.live_report.so_far import overview_so_far
+from playground.live_report.so_far import record_so_far
+from playground.record.run_record import RunRecord
 from playground.text.phrases import lasting
 from tui.control.controls import Controls
 from tui.dashboard.board import Board
@@ -176,13 +177,13 @@ class Pair:
         """Sentences that report the results of the live checks; empty if `is_checked`."""
         finished_runs: list[Replay] = []
         if self.is_checked:
-            figures = [_full_figures(side, services) for side in self.sides]
+            records = [_full_record(side, services) for side in self.sides]
         else:
             finished_runs = [side.at_end() for side in self.sides]
             self.live_checks = _describe_live_checks(finished_runs)
-            figures = [_live_figures(run, services) for run in finished_runs]
+            records = [_live_record(run, services) for run in finished_runs]
 
-        columns = [Column(letter, [run_figures]) for letter, run_figures in zip(LETTERS, figures, strict=True)]
+        columns = [Column(letter, [record]) for letter, record in zip(LETTERS, records, strict=True)]
         table = ComparisonTable(columns)
         self.same = table.same_in_all()
         """A sentence on the metrics that are equal in both runs, as a list that is empty if there are none."""
@@ -208,7 +209,7 @@ def _rank_rows(table: ComparisonTable, shown_service: str) -> list[tuple[str, ..
     text_rows: list[tuple[str, ...]] = []
     for row in rows:
         values = [cell.text for cell in row.cells]
-        text_rows.append((f"{row.service}: {row.label}", *values))
+        text_rows.append((f"{row.service}: {row.title}", *values))
     return text_rows
 
 
@@ -230,12 +231,9 @@ def _last_shared_keyframe(one: Side, other: Side) -> Keyframe | None:
     return None
 
 
-def _live_figures(run: Replay, services: Sequence[str]) -> RunFigures:
-    """Return the metrics of `services` that the dashboard's meters have collected during a replay."""
-    monitored = [name for name in run.monitor.services if name in services]
-    overview = overview_so_far(run.recorder, monitored)
-    down_at_start = tuple(filter(overview.is_down_at_start, overview.figures))
-    return RunFigures(overview.figures, starting=down_at_start)
+def _live_record(run: Replay, services: Sequence[str]) -> RunRecord:
+    """Return the record of `services` that the dashboard's recorder has made during a replay."""
+    return record_so_far(run.recorder, [name for name in run.monitor.services if name in services])
 
 
 def _describe_live_checks(runs: Sequence[Replay]) -> list[str]:
@@ -248,11 +246,10 @@ def _describe_live_checks(runs: Sequence[Replay]) -> list[str]:
     return sentences
 
 
-def _full_figures(side: Side, services: Sequence[str]) -> RunFigures:
-    """Replay a run from time 0 with all checks, and return the metrics of `services`."""
-    figures = measured(side.recording)
-    by_service = {name: metrics for name, metrics in figures.services.items() if name in services}
-    return figures._replace(services=by_service)
+def _full_record(side: Side, services: Sequence[str]) -> RunRecord:
+    """Replay a run from time 0 with all checks, and return the record of `services`."""
+    _, record = unjudged(side.recording)
+    return record.of_services(services)
 
 
 class BothRuns(Sheet):

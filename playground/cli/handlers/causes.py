@@ -10,7 +10,6 @@ import msgspec
 
 from algorithms.machine import counted
 from playground.cluster.recording import Recording
-from playground.config.production import product_names
 from playground.debugger.sequence.arranging import arranged, everything
 from playground.debugger.sequence.formats import as_mermaid, as_text
 from playground.debugger.sequence.reaction import before_settling, first_fault, reaction_in
@@ -23,14 +22,14 @@ from playground.debugger.why.graph import Graph, Point
 from playground.debugger.why.summary import Reason
 from playground.debugger.why.why import Explanation, of_violation, why
 from playground.experiments.blame.blame import Case, FailureRate, fails, jump, odds, still_fails, without_each_command
-from playground.experiments.blame.harm import Group, Trial, ended, groups_of, tried
+from playground.experiments.blame.harm import Group, ended, groups_of, without_each
 from playground.experiments.blame.harm_table import HarmTable, fault_lines
 from playground.experiments.sweeps.progress import SweepProgress
 from playground.io.errors import BadInput, NothingFails
 from playground.io.processes import spread
 from playground.language import read_duration, write_duration
+from playground.record.run_record import RunRecord
 from playground.report.terminal import width_of_tables
-from playground.runner.leaving_out import Variant
 from playground.runner.run import Run, check_names, is_simulated
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.system_api.planted_bugs.catalogue import with_bug
@@ -205,26 +204,23 @@ def _blamed_for_harm(run: Run, jobs: int) -> Iterator[str]:
     without = "each fault" if groups[1:] else "its fault"
     yield f"Rerunning seed {run.seed} without {without} to measure the impact."
     yield from _indented(fault_lines(groups, run.recording_before_settling.until, width))
-    actual = Trial.of(run)
-    others = _trials(run, groups, jobs)
-    products = product_names(run.session.spec)
-    table = HarmTable(groups, actual, others, products)
+    actual = run.with_overview(run.result())
+    others = _reruns(run, groups, jobs)
+    table = HarmTable(groups, actual, others)
     if table.has_unexplained_harm:
-        table = HarmTable(groups, actual, others + _trials(run, [run.fault_spans()], jobs), products)
+        table = HarmTable(groups, actual, others + _reruns(run, [run.fault_spans()], jobs))
     yield ""
     yield from _indented(table.lines(width))
 
 
-def _trials(run: Run, groups: Sequence[Group], jobs: int) -> list[Trial]:
+def _reruns(run: Run, groups: Sequence[Group], jobs: int) -> list[RunRecord]:
     progress = SweepProgress(len(groups), math.inf, "runs")
-    found: list[Trial] = []
+    total = counted(len(groups), "run")
     try:
-        for trial in spread(tried, [Variant.of(run, group) for group in groups], min(jobs, len(groups))):
-            found.append(trial)
-            progress.show_words(f"{len(found)} of {counted(len(groups), 'run')}")
+        columns = without_each(run, groups).run(jobs, lambda done: progress.show_words(f"{done} of {total}"))
     finally:
         progress.hide()
-    return found
+    return [record for column in columns for record in column.runs]
 
 
 def _indented(lines: Iterable[str]) -> Iterator[str]:

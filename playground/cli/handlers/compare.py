@@ -21,10 +21,9 @@ from playground.cli.handlers.sweep_files import as_case
 from playground.config.timings import cluster_line, short_timeouts
 from playground.config.variation import as_options, format_for_title
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import Column
-from playground.experiments.sweeps.batch import SeedResult, run_seed
+from playground.experiments.experiment import Experiment, Variant
+from playground.experiments.sweeps.batch import SeedResult
 from playground.experiments.sweeps.progress import SweepProgress, can_preview
-from playground.experiments.sweeps.sweep import Sweep
 from playground.experiments.sweeps.untouched import untouched_services, without_services
 from playground.export.comparison_files import as_json, as_page
 from playground.export.comparison_markdown import Findings, Subject, as_markdown, findings_of
@@ -34,7 +33,7 @@ from playground.io.output_file import Output
 from playground.io.ranges import COMPARED_SEEDS
 from playground.io.terminal import say, say_json, tell
 from playground.model.steps import Expect, ExpectFor, WaitUntil
-from playground.report.headline import lasting_harm_in
+from playground.record.findings import lasting_harm_in
 from playground.report.junit import Suite, annotate, junit
 from playground.report.terminal import MARKS, width_of_tables
 from playground.runner.run import refuse_unknown_checks
@@ -91,7 +90,6 @@ class Comparison:
         self._request = request
         self._seeds = _seeds(str(self.usual_seeds) if request.seeds is None else request.seeds, seed, scenario.seed)
         self.scenarios = [_under(scenario, settings, design) for design in designs]
-        self._results: dict[str, dict[int, SeedResult]] = {variant.typed: {} for variant in self.scenarios}
         is_as_written = not (settings or request.texts or scenario.chaos)
         self._comment = scenario.story if is_as_written else ""
         """The script's comment, unless other settings may have made it false."""
@@ -100,6 +98,7 @@ class Comparison:
         """How many lines of the report were printed ahead of it."""
         self._left_out: list[str] = []
         """The services that are not simulated."""
+        self._experiment = Experiment([])
 
     def announce_cost(self) -> None:
         """Tell the user if the runs will take long. Raises BadInput if they will not fit in memory."""
@@ -118,68 +117,60 @@ class Comparison:
         is_complete = self._sweep("runs", preview)
         if is_complete and self._needs_all_services():
             self._left_out = []
-            self._results = {typed: {} for typed in self._results}
             return self._sweep("runs", preview)
         return is_complete
 
     def _needs_all_services(self) -> bool:
         """Whether a run without some services has failed. A failure must be that of the run which `repeat` names."""
-        runs = (run for results in self._results.values() for run in results.values())
-        return bool(self._left_out) and any(run.verdict != "pass" for run in runs)
+        return bool(self._left_out) and any(run.verdict != "pass" for run in self._experiment.all_results())
 
     def _take_shortcuts(self) -> None:
         """All designs have the same checks, so that no cell says "passes" of one that was not made."""
         if any(self._designs) and not any(map(needs_invariants, self.scenarios)):
             self.scenarios = [replace(scenario, is_lean=True) for scenario in self.scenarios]
 
-    def _distinct(self) -> list[Scenario]:
-        """The scenarios that need runs of their own."""
-        return self.scenarios
+    def _new_experiment(self) -> Experiment:
+        by_design = zip(self._designs, self.scenarios, strict=True)
+        variants = [Variant(heading_of(design), without_services(own, self._left_out)) for design, own in by_design]
+        return Experiment(variants, self._seeds, covers_faults=True)
 
     def _sweep(self, noun: str, preview: Callable[[], list[str]] | None = None) -> bool:
-        scenarios = [without_services(scenario, self._left_out) for scenario in self._distinct()]
-        progress = SweepProgress(len(self._seeds) * len(scenarios), math.inf, noun)
+        experiment = self._experiment = self._new_experiment()
+        progress = SweepProgress(experiment.run_count, math.inf, noun)
         previewed = 0
 
         def take(results: list[SeedResult]) -> str:
             nonlocal previewed
-            progress.count(list(map(self._keep, results)))
+            results = list(map(self._judged, results))
+            for result in results:
+                experiment.keep(result)
+            progress.count(results)
             if self._needs_all_services():
                 return "failed"
             if preview is None:
                 return ""
-            finished = len(self._finished()[0])
+            finished = len(self._experiment.finished()[0])
             if PREVIEW_GROWTH * previewed < finished < len(self._seeds) and not self._error():
                 progress.preview = preview()
                 previewed = finished
             return ""
 
-        runner = partial(run_seed, with_fault_phase=self.with_impact, with_incidents=True, stands_alone=True)
         with hired(self._request.jobs, self._request.dask, progress.total) as workers:
-            return follow(Sweep(scenarios, self._seeds, workers, runner=runner), workers, progress, take) != INTERRUPTED
+            return follow(experiment.sweep(workers), workers, progress, take) != INTERRUPTED
 
-    def _keep(self, result: SeedResult) -> SeedResult:
-        """Returns the result as it counts here."""
-        self._results[result.scenario][result.seed] = result
+    def _judged(self, result: SeedResult) -> SeedResult:
+        """Return the result with the verdict that it has here."""
         return result
-
-    def _finished(self) -> list[list[SeedResult]]:
-        """The runs of each design, with the seeds that all have finished."""
-        seeds = [seed for seed in self._seeds if all(seed in results for results in self._results.values())]
-        return [[own[seed] for seed in seeds] for own in self._results.values()]
 
     def _error(self) -> str:
         """The message about a run that a bug of ours has ended; usually empty."""
-        if error := next((run for own in self._finished() for run in own if run.verdict == "error"), None):
+        if error := next((run for own in self._experiment.finished() for run in own if run.verdict == "error"), None):
             return f"playground: this is a bug in the playground. {error.complaint}\n  repeat: {error.repeat}"
         return ""
 
     def _table(self, verbose: bool) -> ComparisonTable:
         """The table of the seeds that all designs have finished."""
-        columns = []
-        for design, results in zip(self._designs, self._finished(), strict=True):
-            runs = [result.details.run._replace(repeat=result.repeat) for result in results]
-            columns.append(Column(heading_of(design), runs))
+        columns = self._experiment.columns()
         shows_verdicts = self._has_goal and len(columns) > 1
         return ComparisonTable(columns, verbose, shows_verdicts, designs=self._designs, with_impact=self.with_impact)
 
@@ -195,7 +186,7 @@ class Comparison:
         if error := self._error():
             tell(error)
             return BUG
-        results = self._finished()
+        results = self._experiment.finished()
         if not results[0]:
             if not self._said:
                 tell(f"playground: no seed has finished{' in all configurations' if any(self._designs) else ''}")
@@ -236,8 +227,8 @@ class Comparison:
         return f"playground run {self._scenario.typed}{options}"
 
     def _opening(self, outcome: Outcome) -> str:
-        runs = (result.details.run for results in self._finished() for result in results)
-        is_degraded = not self._request.each_fault and any(lasting_harm_in(list(run.services.values())) for run in runs)
+        runs = (run for column in self._experiment.columns() for run in column.runs)
+        is_degraded = not self._request.each_fault and any(lasting_harm_in(list(run.figures.values())) for run in runs)
         sign = "degraded" if outcome == "pass" and is_degraded else outcome
         return f"{MARKS[sign][0]} {self._name}:"
 

@@ -13,8 +13,10 @@ from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.each_fault.answer import Survey
 from playground.experiments.each_fault.cures import CureSearch, cured_lines
 from playground.experiments.each_fault.effects import with_harm_checked
+from playground.experiments.each_fault.kept_failing import kept_failing
 from playground.experiments.each_fault.report import FaultReport, TriedCure
 from playground.experiments.each_fault.table import Detail
+from playground.experiments.experiment import Experiment, Variant
 from playground.experiments.sweeps.batch import SeedResult
 from playground.export.comparison_files import grid_as_page
 from playground.export.comparison_markdown import Findings
@@ -24,7 +26,7 @@ from playground.report.layout import wrapped
 from playground.report.terminal import width_of_tables
 from playground.runner.run import is_simulated
 from playground.runner.shortcuts import may_end_early
-from playground.scripts.files.compared_designs import Design
+from playground.scripts.files.compared_designs import Design, heading_of
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.files.single_fault import NO_FAULT, fault_duration, single_faults
 from playground.scripts.files.what_if import edited
@@ -63,7 +65,7 @@ class EachFault(Comparison):
     def run(self, prints_json: bool, verbose: bool, is_exact: bool) -> bool:
         """Prints the answer and its table before it tries a cure, which takes longer than they do."""
         if not super().run(prints_json, verbose, is_exact):
-            if not prints_json and not self._finished()[0]:
+            if not prints_json and not self._experiment.finished()[0]:
                 self._say_unfinished(verbose)
             return False
         survey = self._survey()
@@ -88,8 +90,13 @@ class EachFault(Comparison):
                 replace(scenario, brief_fault=self._faults[scenario.typed]) for scenario in self.scenarios
             ]
 
-    def _distinct(self) -> list[Scenario]:
-        return [scenario for scenario in self.scenarios if self._played[scenario.typed] == self._faults[scenario.typed]]
+    def _new_experiment(self) -> Experiment:
+        typed_by_fault = {fault: typed for typed, fault in self._faults.items()}
+        variants = []
+        for design, scenario in zip(self._designs, self.scenarios, strict=True):
+            played = typed_by_fault[self._played[scenario.typed]]
+            variants.append(Variant(heading_of(design), scenario, same_as="" if played == scenario.typed else played))
+        return Experiment(variants, self._seeds, measure=partial(kept_failing, duration=fault_duration(self._spec)))
 
     def _try(self, cure: Cure, is_exact: bool) -> bool:
         """Run every fault again, since a cure for one can expose the cluster to another. Returns False after Ctrl-C."""
@@ -107,16 +114,11 @@ class EachFault(Comparison):
         self._cure = TriedCure(cure.settings, changed, cure.remark, trial._survey())
         return True
 
-    def _keep(self, result: SeedResult) -> SeedResult:
-        fault = self._faults[result.scenario]
-        result = with_harm_checked(result, fault, self._spec)
-        for typed, played in self._played.items():
-            if played == fault:
-                super()._keep(result._replace(scenario=typed))
-        return result
+    def _judged(self, result: SeedResult) -> SeedResult:
+        return with_harm_checked(result, self._faults[result.scenario], self._spec)
 
     def _survey(self) -> Survey:
-        return Survey(dict(zip(self._faults.values(), self._finished(), strict=True)), self._spec)
+        return Survey(dict(zip(self._faults.values(), self._experiment.finished(), strict=True)), self._spec)
 
     def _presented(self, table: ComparisonTable, opening: str) -> Presentation:
         survey = self._survey()
@@ -217,8 +219,8 @@ class EachFault(Comparison):
     def _say_unfinished(self, verbose: bool) -> None:
         """Print the rows that are known after Ctrl-C. They get no answer, since any other fault may be worse."""
         results = {
-            fault: [run for run in self._results[typed].values() if run.verdict != "error"][:1]
-            for typed, fault in self._faults.items()
+            fault: [run for run in runs.values() if run.verdict != "error"][:1]
+            for fault, runs in zip(self._faults.values(), self._experiment.results, strict=True)
         }
         survey = Survey(results, self._spec)
         if survey.effects:

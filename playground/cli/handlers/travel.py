@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -15,17 +16,12 @@ from playground.debugger.sharing.script_links import site_address
 from playground.debugger.sharing.sharing import as_line, moment_of
 from playground.debugger.time_travel.comparison import Divergence, divergence, with_settings
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import (
-    ELECTIONS,
-    Column,
-    RunFigures,
-    measured,
-    recorded_and_measured,
-)
+from playground.experiments.experiment import Column, Experiment, Variant, unjudged
 from playground.export.comparison_files import diff_as_json
 from playground.io.errors import ANOTHER_RUN, BadInput
-from playground.io.processes import spread
 from playground.io.terminal import say, say_json, tell
+from playground.record.metrics import ELECTIONS
+from playground.record.run_record import RunRecord
 from playground.report.terminal import width_of_tables
 from playground.scripts.files.compared_designs import heading_of
 from playground.scripts.files.estimate import announce_cost
@@ -104,16 +100,19 @@ def _compare(one: Recording | Scenario, other: Recording | Scenario, asked: _Ask
     pairs = asked.seeds or (100 if asked.settings and not has_recording else 1)
     if isinstance(one, Scenario) and isinstance(other, Scenario):
         announce_cost([one, other], pairs, asked.jobs if pairs > 1 else 1)
-    ours, a = recorded_and_measured(one)
-    theirs, b = recorded_and_measured(other)
+    ours, a = unjudged(one)
+    theirs, b = unjudged(other)
     found = divergence(ours, theirs)
     if not asked.prints_json:  # The other seeds take a while, so this comes first.
         _say_where(found, f"The runs with seed {one.seed}" if pairs > 1 else "The runs")
-    of_a, of_b = _under_seeds(one, other, pairs, asked.jobs) if pairs > 1 else ([a], [b])
     heading = f"B: {heading_of(asked.settings)}" if asked.settings else "B"
+    columns = [Column("A", [a]), Column(heading, [b])]
+    if pairs > 1 and isinstance(one, Scenario) and isinstance(other, Scenario):
+        variants = [Variant(name, own, partial(_record_of, own)) for name, own in (("A", one), (heading, other))]
+        columns = Experiment(variants, range(1, pairs + 1)).run(asked.jobs)
     # Two single runs mostly differ in who wins which election, so their number is the first thing that one asks.
     always = (ELECTIONS,) if pairs == 1 else ()
-    table = ComparisonTable([Column("A", of_a), Column(heading, of_b)], asked.verbose, always=always)
+    table = ComparisonTable(columns, asked.verbose, always=always)
     if asked.prints_json:
         say_json(diff_as_json(table, asked.settings, found).decode())
     else:
@@ -133,9 +132,6 @@ def _say_where(found: Divergence | None, runs: str) -> None:
         say(f"  A  {found.one}\n  B  {found.other}")
 
 
-def _under_seeds(
-    one: Recording | Scenario, other: Recording | Scenario, pairs: int, jobs: int
-) -> tuple[list[RunFigures], list[RunFigures]]:
-    runs = [replace(run, seed=seed) for seed in range(1, pairs + 1) for run in (one, other)]
-    figures = list(spread(measured, runs, jobs))
-    return figures[::2], figures[1::2]
+def _record_of(scenario: Scenario, seed: int) -> RunRecord:
+    _, record = unjudged(replace(scenario, seed=seed))
+    return record.pack()

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from itertools import chain, zip_longest
-from math import comb
 from typing import NamedTuple
 
 import msgspec
@@ -168,20 +167,6 @@ def _differing(message: Record, instead: Record | None) -> str:
 
 
 # ---------------------------------------------------------------- another setting
-
-
-def median_interval(values: Sequence[float]) -> tuple[float, float] | None:
-    """Bounds that hold the true median with a probability of 95 % or more; None for fewer than six values.
-
-    They are order statistics (the sign test), so they assume nothing about the distribution.
-    """
-    ordered = sorted(values)
-    outside = 0
-    ways = 1
-    while 40 * ways <= 2 ** len(ordered):
-        outside += 1
-        ways += comb(len(ordered), outside)
-    return (ordered[outside - 1], ordered[-outside]) if outside else None
 
 
 def with_settings(run: Recording | Scenario, settings: Sequence[str]) -> Recording | Scenario:

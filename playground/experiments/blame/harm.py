@@ -5,21 +5,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
+from functools import partial
 from itertools import pairwise
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.cluster.recording import Intervention
+from playground.experiments.experiment import Experiment, Variant
 from playground.health.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
 from playground.language import write
 from playground.model.values import Calm
 from playground.record.fault_spans import FaultSpan
-from playground.record.figures import ServiceFigures
 from playground.record.measured.intervals import Interval, covered, joined, times_of
+from playground.record.run_record import RunRecord
+from playground.record.service_record import ServiceRecord
 from playground.record.words.labels import adds_nothing, numbers_of
-from playground.runner.leaving_out import Variant
+from playground.runner.leaving_out import Rerun
 from playground.runner.run import Run
 from playground.system_api.planted_bugs.catalogue import with_bug
 
@@ -43,34 +45,6 @@ _ALWAYS = range(2**62)
 
 Group = tuple[FaultSpan, ...]
 """Faults that are left out together; usually one."""
-
-
-class Measured(NamedTuple):
-    """What is compared of one service: as much of its `Experience` as is worth sending to another process."""
-
-    figures: ServiceFigures
-    outages: Sequence[Interval]
-    client_outages: Mapping[str, Sequence[Interval]]
-    slow_threshold: int
-
-
-class Trial(NamedTuple):
-    """What one run has come to."""
-
-    services: dict[str, Measured]
-    failed_checks: tuple[str, ...]
-    impossible: tuple[Intervention, ...]
-    """The commands that could not be executed. A rerun that has any supports no conclusion."""
-
-    @classmethod
-    def of(cls, run: Run, impossible: Sequence[Intervention] = ()) -> Trial:
-        result = run.result()
-        services = {
-            name: Measured(result.figures[name], own.outages, own.client_outages, own.slow_threshold)
-            for name, own in run.experiences().items()
-        }
-        failed = tuple(check.name for check in result.checks if check.verdict == "fail")
-        return cls(services, failed, tuple(impossible))
 
 
 class Amount(NamedTuple):
@@ -141,41 +115,46 @@ def ended(replayed: Run) -> Run:
     return replayed
 
 
-def tried(variant: Variant) -> Trial:
-    """Play a variant, in any process."""
-    with with_bug(variant.recording.plant):
-        return Trial.of(*variant.play())
+def without_each(run: Run, groups: Sequence[Group]) -> Experiment:
+    """Return the experiment that repeats a finished run without each of these groups of faults."""
+    return Experiment([Variant("", run.scenario, partial(_record_of, Rerun.of(run, group))) for group in groups])
 
 
-def harms(actual: Trial, others: Sequence[Trial]) -> list[Harm]:
+def _record_of(rerun: Rerun, _: int) -> RunRecord:
+    with with_bug(rerun.recording.plant):
+        run, impossible = rerun.play()
+        return replace(run.with_overview(run.result()), impossible=tuple(impossible))
+
+
+def harms(actual: RunRecord, others: Sequence[RunRecord]) -> list[Harm]:
     """All harm in the `actual` run, service by service. Outages that only the `others` have are included.
 
     A rerun that could not execute all of its commands counts as not measured.
     """
-    valid = [trial for trial in others if not trial.impossible]
+    valid = [run for run in others if not run.impossible]
     found: list[Harm] = []
-    for service in actual.services:
-        runs = [trial.services[service] for trial in (actual, *valid)]
+    for service in actual.figures:
+        runs = [run.overview.service(service) for run in (actual, *valid) if run.overview]
         found += _outages(service, runs)
         found += _client_outages(service, runs)
         found += _figures(service, runs)
     return [_with_unmeasured(harm, others) for harm in found]
 
 
-def _with_unmeasured(harm: Harm, trials: Sequence[Trial]) -> Harm:
+def _with_unmeasured(harm: Harm, runs: Sequence[RunRecord]) -> Harm:
     measured = iter(harm.others)
-    return harm._replace(others=[Amount(None) if trial.impossible else next(measured) for trial in trials])
+    return harm._replace(others=[Amount(None) if run.impossible else next(measured) for run in runs])
 
 
-def _outages(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:
-    slow_threshold = runs[0].slow_threshold
-    times = joined(times_of(runs[0].outages), slow_threshold)
+def _outages(service: str, runs: Sequence[ServiceRecord]) -> Iterator[Harm]:
+    slow_threshold = runs[0].experience.slow_threshold
+    times = joined(times_of(runs[0].experience.outages), slow_threshold)
     longest = sorted(times, key=len, reverse=True)[:MOST_OUTAGES]
-    rest = [_time_down(run.outages).value or 0 for run in runs]
+    rest = [_time_down(run.experience.outages).value or 0 for run in runs]
     for time in (time for time in times if time in longest):
         # The same outage begins and ends a little earlier or later in another run.
         window = range(time.start - slow_threshold // 2, time.stop + slow_threshold // 2)
-        inside = [_time_down(run.outages, window) for run in runs]
+        inside = [_time_down(run.experience.outages, window) for run in runs]
         yield Harm(service, OUTAGE, inside[0], inside[1:], since=time.start)
         rest = [left - (down.value or 0) for left, down in zip(rest, inside, strict=True)]
     if rest[0] or max(rest) > slow_threshold:
@@ -183,13 +162,13 @@ def _outages(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:
         yield Harm(service, OUTAGE, actual, others)
 
 
-def _client_outages(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:
-    for client in runs[0].client_outages:
-        actual, *others = (_time_down(run.client_outages.get(client, ())) for run in runs)
+def _client_outages(service: str, runs: Sequence[ServiceRecord]) -> Iterator[Harm]:
+    for client in runs[0].experience.client_outages:
+        actual, *others = (_time_down(run.experience.client_outages.get(client, ())) for run in runs)
         yield Harm(service, OUTAGE, actual, others, client=client)
 
 
-def _figures(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:
+def _figures(service: str, runs: Sequence[ServiceRecord]) -> Iterator[Harm]:
     for figure in _FIGURES:
         actual, *others = (_amount(run, figure) for run in runs)
         harm = Harm(service, figure, actual, others)
@@ -197,18 +176,18 @@ def _figures(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:
             yield harm
 
 
-def _amount(run: Measured, figure: str) -> Amount:
+def _amount(run: ServiceRecord, figure: str) -> Amount:
     if figure == UNSERVED:
         return Amount(run.figures.failed + run.figures.waiting)
     return Amount(getattr(run.figures, figure), run.figures.is_lower_bound(figure))
 
 
-def _is_harm(harm: Harm, run: Measured) -> bool:
+def _is_harm(harm: Harm, run: ServiceRecord) -> bool:
     """Every run has some latency and some lag."""
     if not harm.actual.value:
         return False
     if harm.figure == LATENCY:
-        has_other_row = run.outages or run.figures.slow or run.figures.waiting
+        has_other_row = run.experience.outages or run.figures.slow or run.figures.waiting
         return not has_other_row and bool(harm.halved_in())
     if harm.figure == "unread_for":
         return harm.actual.value >= LONG_UNREAD

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from string import ascii_uppercase
 from textwrap import shorten, wrap
 
@@ -16,9 +16,9 @@ from playground.experiments.blame.harm import (
     UNSERVED,
     Group,
     Harm,
-    Trial,
     harms,
 )
+from playground.record.run_record import RunRecord
 from playground.record.words.labels import measure_of, written
 from playground.record.words.outages import instant
 from playground.report.figure_table import table_lines
@@ -57,19 +57,9 @@ def fault_lines(groups: Sequence[Group], end: int, width: int) -> Iterator[str]:
 
 
 class HarmTable:
-    """`others` has a run without each of the `groups`, and then perhaps one without any fault.
+    """`others` has a run without each of the `groups`, and then perhaps one without any fault."""
 
-    `products` has the real system that a service imitates, which is shown in place of its name.
-    """
-
-    def __init__(
-        self,
-        groups: Sequence[Group],
-        actual: Trial,
-        others: Sequence[Trial],
-        products: Mapping[str, str] | None = None,
-    ) -> None:
-        self._products = products or {}
+    def __init__(self, groups: Sequence[Group], actual: RunRecord, others: Sequence[RunRecord]) -> None:
         self._groups = groups
         self._actual = actual
         self._others = others
@@ -102,7 +92,7 @@ class HarmTable:
         return grid
 
     def _name_of(self, service: str) -> str:
-        return self._products.get(service, service)
+        return self._actual.overview.label_of(service) if self._actual.overview else service
 
     def _of_single(self, places: Sequence[int]) -> list[int]:
         return [place for place in places if place < len(self._groups)]
@@ -116,7 +106,7 @@ class HarmTable:
 
     def _is_unknown(self, harm: Harm) -> bool:
         """Whether its cause may be a fault whose rerun supports no conclusion."""
-        has_invalid_rerun = any(trial.impossible for trial in self._others[: len(self._groups)])
+        has_invalid_rerun = any(run.impossible for run in self._others[: len(self._groups)])
         return bool(harm.actual.value) and has_invalid_rerun and self._is_unexplained(harm)
 
     def _needs_no_single_fault(self, harm: Harm) -> bool:
@@ -160,13 +150,13 @@ class HarmTable:
                 yield f"No single {self._noun} explains the {what} in {service}."
 
     def _surprises(self) -> Iterator[str]:
-        for name, trial in zip(self._names, self._others, strict=True):
-            if trial.impossible:
-                first, *later = trial.impossible
+        for name, run in zip(self._names, self._others, strict=True):
+            if run.impossible:
+                first, *later = run.impossible
                 more = f" and {counted(len(later), 'later command')}" if later else ""
                 yield f'Without {name}, "{shorten(first.text, 60)}"{more} could not be executed.'
                 yield f"The rerun without {name} therefore supports no conclusion."
-            elif failed := [check for check in trial.failed_checks if check not in self._actual.failed_checks]:
+            elif failed := [check for check in _failed_checks(run) if check not in _failed_checks(self._actual)]:
                 noun = "checks" if failed[1:] else "check"
                 yield f"Without {name}, the {noun} {join_with_and([f'`{check}`' for check in failed])} failed."
 
@@ -189,6 +179,10 @@ class HarmTable:
         yield "Only one seed was run, so the differences may be noise."
         if self._groups[1:]:
             yield "In each rerun, the other faults keep their times and nodes, even if another node is then the leader."
+
+
+def _failed_checks(run: RunRecord) -> list[str]:
+    return [check.name for check in run.checks if check.verdict == "fail"]
 
 
 def _label(harm: Harm, is_first: bool) -> str:

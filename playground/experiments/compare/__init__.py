@@ -1,5 +1,5 @@
-"""Compares the metrics of several configurations, for `run --compare`, `--seeds` and `playground diff`.
+"""Compares the records of an experiment, for `run --compare`, `--seeds` and `playground diff`.
 
-Start with `differences`, which reads each run and decides which differences are significant. `comparison_rows` chooses
-and orders the rows, `comparison_table` formats them, and `comparison_layout` fits them into a terminal.
+Start with `differences`, which arranges their metrics as rows. `comparison_rows` chooses and orders the rows,
+`comparison_table` formats them, and `comparison_layout` fits them into a terminal.
 """

@@ -6,8 +6,10 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from playground.experiments.compare.comparison_layout import setting_rows
-from playground.experiments.compare.differences import Column, Row
+from playground.experiments.compare.differences import Row
+from playground.experiments.experiment import Column
 from playground.io.escaping import visible
+from playground.record.incidents.group_record import GROUP
 from playground.report.lanes import Panel, window_of
 from playground.scripts.files.compared_designs import Design
 
@@ -38,7 +40,7 @@ def compared_lanes(
     if len(shown) < len(columns):
         varied += f" (the first {len(shown)} configurations)"
 
-    for service, group in dict.fromkeys((row.service, row.group) for row in group_rows):
+    for service, group in dict.fromkeys((row.service, row.labels[GROUP]) for row in group_rows):
         for runs in zip(*(column.runs for column in shown), strict=True):
             found = (run.groups_of(service).get(group) for run in runs)
             records = [(title, record) for title, record in zip(titles, found, strict=False) if record]

@@ -5,47 +5,53 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import permutations
 
-from playground.experiments.compare.balance_readings import BUSIEST, EXPIRED, OF_A_MOVE, RANGES
-from playground.experiments.compare.balance_readings import ROWS as BALANCE_ROWS
 from playground.experiments.compare.differences import (
+    BALANCE_ROWS,
     CLIENT_OUTAGE,
-    ELECTIONS,
-    FAILED,
-    FEWEST_SEEDS,
     HARM,
-    NETWORK,
-    OBJECTIVES,
-    OUTAGE,
-    REQUESTS,
-    SHARDS_DOWN,
+    OF_A_MOVE,
     SHOWN,
-    STILL_DOWN,
     WHOLE_RUN,
-    Column,
     Row,
-    RunFigures,
 )
-from playground.experiments.compare.fault_readings import AVAILABILITY, CLIENT_IMPACT, MEDIAN_LATENCY
-from playground.experiments.compare.group_rows import LAG, REPLACED, UNREAD_TOTAL
-from playground.health.backlog import LONG_UNREAD, NEVER_READ
+from playground.experiments.during_faults import AVAILABILITY, CLIENT_IMPACT, MEDIAN_LATENCY, UNSERVED
+from playground.experiments.experiment import Column
+from playground.experiments.significance import FEWEST_SEEDS, LARGE, VERY_LARGE, differ_much
+from playground.health.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
 from playground.model.metrics import OF_LOAD
 from playground.record.figures import ServiceFigures
+from playground.record.incidents.group_record import GROUP
+from playground.record.metrics import (
+    ELECTIONS,
+    EXPIRED,
+    FAILED,
+    OUTAGE,
+    RANGES,
+    REQUESTS,
+    SHARDS_DOWN,
+    SLOW,
+    STILL_DOWN,
+)
 from playground.record.request_stats import MIN_LATENCY_GAP
+from playground.record.run_record import NETWORK, RunRecord
+from playground.record.service_record import DURING, SERVICE
 from playground.record.words.labels import MEASURES
 from playground.report.figure_table import COPIED_KEYS
 
+BUSIEST = "busiest_share"
+LAG = "unread_for"
 CEILING = "ceiling"
 OVERLOAD = "overloaded_for"
 SHED = "shed_requests"
 REBALANCE_TIME = "rebalance_time"
+OBJECTIVES = ("served_in_time", "outage_count", "total_outage")
+"""These have a row only if they add something in some run."""
+REPEATED_BY_GROUPS = (LAG, "peak_lag", READ_TWICE, "rebalances", "partitions_stopped")
+"""The metrics of a whole service that the rows of its consumer groups repeat."""
 SHARED = (OVERLOAD, "availability", OUTAGE, STILL_DOWN, *HARM)
 """The figures that are named even if they are the same in all designs."""
 MAIN = (*SHARED, *OBJECTIVES, SHARDS_DOWN, CLIENT_OUTAGE)
 """The figures that keep their rows even if only chance may make them differ."""
-LARGE = 1.25
-"""The ratio of two medians above which any other figure gets a row, unless the difference may be chance."""
-VERY_LARGE = 2
-"""The ratio of two medians above which a figure gets a row although the difference may be chance."""
 NEAR_CEILING = 0.1
 """By this share, the throughput of an overloaded design may differ from its ceiling without an explanation."""
 FEW_POINTS = 5
@@ -54,8 +60,6 @@ MANY_POINTS = 20
 """The same if the difference may be chance."""
 MANY_FAILURES = 0.05
 """If this fraction of a run's requests fails outside the faults, the availability of the whole run keeps its row."""
-ALL_TOPICS = "all topics"
-"""The key under which the rows of topics stay together. The space makes it differ from the usual names of groups."""
 MOST_CLIENTS = 3
 """Of more clients than this, only the best and the worst get a row."""
 DESCRIBES = {SHARDS_DOWN: OUTAGE, RANGES: "imbalance", "even_share": "moved_share"}
@@ -72,7 +76,7 @@ LEADING = (
     OUTAGE,
     FAILED,
     "moved_share",
-    UNREAD_TOTAL,
+    "unread_total",
 )
 """Among equally certain differences, these figures begin their service's block, in this order."""
 
@@ -94,8 +98,10 @@ class RowChoice:
         self._verbose = verbose
         self._always = always
         self._with_impact = with_impact
-        self._fault_totals = {(row.service, row.fault_metric): row for row in all_rows if row.is_fault_total}
-        self._with_groups = {row.service for row in all_rows if row.group}
+        self._fault_totals = {
+            (row.service, row.fault_metric): row for row in all_rows if row.fault_metric and not row.client
+        }
+        self._with_groups = {row.service for row in all_rows if GROUP in row.labels}
         self._has_one_design = len(columns) == 1
         self._seed_count = len(columns[0].runs)
 
@@ -127,8 +133,10 @@ class RowChoice:
 
     def _rank(self, row: Row) -> tuple[bool, bool, int]:
         """First the clear differences, then those that may be chance, then what is equal."""
-        figure = OUTAGE if row.topic else row.fault_metric or row.group_metric or row.figure
+        figure = row.name if row.part or row.fault_metric else row.figure
         place = LEADING.index(figure) if figure in LEADING else len(LEADING)
+        if row.part:  # The totals of the service come before their division.
+            place = max(place, LEADING.index(OUTAGE))
         if row.figure == BUSIEST and self.tells_of_scale(row):
             return False, False, place
         if row.figure == CEILING:  # Designs that can take the same load differ in what an overload does to them.
@@ -141,14 +149,12 @@ class RowChoice:
         return is_equal, may_be_chance, place
 
     def _impact_groups(self, keys: Iterable[tuple[str, str]]) -> list[list[tuple[str, str]]]:
-        """Group the keys of the rows that stay together: a service's availabilities, its latencies, and each group."""
+        """Group the keys of the rows that stay together: a service's availabilities, its latencies, and its parts."""
         groups: dict[tuple[str, bool | str], list[tuple[str, str]]] = {}
         for key in keys:
             row = self._rows[key]
-            if row.group:
-                groups.setdefault((row.service, row.group), []).append(key)
-            elif row.topic:
-                groups.setdefault((row.service, ALL_TOPICS), []).append(key)
+            if row.part:
+                groups.setdefault((row.service, row.part[0]), []).append(key)
             elif self.is_impact(row):
                 is_availability = AVAILABILITY in (row.figure, row.fault_metric)
                 groups.setdefault((row.service, is_availability), []).append(key)
@@ -168,10 +174,8 @@ class RowChoice:
 
     def is_impact(self, row: Row) -> bool:
         """Return whether this is an availability or a latency that must be reported, even if it is the same in all."""
-        if row.client:
-            return self._verbose or row in self._telling_client_rows(row)
         if row.fault_metric:
-            return True
+            return not row.client or self._verbose or row in self._telling_client_rows(row)
         return self._with_impact and row.figure in CLIENT_IMPACT and not self.is_replaced(row)
 
     def is_similar(self, row: Row) -> bool:
@@ -183,12 +187,12 @@ class RowChoice:
         medians = [cell.median_value for cell in row.cells]
         if max(medians) - min(medians) >= MIN_LATENCY_GAP and self._is_credible(row):
             return False
-        worst = max(reading.value for cell in row.cells for reading in cell.readings if reading)
+        worst = max(reading.value for reading in row.readings)
         return max(medians) <= LARGE * min(medians) and worst <= VERY_LARGE * max(medians)
 
     def is_replaced(self, row: Row) -> bool:
         """Return whether this is a metric of the whole run that adds nothing to the rows on the faults or groups."""
-        if row.figure in REPLACED:
+        if row.figure in REPEATED_BY_GROUPS:
             return row.service in self._with_groups
         if row.figure not in WHOLE_RUN or row.service == SHOWN:
             return False
@@ -225,12 +229,12 @@ class RowChoice:
     # ------------------------------------------------------------ the choice
 
     def _has_room(self, row: Row) -> bool:
-        if row.group or row.topic:
+        if row.part:
             return True
         if self.is_impact(row):
             is_uniform = not any(own.differs for own in self._with_clients(row)) or self.is_similar(row)
             return self._has_one_design or not is_uniform or (not row.fault_metric and self._is_notable(row))
-        if row.client or (self.is_replaced(row) and not self._verbose):
+        if row.fault_metric or (self.is_replaced(row) and not self._verbose):
             return False
         return self._is_notable(row)
 
@@ -251,7 +255,7 @@ class RowChoice:
             return has_news
         if row.figure == SHARDS_DOWN:
             # A short fail-over of all shards would look worse than the lasting loss of a few.
-            is_partial = any(reading.is_partial for cell in row.cells for reading in cell.readings if reading)
+            is_partial = any(reading.is_partial for reading in row.readings)
             return is_partial and (row.service, STILL_DOWN) not in self._rows
         if row.figure.startswith(MAIN) or row.figure == FAILED:
             return True
@@ -270,7 +274,7 @@ class RowChoice:
         for column, cell in zip(self._columns, lag.cells, strict=True):
             if cell.median is None or cell.median_value < LONG_UNREAD:
                 continue
-            if not column.runs[cell.median].services[lag.service].outage:
+            if not column.runs[cell.median].figures[lag.service].outage:
                 return True
         return False
 
@@ -284,7 +288,7 @@ class RowChoice:
         if row.differs and not self._is_credible(row):
             return False
         if row.figure == "messages":
-            services = self._columns[0].runs[0].services
+            services = self._columns[0].runs[0].figures
             return all(map(_has_voters, services.values())) and any(map(self._is_resized, services))
         if row.figure == BUSIEST:
             return self._is_resized(row.service) and not self._has_failed_over(row.service)
@@ -321,7 +325,8 @@ class RowChoice:
 
     def _tells_of_balance(self, row: Row) -> bool:
         """Whether the designs differ in it, or it was asked for, or it says what has moved."""
-        if self._columns[0].runs[0].shows_holdings or row.figure in (*OF_A_MOVE, EXPIRED):
+        shows_holdings = any(block.is_of_holdings for block in self._columns[0].runs[0].shown)
+        if shows_holdings or row.figure in (*OF_A_MOVE, EXPIRED):
             return True
         if row.figure == "under_replicated_for":
             return self._differs_much(row) and not self._has_capacity(row.service)
@@ -348,7 +353,7 @@ class RowChoice:
 
         Full copies are even by themselves, and a balancer does well to give a slow worker fewer jobs.
         """
-        firsts = (column.runs[0].services.get(service) for column in self._columns)
+        firsts = (column.runs[0].figures.get(service) for column in self._columns)
         spreads = [own.spread for own in firsts if own and own.spread and not has_full_copies(own)]
         return sum(spread.kind.is_data for spread in spreads) > 1
 
@@ -364,10 +369,10 @@ class RowChoice:
     def _has_failed_over(self, service: str) -> bool:
         """Whether some run has lost a leader. The busiest server's share then mostly tells when that was."""
         runs = (run for column in self._columns for run in column.runs)
-        return any(_has_lost_leader(run.services[service]) for run in runs if service in run.services)
+        return any(_has_lost_leader(run.figures[service]) for run in runs if service in run.figures)
 
     def _is_resized(self, service: str) -> bool:
-        return len({_size(column.runs[0].services.get(service)) for column in self._columns}) > 1
+        return len({_size(column.runs[0].figures.get(service)) for column in self._columns}) > 1
 
     def _is_credible(self, row: Row) -> bool:
         """Whether a difference is clear, or the seeds are so few that none can be."""
@@ -378,7 +383,7 @@ class RowChoice:
         if len(medians) < 2:
             return False
         if self._is_credible(row):
-            return max(medians) > LARGE * min(medians)
+            return differ_much(min(medians), max(medians))
         # One election in place of none is no large difference, although the ratio is infinite.
         return max(medians) > VERY_LARGE * max(min(medians), 1)
 
@@ -387,7 +392,7 @@ class RowChoice:
         medians = []
         for column, cell in zip(self._columns, row.cells, strict=True):
             if cell.median is not None:
-                figures = column.runs[cell.median].services[row.service]
+                figures = column.runs[cell.median].figures[row.service]
                 reading = cell.readings[cell.median]
                 if reading and reading.is_lower_bound and OUTAGE in figures.at_least:
                     continue
@@ -400,13 +405,29 @@ def has_full_copies(figures: ServiceFigures) -> bool:
     return figures.spread is not None and figures.spread.is_fully_replicated and figures.imbalance == 100
 
 
-def _fails_outside_faults(run: RunFigures, service: str) -> bool:
+def telling_rows(rows: Sequence[Row]) -> list[Row]:
+    """Of one fault's rows, return each harmed service's outage and failed requests. Slow requests mostly get no row."""
+    harmed = {row.service for row in rows if row.name != SLOW and not row.is_zero}
+    telling = []
+    for row in rows:
+        if row.name != SLOW:
+            is_telling = row.service in harmed
+        elif harmed:
+            is_telling = row.service not in harmed and row.is_clear
+        else:
+            is_telling = not row.is_zero
+        if is_telling:
+            telling.append(row)
+    return telling
+
+
+def _fails_outside_faults(run: RunRecord, service: str) -> bool:
     """Return whether many requests failed before or after the faults, as in an overload that outlasts its trigger."""
-    during_faults = run.fault_phase.row(service) if run.fault_phase else None
+    during_faults = run.metric(UNSERVED, {SERVICE: service, DURING: "faults"})
     if during_faults is None:
         return False
-    figures = run.services[service]
-    failed_outside = figures.requests - figures.served - during_faults.requests.unserved
+    figures = run.figures[service]
+    failed_outside = figures.requests - figures.served - during_faults.value
     return failed_outside > MANY_FAILURES * figures.requests
 
 

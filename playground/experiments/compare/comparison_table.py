@@ -11,29 +11,33 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.checks.decision import Outcome, decide
 from playground.cluster.commands.step_warnings import StepWarning
-from playground.experiments.compare.balance_readings import BUSIEST, OF_THE_SPREAD
 from playground.experiments.compare.comparison_lanes import ComparedLanes, compared_lanes
 from playground.experiments.compare.comparison_layout import grid_lines
 from playground.experiments.compare.comparison_rows import (
+    BUSIEST,
     CEILING,
+    LAG,
     OVERLOAD,
     REBALANCE_TIME,
     SHARED,
     RowChoice,
     has_full_copies,
+    telling_rows,
 )
-from playground.experiments.compare.differences import NETWORK, OUTAGE, Column, Row, differences, with_common_windows
-from playground.experiments.compare.fault_readings import AVAILABILITY
-from playground.experiments.compare.fault_rows import FaultRows, rows_by_fault, telling_rows
-from playground.experiments.compare.group_rows import LAG, UNREAD_NOTE, group_rows
-from playground.experiments.compare.topic_rows import topic_rows
+from playground.experiments.compare.differences import FaultRows, Row, differences
+from playground.experiments.during_faults import AVAILABILITY
+from playground.experiments.experiment import Column
 from playground.health.backlog import NEVER_READ, READ_TWICE
 from playground.io.escaping import visible
 from playground.record.figures import ServiceFigures
+from playground.record.incidents.group_record import GROUP
+from playground.record.metrics import OUTAGE
+from playground.record.run_record import NETWORK, RunRecord
 from playground.record.words.labels import MEASURES, measure_of, time_range
 from playground.record.words.load import lasting_overload
 from playground.record.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.report.holdings_table import by_hand_words
+from playground.report.junit import complaint_of
 from playground.report.lanes import as_text, paint_lanes
 from playground.report.layout import assumption_lines
 from playground.report.terminal import MARKS
@@ -46,6 +50,8 @@ DURING_REBALANCE = (
     "Success rates and latencies cover the requests sent during the faults, or during the quickest rebalance."
 )
 BY_FAULT = "The per-fault medians may not add up to the medians for the whole run."
+UNREAD_NOTE = 'A partition is unread while no consumer is reading it; "all partitions" is the sum of those times.'
+OF_THE_SPREAD = ("imbalance", "most_held")
 MOST_FAULTS = 4
 """A brief table has rows for so many faults. It keeps the worst."""
 NONE = {OVERLOAD: "no overload", OUTAGE: "no outage", "lost_writes": "no lost writes", "stale_reads": "no stale reads"}
@@ -58,8 +64,8 @@ class ComparisonTable:
     differs, and one sentence lists the others. A single configuration has a row for each metric that is not 0.
 
     With `with_impact`, availability and latency are always reported: in a row, or in the sentence on equal metrics.
-    They cover the faults if the runs have a `fault_phase`, and otherwise the whole run. That time is the same in all
-    columns. A script with several faults also gets the outage and the failed requests of each.
+    They cover the faults if the experiment has measured that, and otherwise the whole run. A script with several faults
+    also gets the outage and the failed requests of each.
 
     If a consumer group is interrupted in any run, each group of its service has its own rows, even if they are equal.
 
@@ -75,15 +81,14 @@ class ComparisonTable:
         designs: Sequence[Design] = (),
         with_impact: bool = False,
     ) -> None:
-        self.columns = columns = with_common_windows(columns)
+        self.columns = columns
         self.verbose = verbose
         self._designs = designs
         self.has_one_design = len(columns) == 1
-        self.group_rows = group_rows(columns)
-        self.all_rows = [*differences(columns), *topic_rows(columns), *self.group_rows]
+        self.all_rows, self.all_faults = differences(columns)
+        self.group_rows = [row for row in self.all_rows if GROUP in row.labels]
         self._choice = RowChoice(columns, self.all_rows, verbose, always, with_impact)
         self.rows = self._choice.rows()
-        self.all_faults = rows_by_fault(columns)
         self.faults, self._omitted_faults = _chosen_faults(self.all_faults, verbose)
         self.covers_faults = any(row.fault_metric for row in self.all_rows)
         """Whether availability and latency are those during the faults."""
@@ -94,7 +99,8 @@ class ComparisonTable:
     def name_of(self, service: str) -> str:
         """Return a service's name for people: that of the real system, if it imitates the same one in all columns."""
         first_runs = [run for column in self.columns for run in column.runs[:1]]
-        names = {run.products.get(service, service) for run in first_runs if service in run.services}
+        having = (run for run in first_runs if service in run.figures)
+        names = {run.overview.label_of(service) if run.overview else service for run in having}
         return names.pop() if len(names) == 1 else service
 
     def _subject(self, row: Row, heading: str) -> str:
@@ -135,7 +141,7 @@ class ComparisonTable:
         last = ""
         for row in rows:
             name = "" if row.service == last else self.name_of(row.service)
-            yield (f"{name:<{width}}  {row.label}", *self.cells(row))
+            yield (f"{name:<{width}}  {row.title}", *self.cells(row))
             last = row.service
 
     def lanes(self) -> list[ComparedLanes]:
@@ -185,12 +191,12 @@ class ComparisonTable:
             yield f"{CHANCE} marks a difference that may be noise. Use more --seeds to confirm it."
         yield from map(visible, self.full_copies())
         yield from self.same_in_all()
-        services = (own for column in self.columns for run in column.runs for own in run.services.values())
+        services = (own for column in self.columns for run in column.runs for own in run.figures.values())
         if not self.rows and not self.has_one_design and not any(own.requests for own in services):
             yield "There was no traffic, so there is nothing to compare. Run one configuration to see how to add load."
         reported = [*self.rows, *self.equal_rows()]
         hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in reported)
-        if labels := list(dict.fromkeys(row.label for row in hidden if not self._choice.is_replaced(row))):
+        if labels := list(dict.fromkeys(row.title for row in hidden if not self._choice.is_replaced(row))):
             yield f"Not shown: {', '.join(labels)}. Use -v to see all rows."
         reasons = (
             *self._capacity(),
@@ -233,7 +239,7 @@ class ComparisonTable:
         services: dict[tuple[str, str, str], list[str]] = {}
         for row in self.equal_rows():
             value = _range_of_medians(row) if row.differs else row.cells[0].text
-            label = row.label
+            label = row.title
             if row.is_zero and row.figure in NONE:
                 label, value = "", NONE[row.figure]
             elif AVAILABILITY in (row.figure, row.fault_metric) and not row.client:
@@ -255,7 +261,7 @@ class ComparisonTable:
     def _median_runs(self, row: Row) -> list[tuple[str, ServiceFigures]]:
         """Each design's heading, and the service's figures in the run that is the median of this row."""
         return [
-            (column.heading, column.runs[cell.median].services[row.service])
+            (column.heading, column.runs[cell.median].figures[row.service])
             for column, cell in zip(self.columns, row.cells, strict=True)
             if cell.median is not None
         ]
@@ -311,8 +317,8 @@ class ComparisonTable:
             runs = []
             for column, cell in zip(self.columns, row.cells, strict=True):
                 run = None if cell.median is None else column.runs[cell.median]
-                if run and (run.services[row.service].outage or run.services[row.service].cut_off):
-                    runs.append((column.heading, run.services[row.service], run.outages_of(row.service)))
+                if run and (run.figures[row.service].outage or run.figures[row.service].cut_off):
+                    runs.append((column.heading, run.figures[row.service], run.outages_of(row.service)))
             if runs and not of_all:
                 runs = [max(runs, key=lambda run: run[1].longest_outage or 0)]
             distinct: dict[str, str] = {}  # Configurations with the same outage get one sentence.
@@ -323,7 +329,7 @@ class ComparisonTable:
 
     def _causes_of_lag(self) -> Iterator[str]:
         """Why records lay unread, in the median run of the worst design, if the table has that row."""
-        explained = {row.service for row in self.rows if LAG in (row.figure, row.group_metric)}
+        explained = {row.service for row in self.rows if row.name == LAG}
         for row in (row for row in self.all_rows if row.figure == LAG and row.service in explained):
             heading, figures = max(self._median_runs(row), key=lambda run: run[1].unread_for or 0)
             if (unread := figures.unread) and unread.cause and not figures.outage:
@@ -339,7 +345,7 @@ class ComparisonTable:
     def _misread(self) -> Iterator[str]:
         """Why a group never got records, or got them twice, in the run in which they were most."""
         for row in (row for row in self.all_rows if row.figure in (NEVER_READ, READ_TWICE) and row.shows_harm):
-            runs = ((column.heading, run.services) for column in self.columns for run in column.runs)
+            runs = ((column.heading, run.figures) for column in self.columns for run in column.runs)
             own = [(heading, services[row.service]) for heading, services in runs if row.service in services]
             heading, figures = max(own, key=lambda run: getattr(run[1], row.figure) or 0)
             yield from of_misread(self._subject(row, heading), figures, row.figure)
@@ -367,7 +373,7 @@ class ComparisonTable:
         """Each remark once. One that holds only under some designs names them."""
         found: dict[tuple[int, str, str], dict[str, StepWarning]] = {}
         for column in self.columns:
-            for warning in (warning for run in column.runs for warning in run.step_warnings):
+            for warning in (warning for run in column.runs for warning in run.shortfalls):
                 key = warning.line, warning.kind, warning.text if warning.is_assumption else ""
                 found.setdefault(key, {}).setdefault(column.heading, warning)
         for by_heading in found.values():
@@ -384,17 +390,27 @@ class ComparisonTable:
         for column in self.columns:
             if run := next((run for run in column.runs if run.outcome != "pass"), None):
                 which = f"{column.heading}, seed {run.seed}" if column.heading else f"seed {run.seed}"
-                sentence = f"{which}: {'; '.join(run.complaints)}"
-                yield f"{MARKS[run.outcome][0]} {visible(sentence)}", run.repeat
+                sentence = f"{which}: {'; '.join(complaints_of(run))}"
+                yield f"{MARKS[run.outcome][0]} {visible(sentence)}", repeat_of(run)
 
     def worst_runs(self) -> dict[str, list[str]]:
         """By the command that repeats a run: the figures of the table in which it was its design's worst."""
         figures: dict[str, list[str]] = {}
         for place, column in enumerate(self.columns):
             for row in self.rows:
-                if (worst := row.cells[place].worst) is not None and (repeat := column.runs[worst].repeat):
-                    figures.setdefault(repeat, []).append(f"{self.name_of(row.service)} {row.label}")
+                if (worst := row.cells[place].worst) is not None and (repeat := repeat_of(column.runs[worst])):
+                    figures.setdefault(repeat, []).append(f"{self.name_of(row.service)} {row.title}")
         return figures
+
+
+def complaints_of(run: RunRecord) -> list[str]:
+    """Return a sentence for each check that has not passed."""
+    return [complaint_of(check) for check in run.checks if check.verdict != "pass"]
+
+
+def repeat_of(run: RunRecord) -> str:
+    """Return the command that repeats a run; empty if it has no file or name."""
+    return run.repeat if run.typed else ""
 
 
 def _chosen_faults(faults: Sequence[FaultRows], verbose: bool) -> tuple[list[FaultRows], int]:

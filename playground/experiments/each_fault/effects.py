@@ -9,10 +9,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from algorithms.machine import counted
+from playground.checks.holds import Verdict
+from playground.checks.verdict import CheckResult
 from playground.config.production import parts_of
-from playground.experiments.compare.differences import RunFigures
-from playground.experiments.compare.unserved_requests import WHOLE_SERVICE
+from playground.experiments.compare.comparison_table import complaints_of
+from playground.experiments.compare.differences import LASTING_HARM
+from playground.experiments.each_fault.kept_failing import FINAL_PART, KEPT_FAILING
 from playground.experiments.sweeps.batch import SeedResult
 from playground.health.backlog import LONG_UNREAD, Unread
 from playground.health.unavailability import MissingResource, Unavailability, Work
@@ -21,14 +26,16 @@ from playground.model.spec import ServiceSpec, Spec
 from playground.record.figures import ServiceFigures
 from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
 from playground.record.incidents.ranking import COMMIT_DISCOUNT, Impact
+from playground.record.metrics import impact_in
+from playground.record.run_record import RunRecord
+from playground.record.service_record import SERVICE
+from playground.record.topics import TOPIC
 from playground.record.words.sentences import what_stopped
 from playground.scripts.files.single_fault import SingleFault, fault_duration
 from playground.system_api.registry import system_of
 
 Results = Mapping[SingleFault, Sequence[SeedResult]]
 """The runs of each fault, one for each seed."""
-FINAL_PART = 1 / 4
-"""A fault outlasts every failover, so requests that still fail in this last part of it would keep failing."""
 
 
 class Effect(NamedTuple):
@@ -36,7 +43,7 @@ class Effect(NamedTuple):
 
     fault: SingleFault
     service: str
-    run: RunFigures
+    run: RunRecord
     duration: int
     servers: int = 1
     """How many the fault hits."""
@@ -45,7 +52,7 @@ class Effect(NamedTuple):
 
     @property
     def figures(self) -> ServiceFigures:
-        return self.run.services[self.service]
+        return self.run.figures[self.service]
 
     @property
     def unavailabilities(self) -> list[Unavailability]:
@@ -71,19 +78,19 @@ class Effect(NamedTuple):
         return self.figures.lost_writes or 0
 
     def keeps_failing_in(self, topic: str) -> bool:
-        """Return whether requests to a topic, or to the `WHOLE_SERVICE`, fail for as long as the fault lasts."""
-        unserved = self.run.unserved.get(self.service, {}).get(topic)
-        return unserved is not None and unserved.continue_in_last(int(self.duration * FINAL_PART))
+        """Return whether requests to a topic fail for as long as the fault lasts."""
+        return self.run.metric(KEPT_FAILING, {SERVICE: self.service, TOPIC: topic}) is not None
 
     @property
     def keeps_failing(self) -> bool:
         """Whether requests fail for as long as the fault lasts, although enough servers are available."""
-        return not self.unavailabilities and self.keeps_failing_in(WHOLE_SERVICE)
+        return self.failing_percent > 0
 
     @property
     def failing_percent(self) -> int:
         """The share of the requests during the fault that were not served; 0 unless it `keeps_failing`."""
-        return max(1, ceil(self.run.unserved[self.service][WHOLE_SERVICE].percent)) if self.keeps_failing else 0
+        unserved = self.run.metric(KEPT_FAILING, {SERVICE: self.service})
+        return max(1, ceil(unserved.value)) if unserved and not self.unavailabilities else 0
 
     @property
     def harms_requests(self) -> bool:
@@ -157,8 +164,7 @@ class Effect(NamedTuple):
         """The impact on the service. What stays down counts for the whole `duration`, even if the run ended early."""
         if self.harms_requests:
             return Impact(lost_writes=self.lost, downtime=self._lasting_downtime())
-        summary = self.run.incidents.get(self.service)
-        return summary.impact if summary else Impact(downtime=self.outage, errors=self.figures.failed)
+        return impact_in(metric for metric in self.run.metrics if metric.labels == {SERVICE: self.service})
 
     def _lasting_downtime(self) -> int:
         """Weight the `duration` as the record of incidents does: by the share that is down, and less for commits."""
@@ -183,27 +189,27 @@ class Effect(NamedTuple):
     def complaints(self) -> Iterator[str]:
         """Why the design does not pass, if it does not."""
         if self.lost:
-            yield f"{self.service}: {counted(self.lost, 'acknowledged write')} lost"
+            yield f"{counted(self.lost, 'acknowledged write')} lost"
         for unavailability in self.unavailabilities:
             work = what_stopped(unavailability, self.figures.shard_noun)
-            yield f"{self.service}: {work} remain unavailable: {visible(unavailability.cause)}"
+            yield f"{work} remain unavailable: {visible(unavailability.cause)}"
         if self.keeps_failing:
-            yield f"{self.service}: requests keep failing throughout the fault ({self.failing_percent}% not served)"
+            yield f"requests keep failing throughout the fault ({self.failing_percent}% not served)"
         for group in self.lagging_groups:
-            yield f'{self.service}: the group "{visible(group)}" keeps lagging until the end of the fault'
+            yield f'the group "{visible(group)}" keeps lagging until the end of the fault'
         if self.is_undecided:
-            yield f"{self.service}: not recovered yet, although all required servers are available"
+            yield "not recovered yet, although all required servers are available"
 
 
 def effects_of(results: Results, spec: Spec) -> list[Effect]:
     """The effects on the services that imitate a real system."""
     duration = fault_duration(spec)
     return [
-        Effect(fault, service.name, result.details.run, duration, *_hit_by(fault, service, spec))
+        Effect(fault, service.name, result.details.record, duration, *_hit_by(fault, service, spec))
         for service, _ in parts_of(spec)
         for fault, own in results.items()
         for result in own
-        if service.name in result.details.run.services
+        if service.name in result.details.record.figures
     ]
 
 
@@ -217,10 +223,12 @@ def _hit_by(fault: SingleFault, service: ServiceSpec, spec: Spec) -> tuple[int, 
 def with_harm_checked(result: SeedResult, fault: SingleFault, spec: Spec) -> SeedResult:
     """The result with a verdict that counts lasting harm. A single run only reports that."""
     effects = effects_of({fault: [result]}, spec)
-    if not (found := [complaint for effect in effects for complaint in effect.complaints()]):
+    verdict: Verdict = "fail" if any(effect.is_harmful for effect in effects) else "unknown"
+    checks = []
+    for effect in effects:
+        checks += [CheckResult(effect.service, verdict, text, rule=LASTING_HARM) for text in effect.complaints()]
+    if not checks:
         return result
-    run = result.details.run
-    has_failed = run.outcome == "fail" or any(effect.is_harmful for effect in effects)
-    run = run._replace(outcome="fail" if has_failed else "undecided", complaints=(*run.complaints, *found))
-    details = result.details._replace(run=run)
-    return result._replace(verdict="fail", complaint="\n  ".join(run.complaints), details=details)
+    record = result.details.record
+    record = replace(record, verdict="fail", checks=(*record.checks, *checks))
+    return result.with_record(record)._replace(verdict="fail", complaint="\n  ".join(complaints_of(record)))

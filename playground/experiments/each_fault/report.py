@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from playground.cluster.commands.step_warnings import StepWarning
 from playground.config.production import parts_of
+from playground.experiments.compare.comparison_table import complaints_of
 from playground.experiments.each_fault.answer import NOUNS, Survey, what_fails, with_same_targets
 from playground.experiments.each_fault.by_topic import topic_sentences
 from playground.experiments.each_fault.effects import Effect
@@ -146,7 +147,7 @@ class FaultReport:
             warning
             for runs in self._survey.results.values()
             for run in runs
-            for warning in run.details.run.step_warnings
+            for warning in run.details.record.shortfalls
         )
         return first_of_each_topic(
             warning for warning in found if warning.is_assumption and warning.topic != CLIENT_LINKS.topic
@@ -164,7 +165,7 @@ class FaultReport:
         yield from topic_sentences(survey.effects)
         if survey.failed:
             fault, run = next(iter(survey.failed.items()))
-            yield visible(f"{faults_in_words([fault], survey.tried)}: {run.details.run.complaints[0]}")
+            yield visible(f"{faults_in_words([fault], survey.tried)}: {complaints_of(run.details.record)[0]}")
         if spared := survey.spared(Work.WRITES) or survey.spared(Work.READS):
             places = list(dict.fromkeys(fault.place for fault in spared))
             yield f"Losing {either(places)} is tolerated only because of the replica placement."
@@ -186,7 +187,7 @@ class FaultReport:
         survey = self._survey
         yield from self._caveats()
         yield from self._isolation()
-        for warning in survey.results[NO_FAULT][0].details.run.step_warnings:
+        for warning in survey.results[NO_FAULT][0].details.record.shortfalls:
             if not warning.is_assumption:
                 yield visible(str(warning) if with_advice else f"{warning.place}{warning.text}.")
         services = [service.name for service, _ in parts_of(survey.spec)]
@@ -253,8 +254,10 @@ class FaultReport:
         """Describe one run in which requests keep failing, with the cause if it is known."""
         fault = faults_in_words([effect.fault], self._survey.tried)
         fact = f"Requests{place} keep failing although enough servers are available ({fault})"
-        cause = effect.run.incidents[effect.service].last_cause
-        return f"{fact}: {in_words(cause)}." if cause else f"{fact}."
+        incidents = effect.run.unpack().incidents[effect.service].all
+        failing = (incident.period for incident in incidents if incident.failed or incident.pending)
+        latest = max(failing, key=lambda period: period.until, default=None)
+        return f"{fact}: {in_words(latest.phases[-1].cause)}." if latest and latest.phases else f"{fact}."
 
     def _why_lagging(self, effect: Effect, place: str) -> str:
         """Describe one run in which a consumer group keeps lagging, with the cause if it is known."""

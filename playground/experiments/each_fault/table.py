@@ -13,8 +13,8 @@ from playground.health.unavailability import Work
 from playground.io.escaping import visible
 from playground.record.incidents.group_record import GroupIncidentKind
 from playground.record.measured.moves import expired_sessions
+from playground.record.words.impact import MOST_TOPICS
 from playground.record.words.labels import time_range
-from playground.record.words.topics import MOST_NAMED
 from playground.report.layout import wrapped
 from playground.scripts.files.single_fault import KINDS, NO_FAULT, SingleFault
 from playground.text.phrases import lasting, listed
@@ -144,7 +144,7 @@ def _stopped(work: Work, effects: Sequence[Effect]) -> str:
     shards = f"{_range(counts)} of {counted(whole, effects[0].figures.shard_noun)}"
     down = {shard for own in unavailabilities for unavailability in own for shard in unavailability.shards}
     if topics := [name for name, topic in effects[0].figures.topics.items() if down.intersection(topic.shards)]:
-        shards += f" (in {visible(listed(topics, MOST_NAMED))})"
+        shards += f" (in {visible(listed(topics, MOST_TOPICS))})"
     return f"{work} {'from' if work is Work.READS else 'to'} {shards}"
 
 

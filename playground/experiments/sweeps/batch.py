@@ -34,15 +34,13 @@ from playground.checks.verdict import CheckResult
 from playground.cluster.failure import EXCEPTION, Crash
 from playground.config.sandboxing import SANDBOX, SECRET
 from playground.experiments.causes import cause_of, failed_checks
-from playground.experiments.compare.common_window import RequestLog
-from playground.experiments.compare.differences import RunFigures
+from playground.experiments.during_faults import NO_WINDOWS, FaultWindows
 from playground.experiments.sweeps.behaviour import Behaviours, Reach
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import visible_lines
 from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
 from playground.record.figures import ServiceFigures
-from playground.record.overview import Overview
 from playground.record.run_record import RunRecord
 from playground.record.weaknesses import DesignFinding
 from playground.report.junit import complaint_of
@@ -76,8 +74,10 @@ class Details(NamedTuple):
     """The metrics of each service, by name; empty if the result has no overview."""
     by_design: tuple[DesignFinding, ...] = ()
     """The documented weaknesses of the configuration that explain failures."""
-    run: RunFigures = RunFigures()
-    """The metrics that a comparison of configurations shows for the run."""
+    record: RunRecord = RunRecord()
+    """The whole record, in an experiment."""
+    windows: FaultWindows = NO_WINDOWS
+    """The times of the faults, in an experiment that measures the requests during them."""
     exceptions: tuple[str, ...] = ()
     """The names of the exceptions that the user's code raised."""
 
@@ -109,6 +109,10 @@ class SeedResult(NamedTuple):
     profile: str = ""
     """The fault profile that the sweep chose for this seed, as `--profile` takes it; empty for the scenario's own."""
     details: Details = Details()
+
+    def with_record(self, record: RunRecord) -> SeedResult:
+        """Return a copy with another record."""
+        return self._replace(details=self.details._replace(record=record))
 
     @property
     def repeat(self) -> str:
@@ -197,19 +201,16 @@ def run_seed(
     seed: int,
     observers: Sequence[Observer] = (),
     on_start: Callable[[Run], None] | None = None,
-    with_fault_phase: bool = False,
-    with_incidents: bool = False,
-    stands_alone: bool = False,
+    with_record: bool = False,
 ) -> SeedResult:
     """Run and check one seed. A `RunFailed` exception becomes a result with the verdict `error`.
 
-    `on_start` is called with the run before its first step. `with_fault_phase` also measures the requests during the
-    faults, and `with_incidents` builds the record of the outages. Only comparisons need these. A seed that
-    `stands_alone` needs the evidence of a single run, whereas a sweep decides on the evidence of all its seeds.
+    `on_start` is called with the run before its first step. A result `with_record` is that of a single run, which
+    needs evidence of its own, whereas a sweep decides on the evidence of all its seeds.
     """
     cpu_start = process_time()
     try:
-        result = _run_and_check(scenario, seed, observers, on_start, with_fault_phase, with_incidents, stands_alone)
+        result = _run_and_check(scenario, seed, observers, on_start, with_record)
     except RunFailed as failure:
         result = _error_result(scenario, seed, failure)
 
@@ -232,9 +233,7 @@ def _run_and_check(
     seed: int,
     observers: Sequence[Observer],
     on_start: Callable[[Run], None] | None,
-    with_fault_phase: bool,
-    with_incidents: bool,
-    stands_alone: bool,
+    with_record: bool,
 ) -> SeedResult:
     """Run one seed, and condense its result.
 
@@ -246,7 +245,7 @@ def _run_and_check(
         if on_start is not None:
             on_start(run)
         result = run.play().result()
-    if stands_alone:
+    if with_record:
         result = earned(run, result, programs)
 
     failed = [check for check in result.checks if check.verdict != "pass"]
@@ -255,15 +254,11 @@ def _run_and_check(
         # The printed command takes no shortcuts, and must reproduce exactly the failure that is reported.
         # Without `brief_fault` the run cannot end early again, so this recurses only once.
         full_scenario = msgspec.structs.replace(scenario, is_lean=False, brief_fault=None)
-        return _run_and_check(full_scenario, seed, observers, None, with_fault_phase, with_incidents, stands_alone)
+        return _run_and_check(full_scenario, seed, observers, None, with_record)
 
     details = _collect_details(run, result, failed, programs)
-    if (with_fault_phase or with_incidents) and result.overview is None:
-        result = run.with_overview(result)
-    if with_fault_phase:
-        details = details._replace(run=_with_fault_phase(details.run, result.overview))
-    if with_incidents:
-        details = details._replace(run=details.run.with_incidents(run, result))
+    if with_record:
+        details = details._replace(record=run.with_overview(result))
     complaints = "\n  ".join(map(complaint_of, failed))
     missed_situations = [situation for situation, occurred in result.sometimes if not occurred]
     failed_names = [check.name for check in failed]
@@ -277,14 +272,6 @@ def _run_and_check(
         missed="\n".join(missed_situations),
         details=details,
     )
-
-
-def _with_fault_phase(figures: RunFigures, overview: Overview | None) -> RunFigures:
-    """Add the requests during the faults, unless the run has no metrics."""
-    if overview is None:
-        return figures
-    log = RequestLog.of(overview)
-    return figures._replace(fault_phase=log.phase(log.windows), request_log=log)
 
 
 def _collect_details(run: Run, result: RunRecord, failed: list[CheckResult], programs: ProgramWatcher) -> Details:
@@ -302,7 +289,6 @@ def _collect_details(run: Run, result: RunRecord, failed: list[CheckResult], pro
         is_undecided=result.is_undecided,
         figures=result.overview.figures if result.overview else {},
         by_design=result.by_design,
-        run=RunFigures.of(result),
         exceptions=tuple(exceptions),
     )
 

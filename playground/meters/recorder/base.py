@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from itertools import tee
-from typing import Any
 
 from playground.cluster.commands.given_commands import GivenCommand, given_commands
 from playground.cluster.commands.halts import Halts
 from playground.cluster.recording import Intervention
 from playground.cluster.session import Session
-from playground.config.production import product_names
 from playground.meters.recorder.service import ServiceRecorder
-from playground.record.end_state import EndState
 from playground.record.experience import Experience
 from playground.record.fault_spans import (
     FaultSpan,
@@ -83,9 +80,18 @@ class Recorder[Service: ServiceRecorder]:
 
     # ------------------------------------------------------------ services
 
-    def end_states(self, *services: str) -> dict[str, EndState]:
-        """Return the state of each service's servers."""
-        return {name: self.services[name].end_state() for name in services or self.services}
+    def overview(self, experiences: dict[str, Experience], figures: dict[str, ServiceFigures]) -> Overview:
+        """Return the overview of the services that have `experiences`, with the faults and the servers' end states."""
+        return Overview(
+            spec=self.session.spec,
+            until=self.until,
+            faults=self.fault_spans(),
+            experiences=experiences,
+            figures=figures,
+            repairs=self.repair_spans(),
+            end_states={name: self.services[name].end_state() for name in experiences},
+            commands=tuple(self._before_settling()),
+        )
 
     def experiences(self, *services: str) -> dict[str, Experience]:
         """Return what the clients of each service have got. This runs no checker, so it is cheap."""
@@ -108,19 +114,3 @@ class Recorder[Service: ServiceRecorder]:
             if experience.was_asked_in(times):
                 return experience
         return experience.untested() if times else experience
-
-
-def overview_of(
-    recorder: Recorder[Any], experiences: dict[str, Experience], figures: dict[str, ServiceFigures]
-) -> Overview:
-    """Return the overview of the services that have `experiences`, with the recorder's faults and end states."""
-    return Overview(
-        until=recorder.until,
-        faults=recorder.fault_spans(),
-        experiences=experiences,
-        figures=figures,
-        unloaded={},
-        repairs=recorder.repair_spans(),
-        end_states=recorder.end_states(*experiences),
-        products=product_names(recorder.session.spec),
-    )

@@ -12,6 +12,9 @@ from playground.health.group_history import GroupHistory, MemberEvent, Pause
 from playground.record.fault_spans import Trigger
 from playground.record.incidents.ranking import COMMIT_DISCOUNT, Impact
 
+GROUP = "group"
+"""The label of the metrics of one consumer group."""
+
 
 class GroupIncidentKind(StrEnum):
     """What a consumer group could not do, or got wrong."""

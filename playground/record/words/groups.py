@@ -195,35 +195,41 @@ def _clause(incident: GroupIncident) -> str:
     return f"{group} {what}{cause}"
 
 
-def group_headline(record: GroupRecord) -> Iterator[str]:
-    """Describe a group's worst interruption, its evictions, coordinator and commits, and the records that it missed."""
+def group_headline(record: GroupRecord) -> Iterator[tuple[str, str]]:
+    """Yield the kind and the sentence of each finding on a group: its worst interruption, its commits and so on."""
     group = group_title(record.name)
-    yield from _late_partitions(record)
+    for sentence in _late_partitions(record):
+        yield "late partitions", sentence
     interruption = "" if _is_dwarfed_by_lag(record) else _worst_interruption(record)
     if interruption:
-        yield interruption
+        yield "interruption", interruption
 
-    yield from _expired_sessions(record.history)
+    for sentence in _expired_sessions(record.history):
+        yield "expired sessions", sentence
     if evictions := [event for event in record.history.member_events if event.change is Change.EVICTED]:
         members = listed(sorted({event.member for event in evictions}), 3)
         count = f" {len(evictions):,} times" if len(evictions) > 1 else ""
-        yield f"{members} left {group}{count}, as a batch exceeded max.poll.interval.ms (try a lower max.poll.records)."
+        reason = "a batch exceeded max.poll.interval.ms (try a lower max.poll.records)"
+        yield "evictions", f"{members} left {group}{count}, as {reason}."
 
     if (since := record.rebalancing_since) is not None:
-        yield f"A rebalance of {group} started at {instant(since)}, and had not finished when the run ended."
-    yield from _lag_trend(record)
-    yield from _coordinator_moves(record.history)
+        sentence = f"A rebalance of {group} started at {instant(since)}, and had not finished when the run ended."
+        yield "unfinished rebalance", sentence
+    for sentence in _lag_trend(record):
+        yield "lag trend", sentence
+    for sentence in _coordinator_moves(record.history):
+        yield "coordinator moves", sentence
     if stalls := record.of_kind(GroupIncidentKind.STALLED_COMMITS):
         longest = max(stalls, key=lambda incident: incident.length)
         time = f"at least {at_least(longest.length)}" if longest.lasts else lasting(longest.length)
         is_named = bool(interruption or record.history.takeovers)
-        yield f"Offset commits {'' if is_named else f'in {group} '}stalled for {time}."
+        yield "stalled commits", f"Offset commits {'' if is_named else f'in {group} '}stalled for {time}."
     if missed := record.count_records(GroupIncidentKind.LATE_START):
         records = counted(missed, "earlier record")
-        yield with_capital_article(f"{group} started at the end of the log, and so missed {records}.")
+        yield "late start", with_capital_article(f"{group} started at the end of the log, and so missed {records}.")
     if replayed := record.count_records(GroupIncidentKind.REPLAY):
         records = counted(replayed, "record")
-        yield with_capital_article(f"{group} was rewound by {records}, which do not count as duplicates.")
+        yield "replay", with_capital_article(f"{group} was rewound by {records}, which do not count as duplicates.")
 
 
 def _worst_interruption(record: GroupRecord) -> str:

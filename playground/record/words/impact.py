@@ -6,12 +6,12 @@ The sentences read only the record of incidents and the requests, and not the st
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.io.escaping import visible
-from playground.record.figures import WHOLLY, Period
+from playground.record.figures import WHOLLY, Period, ServiceFigures
 from playground.record.incidents.degradations import LONGEST_PAUSE
 from playground.record.incidents.latency import MIN_REQUESTS_FOR_MEDIAN, LatencyRise
 from playground.record.incidents.ranking import Impact
@@ -24,13 +24,14 @@ from playground.record.request_stats import fail_differently
 from playground.record.words.labels import AT_LEAST, percent_text, value_of
 from playground.record.words.outages import instant
 from playground.record.words.sentences import what_stopped
-from playground.record.words.topics import topics_of
 from playground.text.phrases import at_least, capitalized, in_tenths, lasting, listed, with_capital_article
 from playground.text.values import join_with_and
 
 MAX_NAMED_CLIENTS = 3
 MIN_TOTAL_RATIO = 1.05
 """The total duration of the outages is reported if it is at least this many times that of the worst one."""
+MOST_TOPICS = 4
+"""The number of topics that one sentence names."""
 
 
 class ServiceImpact:
@@ -295,3 +296,14 @@ def _rise_clause(rise: LatencyRise) -> str:
     start = "" if rise.usual_median is None else f" from {lasting(rise.usual_median)}"
     when = f"after {instant(rise.since)}" if rise.lasts else f"between {instant(rise.since)} and {instant(rise.until)}"
     return f"the median latency{whose} rose{start} to {lasting(rise.median)} {when}"
+
+
+def topics_of(shards: Collection[str], figures: ServiceFigures) -> str:
+    """Divide shards among their topics, as in "4 in clicks and 1 in orders"; empty unless there are several topics."""
+    counts = {name: len(set(shards).intersection(topic.shards)) for name, topic in figures.topics.items()}
+    hit = {name: count for name, count in counts.items() if count}
+    if len(hit) > MOST_TOPICS:
+        return f"in {counted(len(hit), 'topic')}"
+    if len(hit) == 1:
+        return f"in {visible(next(iter(hit)))}"
+    return visible(join_with_and([f"{count:,} in {name}" for name, count in hit.items()])) if hit else ""

@@ -470,6 +470,7 @@ SYSTEM = System(
     checking=BrokerChecking(),
     fault_model=BrokerFaultModel(),
     capacity="playground.systems.broker.capacity",
+    reporting="playground.systems.broker.reporting",
     following="playground.systems.broker.narration.request_walkthrough",
     client_panel="playground.systems.broker.narration.client_panel",
     typed_client="playground.systems.broker.typed_client",

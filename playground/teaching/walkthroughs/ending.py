@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from msgspec.structs import replace
 
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import Column
-from playground.experiments.sweeps.batch import run_seed
+from playground.experiments.experiment import Experiment, Variant
 from playground.io.escaping import visible
 from playground.model.steps import Expect, ExpectFor, WaitUntil
 from playground.report.check_entries import CheckEntry
@@ -69,14 +68,10 @@ def comparison_slide(variants: dict[Design, Scenario], first_seed: int) -> tuple
     """Run each configuration under the same seeds, and return the table that compares them."""
     seeds = range(first_seed, first_seed + COMPARED_SEEDS)
     is_lean = not any(map(needs_invariants, variants.values()))
-    columns = [_column(design, replace(variant, is_lean=is_lean), seeds) for design, variant in variants.items()]
+    lean = [Variant(heading_of(design), replace(scenario, is_lean=is_lean)) for design, scenario in variants.items()]
+    columns = Experiment(lean, seeds, covers_faults=True).run()
 
     has_goal = has_expectations(next(iter(variants.values())))
     table = ComparisonTable(columns, shows_verdicts=has_goal, designs=list(variants), with_impact=True)
     heading = Passage("ask", f"{len(columns)} configurations, with {len(seeds)} seeds each", "Comparison:")
     return heading, Passage("table", "\n".join(map(visible, table.lines(TABLE_WIDTH))))
-
-
-def _column(design: Design, variant: Scenario, seeds: Sequence[int]) -> Column:
-    results = [run_seed(variant, seed, with_fault_phase=True, with_incidents=True) for seed in seeds]
-    return Column(heading_of(design), [result.details.run._replace(repeat=result.repeat) for result in results])

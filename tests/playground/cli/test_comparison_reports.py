@@ -11,9 +11,11 @@ from helpers.releases import playground
 from markdown_it import MarkdownIt
 
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import Column, RunFigures
+from playground.experiments.during_faults import phase_metrics
+from playground.experiments.experiment import Column
 from playground.record.figures import ServiceFigures
 from playground.record.request_stats import RequestStats
+from playground.record.run_record import RunRecord
 from playground.report.phases import Phase, PhaseRow
 
 MS = 1_000
@@ -75,8 +77,8 @@ def column(heading, latency=MS, failed=None, failed_outside=0, has_faults=True):
         rows.append(PhaseRow("raft", client, "", RequestStats(100, count, 0, 0, latency, latency), differs=total > 0))
     served = 2 * sent - total - failed_outside
     whole_run = ServiceFigures(2 * sent, served, 50 * served / sent, 0, latency, latency, 0, 0)
-    phase = Phase(0, 1, "", tuple(rows)) if has_faults else None
-    return Column(heading, [RunFigures({"raft": whole_run}, fault_phase=phase)])
+    during_faults = phase_metrics(Phase(0, 1, "", tuple(rows))) if has_faults else ()
+    return Column(heading, [RunRecord(figures={"raft": whole_run}).pack(during_faults)])
 
 
 def shown(*columns, verbose=False):

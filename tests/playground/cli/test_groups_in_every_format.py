@@ -10,9 +10,11 @@ import pytest
 from helpers.releases import playground
 from helpers.tiers import cases
 
-from playground.experiments.compare.group_rows import KEPT_AT_ZERO, LABELS
 from playground.report.lanes import Sign
 from playground.text.phrases import lasting
+
+GROUP_ROWS = ("unread time, all partitions", "consumer lag", "peak lag", "duplicates", "rebalances")
+"""The rows that an interrupted group has even if they are 0."""
 
 pytestmark = pytest.mark.slow
 
@@ -67,8 +69,8 @@ def test_every_format_of_a_comparison_has_the_unread_times_of_the_single_runs(ru
         for text in (terminal, read("t.md"), wide, narrow):
             assert time in text.partition("p0")[2].split(), (time, unit, text)
 
-    for metric in KEPT_AT_ZERO:
-        assert all(LABELS[metric] in text for text in (terminal, read("t.md"), read("t.html")))
+    for title in GROUP_ROWS:
+        assert all(title in text for text in (terminal, read("t.md"), read("t.html")))
     lanes = [line for line in terminal.splitlines() if re.match(r" +p\d ", line)]
     assert len(lanes) == 6, "The three protocols are side by side."
     assert max(map(len, lanes)) <= 80
@@ -76,7 +78,7 @@ def test_every_format_of_a_comparison_has_the_unread_times_of_the_single_runs(ru
 
 def test_equal_configurations_keep_the_rows_and_state_that_consumers_take_no_time(run):
     terminal = run(BROKER + JOIN, "--set process_time=0 --compare nodes=4,5 --seeds 1 --jobs 1")
-    assert all(LABELS[metric] in terminal for metric in KEPT_AT_ZERO)
+    assert all(title in terminal for title in GROUP_ROWS)
     assert "process_time" in terminal.partition("p0")[2]
 
 

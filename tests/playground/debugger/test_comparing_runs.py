@@ -12,9 +12,11 @@ from msgspec.structs import replace
 from playground.cluster.recording import Intervention, Recording
 from playground.cluster.session import Session
 from playground.debugger.sharing.sharing import as_line, as_scenario, named, played, read_line
-from playground.debugger.time_travel.comparison import divergence, median_interval, with_settings
+from playground.debugger.time_travel.comparison import divergence, with_settings
 from playground.debugger.time_travel.keyframes import VALUE, Draft, Keyframe, Keyframes, parts_of
-from playground.experiments.compare.differences import recorded_and_measured
+from playground.experiments.compare.differences import violated_checks
+from playground.experiments.experiment import unjudged
+from playground.experiments.significance import median_interval
 from playground.io.errors import BadInput
 from playground.model.spec import Spec
 from playground.scripts.files.scenario import load, read_scenario
@@ -72,8 +74,8 @@ def test_a_workload_without_a_service_is_that_of_the_first() -> None:
 @pytest.mark.slow
 def test_a_setting_mends_what_a_scenario_shows() -> None:
     broken = load("raft-lease-on-the-wall-clock")
-    assert "linearizable" in recorded_and_measured(broken)[1].broken
-    assert "linearizable" not in recorded_and_measured(with_settings(broken, ["raft.lease_clock=monotonic"]))[1].broken
+    assert "linearizable" in violated_checks(unjudged(broken)[1])
+    assert "linearizable" not in violated_checks(unjudged(with_settings(broken, ["raft.lease_clock=monotonic"]))[1])
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,6 @@ from helpers.tiers import cases
 
 from algorithms.ring.table import placement
 from algorithms.units import SECOND
-from playground.experiments.compare.differences import RunFigures
 from playground.experiments.each_fault.effects import Effect
 from playground.runner.run import Run
 from playground.scripts.files.scenario import script_scenario
@@ -43,7 +42,7 @@ class Trial:
         self.late = range(SECOND + self.duration * 3 // 4, SECOND + self.duration - 1)
 
     def effect(self):
-        effect = Effect(self.fault, self.service, RunFigures.of(self.run.play().result()), self.duration)
+        effect = Effect(self.fault, self.service, self.run.play().result(), self.duration)
         assert not effect.is_undecided, self.told
         return effect
 

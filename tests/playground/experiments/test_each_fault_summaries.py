@@ -1,14 +1,17 @@
 """The sentences of `--each-fault` omit no harm that lasts, and call nothing safe that is only lucky."""
 
+from functools import partial
+
 import pytest
 from msgspec.structs import replace
 
 from playground.experiments.each_fault.answer import Survey
+from playground.experiments.each_fault.kept_failing import kept_failing
 from playground.experiments.each_fault.report import FaultReport, TriedCure
 from playground.experiments.each_fault.table import Detail
-from playground.experiments.sweeps.batch import run_seed
+from playground.experiments.experiment import Experiment, Variant
 from playground.scripts.files.scenario import script_scenario
-from playground.scripts.files.single_fault import NO_FAULT, SingleFault
+from playground.scripts.files.single_fault import NO_FAULT, SingleFault, fault_duration
 
 pytestmark = pytest.mark.slow
 ETCD = 'services=["raft"] nodes=3'
@@ -18,9 +21,11 @@ def survey_of(settings, *faults):
     script = "use production\n" + "".join(f"set {setting}\n" for setting in settings.split())
     scenarios = {fault: script_scenario(script, "t", "t", [fault.setting]) for fault in faults}
     brief = {fault: replace(each, is_lean=True, brief_fault=fault) for fault, each in scenarios.items()}
-    return Survey(
-        {fault: [run_seed(each, 1, with_incidents=True)] for fault, each in brief.items()}, scenarios[faults[0]].spec
-    )
+    spec = scenarios[faults[0]].spec
+    variants = [Variant("", scenario) for scenario in brief.values()]
+    experiment = Experiment(variants, range(1, 2), measure=partial(kept_failing, duration=fault_duration(spec)))
+    experiment.run()
+    return Survey(dict(zip(faults, experiment.finished(), strict=True)), spec)
 
 
 def test_the_broker_that_lacks_the_only_replica_is_lucky_and_a_separate_controller_is_not():

@@ -10,7 +10,8 @@ from helpers.measured import SECOND, figures_after, flowing, report, scenario_of
 from playground import BadInput, Failed, Ok, Unknown
 from playground.cluster.session import Session
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import Column, differences, measured
+from playground.experiments.compare.differences import differences
+from playground.experiments.experiment import Column, unjudged
 from playground.export.page import chapter
 from playground.language.table import FIGURES
 from playground.live_report.conclusion import conclude
@@ -44,8 +45,8 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
     _, result = script(text)
     scenario, steps, monitor = on_the_screen(text)
     assert conclude(Ending.of(scenario, steps)).result.figures == result.figures
-    in_json, of_diff = json.loads(as_json(result, 1.0))["figures"], measured(scenario)
-    in_diff = {(row.service, row.label): row.cells[0].text for row in differences([Column("A", [of_diff])])}
+    in_json, of_diff = json.loads(as_json(result, 1.0))["figures"], unjudged(scenario)[1]
+    in_diff = {(row.service, row.title): row.cells[0].text for row in differences([Column("A", [of_diff])])[0]}
     suite = ElementTree.fromstring(b"".join(junit([suite_of(result, 1.0)])))
     in_junit = {found.get("name"): found.get("value") for found in suite.iter("property")}
     for service, figures in result.figures.items():
@@ -53,7 +54,7 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
         unchecked = plain(figures) | {"lost_writes": None, "stale_reads": None, "recovery": {}}
         unchecked |= {"never_read": None, "read_twice": None, "misread": []}
         assert plain(monitor.recorder.services[service].balance.added_to(live)) == unchecked
-        assert (in_json[service], of_diff.services[service]) == (json.loads(json.dumps(plain(figures))), figures)
+        assert (in_json[service], of_diff.figures[service]) == (json.loads(json.dumps(plain(figures))), figures)
         assert outage == in_diff[service, "longest outage"]
         assert in_junit[f"{service}.served"] == str(figures.served)
         assert outage in report(result, verbose=True)
@@ -89,12 +90,12 @@ def test_an_outage_that_spreads_is_told_with_both_extents():
 @pytest.mark.slow
 def test_diff_shows_that_an_isolated_leader_with_acks_1_trades_the_outage_for_lost_writes():
     steps = "wait 1s\nisolate partition-leader(orders/0)\nwait 2s\nheal\nwait 1s"
-    runs = {acks: measured(scenario_of(steps, BROKER, f"broker.client.acks={acks}")) for acks in ("all", "1")}
-    safe, fast = (run.services["broker"] for run in runs.values())
+    runs = {acks: unjudged(scenario_of(steps, BROKER, f"broker.client.acks={acks}"))[1] for acks in ("all", "1")}
+    safe, fast = (run.figures["broker"] for run in runs.values())
     assert (safe.longest_outage > 0, safe.lost_writes) == (True, 0)
     assert (fast.longest_outage, fast.lost_writes > 0) == (0, True)
     columns = [Column(acks, [run]) for acks, run in runs.items()]
-    (lost,) = (row for row in ComparisonTable(columns).rows if row.label == "lost writes")
+    (lost,) = (row for row in ComparisonTable(columns).rows if row.title == "lost writes")
     assert (lost.service, lost.cells[0].text, int(lost.cells[1].text) > 0) == ("broker", "0", True)
 
 

@@ -13,7 +13,7 @@ from algorithms.broker.commands import Polled
 from algorithms.machine import Answer
 from nodes.observation import Turn
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import Column, RunFigures
+from playground.experiments.experiment import Column
 from playground.language import parse_step
 from playground.runner.run import Run
 from playground.scripts.conditions.evaluation import look_up
@@ -99,11 +99,9 @@ def test_without_a_fault_each_record_is_read_once_and_the_table_has_no_such_row(
 
 @pytest.mark.slow
 def test_a_comparison_never_leaves_out_records_that_are_not_read():
-    columns = [
-        Column(name, [RunFigures.of(played(steps)[1])]) for name, steps in (("A", RETENTION), ("B", "wait 500ms"))
-    ]
+    columns = [Column(name, [played(steps)[1]]) for name, steps in (("A", RETENTION), ("B", "wait 500ms"))]
     table = ComparisonTable(columns)
-    assert "never read" in [row.label for row in table.rows]
+    assert "never read" in [row.title for row in table.rows]
     assert any(note.startswith("broker (A): ") and "never received" in note for note in table.notes())
 
 

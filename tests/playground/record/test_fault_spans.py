@@ -4,7 +4,7 @@ import pytest
 from helpers.scripted import script_run
 
 from playground.cluster.recording import load, save
-from playground.runner.leaving_out import Variant
+from playground.runner.leaving_out import Rerun
 from playground.runner.run import Run
 
 LASTING = (
@@ -100,9 +100,9 @@ def test_failed_starts_are_one_span_of_one_node():
 def test_a_run_without_a_fault_is_that_of_the_script_without_its_lines(faults):
     run = ran("; ".join(faults))
     given = [span for span in run.fault_spans() if span.is_command]
-    assert Variant.of(run, []).play()[0].digest == run.digest
+    assert Rerun.of(run, []).play()[0].digest == run.digest
     for span, other in zip(given, reversed(faults), strict=True):
-        assert Variant.of(run, [span]).play()[0].digest == ran(other).digest
+        assert Rerun.of(run, [span]).play()[0].digest == ran(other).digest
 
 
 @pytest.mark.parametrize(

@@ -16,7 +16,7 @@ from helpers.outage_histories import (
 )
 from helpers.true_reports import served_while_down
 
-from playground.experiments.compare.differences import RunFigures, _failures
+from playground.experiments.compare.differences import _check_cell
 from playground.health.causes import Cause, Missing, Reason
 from playground.health.state import WHOLE
 from playground.record.explain.lateness import with_slow_shards
@@ -176,4 +176,4 @@ def test_writes_wait_for_their_topic_until_it_is_created():
 @pytest.mark.parametrize(("r", "cell"), [(1, "does not apply"), (2, "passes")])
 def test_fresh_reads_applies_only_if_the_quorums_overlap(r, cell):
     _, result = script("put x 1\nget x", *STRICT_RING, f"ring.r={r}")
-    assert _failures("fresh-reads", [RunFigures.of(result)]).text == cell
+    assert _check_cell("fresh-reads", [result]).text == cell

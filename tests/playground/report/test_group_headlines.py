@@ -100,7 +100,7 @@ def test_a_rebalance_that_waits_for_a_batch_is_reported_as_unfinished():
 
 @pytest.mark.parametrize(("gap", "is_one"), [(EPISODE_BREAK // 2, True), (2 * EPISODE_BREAK, False)])
 def test_the_headline_joins_the_pauses_that_the_record_joins(gap, is_one):
-    (sentence,) = group_headline(record_of(pause(SECOND, SECOND), pause(2 * SECOND + gap, SECOND)))
+    ((_, sentence),) = group_headline(record_of(pause(SECOND, SECOND), pause(2 * SECOND + gap, SECOND)))
     assert ("2 s in total" in sentence) == is_one
     assert ("2 interruptions" in sentence) != is_one
 
@@ -126,7 +126,7 @@ def test_the_coordinator_fails_over_without_a_rebalance():
 def test_a_coordinator_move_is_related_to_the_rebalances(since, until, outcome):
     coordinators = [Coordinator(0, "n1"), Coordinator(5 * SECOND, "n2")]
     rebalance = Rebalance(since * SECOND, until and until * SECOND)
-    *_, sentence = group_headline(record_of(coordinators=coordinators, rebalances=[rebalance]))
+    *_, (_, sentence) = group_headline(record_of(coordinators=coordinators, rebalances=[rebalance]))
     assert outcome in sentence
 
 

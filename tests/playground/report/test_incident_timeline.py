@@ -26,7 +26,7 @@ from playground.report.incident import steps_of
 from playground.report.json_report import as_json
 from playground.report.report import report_of
 from playground.report.results import results_of
-from playground.runner.leaving_out import Variant
+from playground.runner.leaving_out import Rerun
 from playground.runner.run import Run
 from playground.systems.raft.state import RaftState
 
@@ -257,7 +257,7 @@ def test_a_change_of_a_group_is_a_step_that_blame_can_leave_out():
     run, result = script("wait 1s\nadd consumer\nwait 1s\nremove consumer c1\nwait 200ms", BROKER)
     assert [entry.heading for entry in entries(result)] == ["add consumer c3", "remove consumer c1"]
     added, removed = run.fault_spans()
-    assert Variant.of(run, [added]).play()[0].fault_spans() == (replace(removed, place=0),)
+    assert Rerun.of(run, [added]).play()[0].fault_spans() == (replace(removed, place=0),)
 
 
 def test_the_headline_has_unread_records_and_the_extent_of_an_outage():

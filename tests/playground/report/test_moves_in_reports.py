@@ -6,7 +6,8 @@ import pytest
 from helpers.measured import report, script
 
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import SHOWN, Column, RunFigures
+from playground.experiments.compare.differences import SHOWN
+from playground.experiments.experiment import Column
 from playground.export.page import chapter
 from playground.report.holdings_table import developments, holdings_tables
 from playground.report.results import results_of
@@ -23,7 +24,7 @@ def steps_in(result):
 
 
 def compared(text, service, *settings):
-    return ComparisonTable([Column(each, [RunFigures.of(script(text, service, each)[1])]) for each in settings])
+    return ComparisonTable([Column(each, [script(text, service, each)[1]]) for each in settings])
 
 
 @pytest.mark.slow

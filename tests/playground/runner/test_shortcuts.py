@@ -24,9 +24,9 @@ def production(service, lines="", fault=KILL):
 
 
 def row_and_time(scenario, fault):
-    result = with_harm_checked(run_seed(scenario, 1), fault, scenario.spec)
+    result = with_harm_checked(run_seed(scenario, 1, with_record=True), fault, scenario.spec)
     row = row_of(effects_of({fault: [result]}, scenario.spec), "")
-    return (result.details.run.outcome, result.complaint, row), result.details.virtual_time
+    return (result.details.record.outcome, result.complaint, row), result.details.virtual_time
 
 
 @pytest.mark.parametrize("seed", cases(slow=IN_CI, long=[seed for seed in range(170) if seed not in IN_CI]))

@@ -11,7 +11,7 @@ from playground.export.latency_plot import LatencyPlot
 from playground.language import parse
 from playground.language.faults import DESCRIPTIONS
 from playground.report.strips import STARTING, Strips
-from playground.runner.leaving_out import Variant
+from playground.runner.leaving_out import Rerun
 
 SELF_EXPLANATORY = ("kill n3", "pause n2", "isolate n1", "heal", "add node n6", "stop raft on n1", "partition n1 | n2")
 WITH_AMOUNTS = [
@@ -107,4 +107,4 @@ def test_the_strip_and_the_plot_show_the_start_up_after_the_fault():
     assert [cell for cell, sign in enumerate(lane) if sign == "┤"] == pytest.approx([1200 / 20, 1700 / 20], abs=2)
     assert STARTING in lane[60:]
     assert f"{STARTING}: 1.200 s to 1.700 s" in LatencyPlot(overview).svg()
-    assert Variant.of(run, run.fault_spans()).play()[0].fault_spans() == ()
+    assert Rerun.of(run, run.fault_spans()).play()[0].fault_spans() == ()

@@ -6,11 +6,13 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
+from playground.checks.verdict import CheckResult
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import Column, RunFigures
+from playground.experiments.experiment import Column
 from playground.export.comparison_files import as_page
 from playground.health.holdings import Held, Shares
 from playground.record.figures import Outage, Period, ServiceFigures
+from playground.record.run_record import RunRecord
 from playground.scripts.files.compared_designs import heading_of
 
 MS = 1_000
@@ -20,11 +22,11 @@ def column(heading, outages, lost=(), broken=()):
     """A design whose runs have these outages (ms). `lost` and `broken` are by seed."""
     lost, broken = dict(lost), dict(broken)
     runs = [
-        RunFigures(
-            {"raft": ServiceFigures(9, 9, 100.0, outage * MS, MS, MS, lost.get(seed, 0), 0)},
-            broken=broken.get(seed, ()),
+        RunRecord(
+            figures={"raft": ServiceFigures(9, 9, 100.0, outage * MS, MS, MS, lost.get(seed, 0), 0)},
+            checks=tuple(CheckResult(name, "pass", "", found="fail") for name in broken.get(seed, ())),
             seed=seed,
-            repeat=f"again {heading} {seed}",
+            typed=heading,
         )
         for seed, outage in enumerate(outages, 1)
     ]
@@ -33,13 +35,13 @@ def column(heading, outages, lost=(), broken=()):
 
 def rows(*columns):
     table = ComparisonTable(columns)
-    return {row.label: table.cells(row) for row in table.rows}
+    return {row.title: table.cells(row) for row in table.rows}
 
 
 def test_a_cell_has_the_median_and_the_worst_and_only_overlapping_designs_are_marked():
     a, b, c = column("a", [900, 700, 800, 600, 500]), column("b", [100, 300, 200, 0, 0]), column("c", [0, 0, 0, 250, 0])
     assert rows(a, b, c) == {"longest outage": ["700 ms (900 ms)", "100 ms (300 ms)", "none (250 ms) ~"]}
-    assert list(ComparisonTable([a, b, c]).worst_runs()) == ["again a 1", "again b 2", "again c 4"]
+    assert list(ComparisonTable([a, b, c]).worst_runs()) == [a.runs[0].repeat, b.runs[1].repeat, c.runs[3].repeat]
 
 
 def test_three_seeds_cannot_rule_out_chance_for_close_ranges_and_many_can_despite_an_overlap():
@@ -83,7 +85,7 @@ def design(heading, *runs):
     """A design whose runs differ from a quiet one in these fields."""
     quiet = ServiceFigures(9, 9, 100.0, 0, MS, MS, 0, 0)
     figures = ({"broker": replace(quiet, **fields)} for fields in runs)
-    return Column(heading, [RunFigures(services, seed=seed) for seed, services in enumerate(figures, 1)])
+    return Column(heading, [RunRecord(figures=services, seed=seed) for seed, services in enumerate(figures, 1)])
 
 
 def with_latencies(heading, latencies):
@@ -146,7 +148,7 @@ def test_each_service_has_one_block_and_lost_data_comes_first():
         runs = []
         for outage in outages:
             raft = ServiceFigures(9, 9, 100.0, outage * MS, latency, MS, 0, 0)
-            runs.append(RunFigures({"raft": raft, "ring": replace(raft, lost_writes=lost)}))
+            runs.append(RunRecord(figures={"raft": raft, "ring": replace(raft, lost_writes=lost)}))
         return Column(heading, runs)
 
     table = ComparisonTable([with_two("a", [1, 3, 5, 7], MS, 0), with_two("b", [8, 6, 4, 2], 9 * MS, 1)])

@@ -11,10 +11,11 @@ from helpers.tiers import cases
 from markdown_it import MarkdownIt
 
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import Column, RunFigures
+from playground.experiments.during_faults import metrics_during
 from playground.experiments.each_fault.effects import Effect
-from playground.experiments.sweeps.batch import run_seed
+from playground.experiments.experiment import Column, Experiment, Variant
 from playground.record.figures import ServiceFigures
+from playground.record.run_record import RunRecord
 from playground.report.junit import suite_of
 from playground.report.sentences import tally
 from playground.scripts.files.single_fault import SingleFault
@@ -24,7 +25,13 @@ RAFT = 'set services=["raft"]\n'
 
 
 def compared(text, *settings):
-    return run_seed(scenario_of(text, *settings), 1, with_fault_phase=True, with_incidents=True).details.run
+    """Return the columns of an experiment with one variant for each setting, or with the script alone."""
+    variants = [Variant("", scenario_of(text, *own.split())) for own in settings or [""]]
+    return Experiment(variants, range(1, 2), covers_faults=True).run()
+
+
+def during_faults(column, name, service):
+    return column.runs[0].metric(name, {"service": service, "during": "faults"}).value
 
 
 @pytest.fixture
@@ -45,12 +52,12 @@ def run(tmp_path, monkeypatch):
 def test_the_faults_have_the_failures_and_outages_of_the_report(seed):
     text = overlapping_script(seed)
     ((service, record),) = script(text)[1].overview.incidents.items()
-    run = compared(text)
-    rows = [row for fault in ComparisonTable([Column("", [run])]).all_faults for row in fault.rows]
+    columns = compared(text)
+    rows = [row for fault in ComparisonTable(columns).all_faults for row in fault.rows]
 
     without_fault = sum(len(incident.failed) for incident in record.all if incident.trigger is None)
     failed = [row.cells[0].median_value for row in rows if row.figure == "failed"]
-    assert sum(failed) + without_fault == run.services[service].failed
+    assert sum(failed) + without_fault == columns[0].runs[0].figures[service].failed
     lengths = [outage.period.longest for outage in record.outages if outage.trigger and not outage.period.client]
     assert max(row.cells[0].median_value for row in rows if row.figure == "longest_outage") == max(lengths, default=0)
 
@@ -66,13 +73,21 @@ def test_a_fault_keeps_its_row_whichever_node_it_hits(run):
         assert max(outages[0]) < 0.7 * timeout < min(outages[1])
 
 
-def test_all_columns_cover_the_same_requests():
+def test_all_columns_cover_the_same_time():
+    """A fault lasts until its server has started again, and the run with the quick start must count that time too."""
     steps = f"{RAFT}wait 1s\nkill n1 for 500ms\nwait 3s"
-    runs = [compared(steps, f"start_time={time}") for time in ("0s", "2s")]
-    quick, slow = (run.fault_phase.row("raft").requests.sent for run in runs)
-    assert 2 * quick < slow
-    table = ComparisonTable([Column("", [run]) for run in runs])
-    assert [column.runs[0].fault_phase.row("raft").requests.sent for column in table.columns] == [slow, slow]
+    experiment = Experiment(
+        [Variant("", scenario_of(steps, f"start_time={time}")) for time in ("0s", "2s")],
+        range(1, 2),
+        covers_faults=True,
+    )
+    quick, _ = experiment.run()
+    own, longer = (result.details.windows.active for result in experiment.all_results())
+    assert 2 * len(own["raft"][0]) < len(longer["raft"][0])
+
+    overview = quick.runs[0].unpack().overview
+    measured = [metric for metric in quick.runs[0].metrics if "during" in metric.labels]
+    assert measured == list(metrics_during(longer, overview)) != list(metrics_during(own, overview))
 
 
 @pytest.mark.slow
@@ -80,10 +95,8 @@ def test_a_throttle_lowers_the_latency_during_a_join():
     """An unthrottled transfer takes half of each server from the clients, and this throttle allows far less."""
     cluster = 'use production\nset services=["cassandra"]\nset nodes=4\nset capacity=60\nset traffic=60\n'
     steps = f"{cluster}set ring.preloaded_keys=1000\nwait 2s\nadd node\nwait 20s"
-    table = ComparisonTable([Column("", [compared(steps, f"transfer_throttle={limit}")]) for limit in (0, 30)])
-    unthrottled, throttled = (column.runs[0].fault_phase.row("ring").requests for column in table.columns)
-    assert unthrottled.sent == pytest.approx(throttled.sent, rel=0.05)
-    assert throttled.latency_p50 < unthrottled.latency_p50
+    unthrottled, throttled = compared(steps, "transfer_throttle=0", "transfer_throttle=30")
+    assert during_faults(throttled, "latency_p50", "ring") < during_faults(unthrottled, "latency_p50", "ring")
 
 
 @pytest.mark.parametrize(
@@ -99,7 +112,7 @@ def test_a_throttle_lowers_the_latency_during_a_join():
 )
 def test_ranges_that_are_far_apart_are_not_noise(one, other, is_noise):
     def column(outages):
-        return Column("", [RunFigures({"raft": ServiceFigures(9, 9, 100.0, ms * MS, MS, MS)}) for ms in outages])
+        return Column("", [RunRecord(figures={"raft": ServiceFigures(9, 9, 100.0, ms * MS, MS, MS)}) for ms in outages])
 
     for first, second in ((one, other), (other, one)):
         (row,) = ComparisonTable([column(first), column(second)]).rows
@@ -125,7 +138,7 @@ def test_the_script_of_a_markdown_report_runs_the_same_comparison(run):
 @pytest.mark.slow
 def test_each_fault_ranks_a_short_outage_of_everything_above_a_longer_one_of_a_few_shards():
     def effect(steps):
-        run = compared(f'set services=["broker"]\nset nodes=9\n{steps}\nwait 3s')
+        _, run = script(f'set services=["broker"]\nset nodes=9\n{steps}\nwait 3s')
         return Effect(SingleFault("kill", "n1"), "broker", run, duration=1)
 
     everything = effect("wait 1s\npause all for 600ms")

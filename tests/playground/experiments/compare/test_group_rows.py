@@ -3,7 +3,7 @@
 import pytest
 
 from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.differences import Column, RunFigures
+from playground.experiments.experiment import Column
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_file
 
@@ -13,9 +13,8 @@ SCRIPT = 'set services=["raft", "broker"]\nwait 1s\nadd consumer\nwait 2s\n'
 @pytest.mark.slow
 def test_a_rebalance_in_a_service_that_is_not_compared_gets_no_rows():
     run = Run(read_file(SCRIPT, "t.chaos"))
-    result = run.play().result()
-    both = RunFigures.of(result).with_incidents(run, result)
-    only_raft = both._replace(services={"raft": both.services["raft"]})
+    both = run.play().result()
+    only_raft = both.of_services(["raft"])
 
     assert ComparisonTable([Column("A", [both]), Column("B", [both])]).group_rows
     table = ComparisonTable([Column("A", [only_raft]), Column("B", [only_raft])])

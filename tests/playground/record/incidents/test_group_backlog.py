@@ -68,9 +68,9 @@ def test_the_headline_has_new_partitions_that_had_no_consumer():
     header = 'use production\nset services=["broker"]\nset nodes=3\nset metadata.max.age.ms=15000\n'
     _, result = script(f"{header}wait 5s\nadd 2 partitions\nwait 20s\n")
     (group,) = result.overview.incidents["broker"].groups
-    assert any("2 new partitions" in sentence for sentence in group_headline(group))
+    assert any("2 new partitions" in sentence for _, sentence in group_headline(group))
     _, (group,) = run("wait 1s\nkill c1\nwait 3s", "rebalance_protocol=eager")
-    assert not any("new partition" in sentence for sentence in group_headline(group))
+    assert not any("new partition" in sentence for _, sentence in group_headline(group))
 
 
 def test_the_headline_names_the_consumers_for_which_no_partition_is_left():

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
 from playground.record import topics
-from playground.record.experience import Experience
 from playground.record.measured.requests import End, Request
+from playground.record.run_record import RunRecord
+from playground.record.service_record import SERVICE, Metric
 
-WHOLE_SERVICE = ""
-"""The key of all requests, among those of single topics."""
+KEPT_FAILING = "kept_failing"
+"""The metric of a service or a topic whose requests still fail at the end: the percentage that was not served."""
+FINAL_PART = 1 / 4
+"""A fault outlasts every failover, so requests that still fail in this last part of it would keep failing."""
 RECOVERY_MARGIN = 2
 """Failures have stopped if the final streak of served requests is this many times as long as any between failures."""
 
@@ -69,9 +72,19 @@ def _have_stopped(requests: Sequence[Request]) -> bool:
     return lengths[-1] > RECOVERY_MARGIN * max(between_failures, default=0)
 
 
-def unserved_requests(experience: Experience, since: int, until: int) -> dict[str, UnservedRequests]:
-    """Summarize the unserved requests of the `WHOLE_SERVICE`, and of each topic if it has several."""
-    found = {WHOLE_SERVICE: UnservedRequests.of(experience.requests, since, until)}
-    for name, topic in experience.figures.topics.items():
-        found[name] = UnservedRequests.of(topics.requests_to(name, topic.shards, experience.requests), since, until)
-    return found
+def kept_failing(run: RunRecord, duration: int) -> Iterator[Metric]:
+    """Yield a metric for each service and topic whose requests fail until the end of a fault of this `duration`."""
+    overview = run.overview
+    if overview is None or run.has_ended_early:  # A run ends early only once it is steady.
+        return
+    since = min((fault.since for fault in overview.faults), default=0)
+    for service, experience in overview.experiences.items():
+        scopes = [({SERVICE: service}, experience.requests)]
+        for name, topic in experience.figures.topics.items():
+            scopes.append(
+                ({SERVICE: service, topics.TOPIC: name}, topics.requests_to(name, topic.shards, experience.requests))
+            )
+        for labels, requests in scopes:
+            unserved = UnservedRequests.of(requests, since, overview.until)
+            if unserved.continue_in_last(int(duration * FINAL_PART)):
+                yield Metric(KEPT_FAILING, labels, unserved.percent, text="", title="", is_notable=False)
