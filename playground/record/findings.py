@@ -52,12 +52,11 @@ def findings_of(overview: Overview, service: str, rises: Sequence[LatencyRise]) 
         if text:
             found.append(ServiceFinding(service, kind, text, metrics))
 
-    if losses := "; ".join(loss_clauses([figures])):
-        add(
-            "lost data",
-            as_statement(losses),
-            *(name for name in ("lost_writes", "never_read") if getattr(figures, name)),
-        )
+    if losses := list(loss_clauses([figures])):
+        if figures.lost_writes and (where := record.reporting.divide_loss(record)):
+            losses[0] += f", {where}"
+        counts = [name for name in ("lost_writes", "never_read") if getattr(figures, name)]
+        add("lost data", as_statement("; ".join(losses)), *counts)
     is_overload_first = impact.is_due_to_overload or not has_incidents
     if figures.overloads and is_overload_first:
         add(OVERLOAD, overload_sentence(figures), "overloaded_for")

@@ -103,14 +103,16 @@ def _totals(labels: Labels, figures: ServiceFigures, *, is_starting: bool) -> It
 
 
 def _shards(labels: Labels, figures: ServiceFigures, outages: Sequence[Period]) -> Iterator[Metric]:
-    """Yield how many shards were down in the longest outage, and at the last step."""
+    """Yield how many shards were down at any time, and at the last step."""
+    of_service = [period for period in outages if not period.client]
     # The record omits an outage that is only presumed, which can be the only one.
-    outage = figures.outage and (longest_outage(outages) or figures.outage)
-    is_countable = outage is None or outage.shard_count > 0  # Without a running node, nobody knows the ring's ranges.
+    affected: Sequence[Period | Outage] = (of_service or [figures.outage]) if figures.outage else []
+    # Without a running node, nobody knows the ring's ranges.
+    is_countable = not affected or any(outage.shard_count for outage in affected)
     if not figures.shard_noun or figures.longest_outage is None or not is_countable:
         return
-    lasting = [period for period in outages if period.lasts and not period.client]
-    yield _shards_in([outage] if outage else [], SHARDS_DOWN, labels, f"{figures.shard_noun}s affected")
+    lasting = [period for period in of_service if period.lasts]
+    yield _shards_in(affected, SHARDS_DOWN, labels, f"{figures.shard_noun}s affected")
     yield _shards_in(lasting, STILL_DOWN, labels, f"{figures.shard_noun}s left unavailable")
 
 
@@ -120,7 +122,7 @@ def _shards_in(outages: Sequence[Period | Outage], name: str, labels: Labels, ti
     whole = max(outage.shard_count for outage in outages)
     down = whole
     if all(outage.shards for outage in outages):  # An outage of all shards names none.
-        down = len({shard for outage in outages for shard in outage.shards})
+        down = min(whole, len({shard for outage in outages for shard in outage.shards}))  # A ring's ranges change.
     return Metric(name, labels, down, f"{down} of {whole}", title, whole=whole, hides_zero=True)
 
 

@@ -116,6 +116,10 @@ class Reporting:
         """Return further findings for the headline."""
         return ()
 
+    def divide_loss(self, service: ServiceRecord) -> str:
+        """Return a phrase on where the lost writes were, such as "all in the topic clicks"; empty if it is unknown."""
+        return ""
+
     def summary(self, service: ServiceRecord) -> Mapping[str, Sequence[SummaryValue]]:
         """Return further rows of the summary, by the label of the standard row that they follow."""
         return {}

@@ -1,5 +1,6 @@
 """Runs and meters for the tests of the figures."""
 
+import pickle
 from functools import cache
 from io import StringIO
 from pathlib import Path
@@ -34,9 +35,9 @@ def scenario_of(text, *settings):
 
 @cache
 def script(text, *settings, seed=1):
-    """A chaos script's run and result."""
+    """A chaos script's run and its record. The record has been saved and loaded, so no view can reach the run."""
     run = Run(scenario_of(text, *settings), seed).play()
-    return run, run.with_overview(run.result())
+    return run, pickle.loads(pickle.dumps(run.with_overview(run.result())))
 
 
 def toml_scenario(steps, rest):

@@ -100,6 +100,12 @@ class Comparison:
         """The services that are not simulated."""
         self._experiment = Experiment([])
 
+    def single_run(self) -> Scenario | None:
+        """Return the scenario with its seed if there is only one run, which gets the ordinary report."""
+        if any(self._designs) or len(self._seeds) > 1:
+            return None
+        return replace(self.scenarios[0], seed=self._seeds[0])
+
     def announce_cost(self) -> None:
         """Tell the user if the runs will take long. Raises BadInput if they will not fit in memory."""
         announce_cost(self.scenarios, len(self._seeds), local_jobs(self._request.jobs, self._request.dask))

@@ -245,7 +245,9 @@ def _plan(
     if comparing and tries_each_fault:
         return _plan_each_fault(scenario, options, settings, alternatives, comparing)
     if alternatives or comparing:
-        return _plan_comparison(scenario, options, settings, alternatives, comparing)
+        comparison = _plan_comparison(scenario, options, settings, alternatives, comparing)
+        # Programs read JSON and JUnit, whose shape must not depend on the number of seeds.
+        return comparison if options.json or options.junit else comparison.single_run() or comparison
     return edited(scenario, settings)  # This is where `--set` is applied.
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from textwrap import wrap
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -31,8 +32,9 @@ from playground.health.backlog import NEVER_READ, READ_TWICE
 from playground.io.escaping import visible
 from playground.record.figures import ServiceFigures
 from playground.record.incidents.group_record import GROUP
-from playground.record.metrics import OUTAGE
+from playground.record.metrics import OUTAGE, longest_outage
 from playground.record.run_record import NETWORK, RunRecord
+from playground.record.service_record import ServiceFinding
 from playground.record.words.labels import MEASURES, measure_of, time_range
 from playground.record.words.load import lasting_overload
 from playground.record.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
@@ -55,6 +57,14 @@ OF_THE_SPREAD = ("imbalance", "most_held")
 MOST_FAULTS = 4
 """A brief table has rows for so many faults. It keeps the worst."""
 NONE = {OVERLOAD: "no overload", OUTAGE: "no outage", "lost_writes": "no lost writes", "stale_reads": "no stale reads"}
+
+
+class FindingInRun(NamedTuple):
+    """A finding, with the configuration and the seed of its run."""
+
+    finding: ServiceFinding
+    heading: str
+    seed: int | str
 
 
 class ComparisonTable:
@@ -212,12 +222,53 @@ class ComparisonTable:
         causes = (
             *self._overloads(),
             *self._causes_of_outages(of_all),
+            *self._findings_without_rows(),
             *self._causes_of_lag(),
             *self._unasked(),
             *self._misread(),
             *self._weaknesses(),
         )
         return list(dict.fromkeys(causes))
+
+    def uncovered_findings(self) -> dict[tuple[str, str], list[FindingInRun]]:
+        """By service and kind: the findings in the runs' headlines that no reported metric quantifies."""
+        reported = {(row.service, row.name) for row in (*self.rows, *self.equal_rows()) if not row.is_zero}
+        found: dict[tuple[str, str], list[FindingInRun]] = {}
+        for column in self.columns:
+            for run in column.runs:
+                for finding in run.findings:
+                    is_covered = all((finding.service, name) in reported for name in finding.metrics)
+                    if not finding.metrics or not is_covered:
+                        own = FindingInRun(finding, column.heading, run.seed)
+                        found.setdefault((finding.service, finding.kind), []).append(own)
+        return found
+
+    def _findings_without_rows(self) -> Iterator[str]:
+        """Quote the first run that has each of the `uncovered_findings`, and count the runs that have one like it."""
+        by_subject: dict[str, list[str]] = {}
+        for (service, _), occurrences in self.uncovered_findings().items():
+            first = occurrences[0]
+            seed = f"seed {first.seed}" if len(self.seeds) > 1 else ""
+            which = ", ".join(filter(None, (first.heading, seed)))
+            subject = self.name_of(service)
+            if which:
+                subject += f" ({which}; {self._frequency(occurrences)})"
+            by_subject.setdefault(subject, []).append(first.finding.text)
+        return (f"{subject}: {' '.join(sentences)}" for subject, sentences in by_subject.items())
+
+    def _frequency(self, occurrences: Sequence[FindingInRun]) -> str:
+        runs = dict.fromkeys((own.heading, own.seed) for own in occurrences)
+        if len(runs) == 1:
+            return "only in this run"
+        if len(runs) == len(self.columns) * len(self.seeds):
+            return "similar in all runs"
+        counts = Counter(heading for heading, _ in runs)
+        if self.has_one_design:
+            return f"similar in {len(runs)} of {len(self.seeds)} runs"
+        if len(self.seeds) == 1:
+            return f"similar with {join_with_and(list(counts)[1:])}"
+        parts = [f"{count} of {len(self.seeds)} with {heading}" for heading, count in counts.items()]
+        return f"runs with a similar finding: {join_with_and(parts)}"
 
     def caveats(self) -> list[str]:
         """List the assumptions and warnings that qualify the results, without advice on what to run next."""
@@ -318,7 +369,10 @@ class ComparisonTable:
             for column, cell in zip(self.columns, row.cells, strict=True):
                 run = None if cell.median is None else column.runs[cell.median]
                 if run and (run.figures[row.service].outage or run.figures[row.service].cut_off):
-                    runs.append((column.heading, run.figures[row.service], run.outages_of(row.service)))
+                    outages = run.outages_of(row.service)
+                    if longest := longest_outage(outages):  # The row has its length, even if no request met it.
+                        outages = {longest: outages[longest]}
+                    runs.append((column.heading, run.figures[row.service], outages))
             if runs and not of_all:
                 runs = [max(runs, key=lambda run: run[1].longest_outage or 0)]
             distinct: dict[str, str] = {}  # Configurations with the same outage get one sentence.

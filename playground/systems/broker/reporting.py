@@ -21,6 +21,7 @@ from playground.record.topics import TOPIC
 from playground.record.words.groups import group_headline, unread_phrases
 from playground.record.words.impact import MOST_TOPICS
 from playground.record.words.labels import measure_of, value_of, written
+from playground.systems.broker.topic_settings import TopicSettings
 from playground.text.phrases import listed
 from playground.text.values import join_with_and
 
@@ -53,6 +54,18 @@ class BrokerReporting(Reporting):
             for kind, sentence in group_headline(group):
                 metrics = _QUANTIFIED_BY.get(kind, ())
                 yield ServiceFinding(service.name, f"{kind} of {group.name}", sentence, metrics)
+
+    def divide_loss(self, service: ServiceRecord) -> str:
+        lost = {name: topic.lost_writes for name, topic in service.figures.topics.items() if topic.lost_writes}
+        spec = service.spec
+        own = next(own for own in spec.services if own.name == service.name)
+        topics = TopicSettings(own, spec.work(service.name), spec.clients)
+        phrases = []
+        for name, count in lost.items():
+            acks = " and ".join(sorted({producer.acks for producer in topics.producers(name)}))
+            amount = "all" if len(lost) == 1 else f"{count:,}"
+            phrases.append(f"{amount} in the topic {visible(name)} (acks={acks})")
+        return listed(phrases, MOST_TOPICS) if phrases else ""
 
     def summary(self, service: ServiceRecord) -> Mapping[str, Sequence[SummaryValue]]:
         figures = service.figures
@@ -251,5 +264,5 @@ def _topic_outages(figures: ServiceFigures) -> str:
     if len(down) > MOST_TOPICS:
         sentence += f"; {counted(len(down) - MOST_TOPICS, 'more topic')} had an outage too"
     if spared := [name for name, topic in ranked if not topic.outage]:
-        sentence += f"; {listed(spared, MOST_TOPICS)} had none"
+        sentence += f"; {listed(spared, MOST_TOPICS)} had no outage"
     return visible(f"{sentence}.")

@@ -8,12 +8,14 @@ from msgspec.structs import asdict
 
 from playground.cluster.session import Session, play_again
 from playground.debugger.time_travel.keyframes import Keyframe
-from playground.live_report.so_far import overview_so_far
+from playground.live_report.so_far import overview_so_far, record_so_far
 from playground.meters.recorder.full import full_recorder_of
 from playground.meters.recorder.live import LiveRecorder
+from playground.record.run_record import NETWORK
 from playground.runner.run import Run
 
 FROM_THE_CHECKS = {"lost_writes", "never_read", "read_twice", "misread", "topics"}
+CHECKED_METRICS = {*FROM_THE_CHECKS, "duplicates", "impact.lost_writes"}
 
 
 def record_of(overview):
@@ -26,6 +28,13 @@ def record_of(overview):
     requests = {service: experience.requests for service, experience in overview.experiences.items()}
     incidents = {service: record.all for service, record in overview.incidents.items()}
     return metrics, requests, incidents, overview.faults, overview.repairs, overview.end_states
+
+
+def unchecked(record):
+    """Return the labelled metrics and the findings that need no check. The dashboard does not count messages."""
+    metrics = [own for own in record.metrics if own.name not in CHECKED_METRICS and own.labels["service"] != NETWORK]
+    findings = [own for own in record.findings if CHECKED_METRICS.isdisjoint(own.metrics)]
+    return metrics, findings
 
 
 def watched(recording):
@@ -41,10 +50,11 @@ def test_both_modes_record_the_same_faults_requests_incidents_and_metrics(seed):
     run = Run.of(scenario_of(drawn_script(seed, is_production=seed % 7 == 2)))
     while (at := run.script.next_at()) is not None:
         run.play_to(at)
-    full = run.result().overview
-    live = overview_so_far(watched(run.recording), list(full.figures))
-    for part_of_live, part_of_full in zip(record_of(live), record_of(full), strict=True):
+    full = run.result()
+    live = record_so_far(watched(run.recording), list(full.figures))
+    for part_of_live, part_of_full in zip(record_of(live.overview), record_of(full.overview), strict=True):
         assert part_of_live == part_of_full
+    assert unchecked(live) == unchecked(full)
 
 
 def test_a_session_keeps_its_full_recorder_beside_a_live_one_and_a_copy_has_none():
