@@ -19,6 +19,7 @@ from playground.language.words import GrammarError, Words
 from playground.model.forms import Form, Forms, Question
 from playground.model.requests import Request, its_value
 from playground.model.workload import Operations, WorkloadSpec
+from playground.record.service_record import Metric, Reporting, ServiceFinding
 from playground.system_api.checking import Checking
 from playground.system_api.client_panel import PanelColumn, Placement
 from playground.system_api.faults import FaultModel
@@ -50,6 +51,7 @@ __all__ = [
     "Machines",
     "Member",
     "Messaging",
+    "Metric",
     "Narrator",
     "Operations",
     "PanelColumn",
@@ -57,9 +59,11 @@ __all__ = [
     "ProtocolInvariants",
     "Question",
     "Range",
+    "Reporting",
     "Request",
     "Requests",
     "Saying",
+    "ServiceFinding",
     "ServiceState",
     "Status",
     "SummaryValue",

@@ -50,11 +50,11 @@ def test_findings_without_a_metric_are_quoted():
 
 @pytest.mark.slow
 def test_the_partitions_affected_are_those_of_all_outages():
-    """Each broker leads two of each topic's six partitions. Those with one replica are down for much longer."""
+    """n1 has a replica of all six partitions of orders, which wait for it briefly, and the only one of two others."""
     cluster = 'set services=["broker"]\nset nodes=3\nset topic.single.replicas=1\nset topic.single.traffic=20\n'
     _, record = script(f"{cluster}wait 2s\nkill n1\nwait 5s")
     affected, still_down = (record.metric(name, {"service": "broker"}) for name in ("shards_down", "shards_still_down"))
-    assert (affected.value, still_down.value, affected.whole) == (4, 2, 12)
+    assert (affected.value, still_down.value, affected.whole) == (8, 2, 12)
 
 
 @pytest.mark.slow
