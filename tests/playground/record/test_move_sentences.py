@@ -1,12 +1,11 @@
 """The sentences on moves state each fact with its own time, and only the comparisons and names that are wanted."""
 
-import re
-
 import pytest
 from helpers.measured import script
 
 from playground.record.words.moves import MoveOptions, dated_moves, with_time
 from playground.record.words.outages import instant
+from playground.text.values import join_with_and
 
 
 def sentences_of(figures, moves, time, **options):
@@ -37,16 +36,14 @@ def test_the_broker_is_called_kafka_only_on_request(steps):
 def test_each_leader_change_has_its_own_time(later):
     figures = script(f"kill n2\nwait 2s\n{later}\nwait 3s", 'services=["broker"]', "nodes=5")[1].figures["broker"]
     moves = [move for move in figures.moves if move.kind == "leaders"]
-    changes = [
-        (instant(move.until), handover.new, handover.item)
-        for move in moves
-        for handover in move.hand_overs
-        if handover.new not in ("", handover.old)
-    ]
-    stated = []
-    for sentence in sentences_of(figures, moves, range(0)):
-        for node, partitions in re.findall(r"(n\d) now leads ((?:orders/\d(?:, | and )?)+)", sentence):
-            at = re.search(r"[\d.]+ s", sentence)[0]
-            stated += [(at, node, partition) for partition in re.findall(r"orders/\d", partitions)]
-    assert changes
-    assert sorted(stated) == sorted(changes)
+    gains = {}
+    for move in moves:
+        for handover in move.hand_overs:
+            if handover.new not in ("", handover.old):
+                gains.setdefault((instant(move.until), handover.new), []).append(handover.item)
+
+    sentences = list(sentences_of(figures, moves, range(0)))
+    assert sum(sentence.count("now leads") for sentence in sentences) == len(gains) > 0
+    for (at, node), partitions in gains.items():
+        clause = f"{node} now leads {join_with_and(sorted(partitions))}"
+        assert any(at in sentence and clause in sentence for sentence in sentences)

@@ -1,7 +1,5 @@
 """A report answers an operator's questions about a consumer group as Kafka's behaviour or queueing theory does."""
 
-import re
-
 import pytest
 from helpers.measured import MS, SECOND, flowing, script
 
@@ -170,6 +168,8 @@ def test_the_example_for_resetting_offsets_replays_records(line):
 @pytest.mark.slow
 def test_a_lag_that_does_not_drain_is_given_with_its_trend():
     """20 records/s arrive, and the only consumer processes 10."""
-    result, _ = run("wait 12s", "traffic=20", "process_time=100ms", "consumers=1")
-    before, after = map(int, re.search(r"last 5 s.* from (\d+) to (\d+)", headline(result)).groups())
+    result, (group,) = run("wait 12s", "traffic=20", "process_time=100ms", "consumers=1")
+    ends = (group.until - 5 * SECOND, group.until)
+    before, after = (group.history.lag.peak(range(end - SECOND, end)) for end in ends)
     assert after - before == pytest.approx(5 * (20 - 10), abs=20)
+    assert f"from {before} to {after} records" in headline(result)

@@ -1,17 +1,17 @@
 """The headline, the tables and the summary state what the record of incidents has."""
 
-import re
-
 import pytest
 from helpers.measured import MS, SECOND, flowing, script
 from msgspec.structs import replace
 
 from playground.record.figures import Period
+from playground.record.words.outages import instant
 from playground.report.client_recovery import MIN_NORMAL_REQUESTS, RecoveryState
 from playground.report.cost_cells import Present, cell_of
 from playground.report.headline import headline
 from playground.report.phases import combined_outage
 from playground.report.report import report_of
+from playground.report.timeline import AT_THE_END
 
 RAFT = 'services=["raft"]'
 BROKER = 'services=["broker"]'
@@ -58,8 +58,7 @@ def test_partitions_that_were_down_for_different_times_get_a_range():
     lengths = [interval.length for outage in reaction.incidents for interval in outage.intervals]
     worst, *_ = cell_of(reaction, "partition", Present(results.overview.until, False, False))
     assert max(lengths) > 2 * min(lengths)
-    stated = [float(number) * SECOND for number in re.search(r"([\d.]+)–([\d.]+) s", worst.wordings[0]).groups()]
-    assert stated == pytest.approx([min(lengths), max(lengths)], abs=50 * MS)
+    assert f"{min(lengths) / SECOND:.1f}–{max(lengths) / SECOND:.1f} s" in worst.wordings[0]
 
 
 @pytest.mark.slow
@@ -81,12 +80,12 @@ def test_the_failure_rate_covers_only_the_time_of_the_failures():
 @pytest.mark.slow
 def test_events_are_listed_in_order_of_their_own_times():
     results = results_of("wait 1s\nkill n2\nwait 200ms\nskew n4 +1ms\nwait 4s", BROKER)
-    times = [float(entry.time.split()[0]) for entry in results.events.entries if entry.time != "end"]
-    assert times == sorted(times)
+    clock = [instant(at) for at in range(0, results.overview.until + SECOND, MS)]
+    times = [entry.time for entry in results.events.entries if entry.time != AT_THE_END]
+    assert times == sorted(times, key=clock.index)
     moves = [move for move in results.overview.figures["broker"].moves if move.kind == "leaders"]
     changes = [move.until for move in moves if any(hand_over.new for hand_over in move.hand_overs)]
-    listed = [float(it.time.split()[0]) * SECOND for it in results.events.entries if "leads" in it.heading]
-    assert listed[0] == pytest.approx(changes[0], abs=50 * MS)
+    assert next(entry.time for entry in results.events.entries if "leads" in entry.heading) == instant(changes[0])
 
 
 @pytest.mark.slow
@@ -100,8 +99,9 @@ def test_the_summary_has_the_last_failure_and_the_end_of_the_last_under_replicat
     results = results_of("wait 1s\nkill n1 n3 for 4s\nwait 2s\nkill n2 for 1s\nwait 3s", BROKER)
     failed = [request for request in results.overview.experiences["broker"].requests if not request.is_served]
     assert summary_value(results, "last failure", "broker").number == max(request.ended for request in failed)
-    restored_at = float(re.search(r"[\d.]+", summary_value(results, "replication", "broker").text)[0])
-    assert restored_at > 8  # n2 is down until then.
+    restored_at = max(period.until for period in results.overview.figures["broker"].shortages)
+    assert restored_at > 8 * SECOND  # n2 is down until then.
+    assert instant(restored_at) in summary_value(results, "replication", "broker").text
 
 
 @pytest.mark.slow

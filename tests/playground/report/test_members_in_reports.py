@@ -196,27 +196,24 @@ def test_the_consumers_that_the_range_assignor_leaves_idle_are_named():
 
 
 def named_too_early(result):
-    """The new nodes that a sentence on a move names under a step before the one that adds them.
+    """The new nodes that receive a move under a step before the one that adds them.
 
     The replicas of a departing node stand under its departure, and may go to a node that has joined in the meantime.
     """
-    steps = entries(result)
-    for place, entry in enumerate(steps):
-        later = {node for other in steps[place + 1 :] for node in re.findall(r"add node (n\d+)", other.heading)}
-        for _, sentence in entry.lines:
-            if re.search(r"replicas (moves?|are reassigned) from n\d+", sentence):
-                continue
-            if re.search("move|lead|join|members", sentence) and "down" not in sentence:
-                yield from later & set(re.findall(r"n\d+", sentence))
+    steps = results_of(result.overview, result).steps
+    for place, step in enumerate(steps):
+        faults = [fault for later in steps[place + 1 :] for fault in later.faults]
+        added = {node for fault in faults if "add node" in fault.command for node in fault.targets}
+        for reaction in step.reactions.values():
+            for move in reaction.moves:
+                if move.joined or not (move.left and move.kind.is_data):
+                    yield from added & {*move.gained, *move.joined}
 
 
-def arrivals_told(result, service):
-    """How many copies or replicas the sentences say have got a new holder."""
-    text = " ".join(sentences(entry, service) for entry in entries(result))
-    ended = re.findall(r"(\d+) of \d+ (?:copies|replicas) moves? ", text)
-    under_way = re.findall(r"(\d+) (?:has|have) arrived so far", text)
-    summed_up = re.findall(r"moves, (\d+) replicas change", text)
-    return sum(map(int, (*ended, *under_way, *summed_up)))
+def arrivals_under_steps(result, service):
+    """How many copies or replicas have got a new holder, by the moves that the steps tell of."""
+    reactions = [step.reactions[service] for step in results_of(result.overview, result).steps]
+    return sum(move.moved for reaction in reactions for move in reaction.moves if move.kind.is_data)
 
 
 @pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 40)))
@@ -230,7 +227,7 @@ def test_the_sentences_on_changes_of_members_agree_with_the_tables(seed):
     for table in developments(result.figures):
         if not table.after.kind.is_data:
             continue
-        told = arrivals_told(result, table.service)
+        told = arrivals_under_steps(result, table.service)
         growth = [count - table.before.counts.get(node, 0) for node, count in table.after.counts.items()]
         net_gain = sum(change for change in growth if change > 0)
         assert told == sum(move.moved for move in table.moves)
@@ -239,6 +236,8 @@ def test_the_sentences_on_changes_of_members_agree_with_the_tables(seed):
             sum(bool(move.gained) for move in table.moves) == 1 and len(re.findall("add node|remove", text)) == 1
         )
         assert told == net_gain if is_single else told >= net_gain
+        if is_single and not any(move.is_open for move in table.moves):
+            assert f"{told:,} of " in flowing(result)
 
 
 def test_a_node_that_is_named_before_it_exists_is_caught(monkeypatch):

@@ -1,11 +1,11 @@
 """The summary, the headline and the phase table of runs whose outcome is known from the algorithms."""
 
 import json
-import re
 
 import pytest
 
 from playground.health.summary_rows import SummaryValue
+from playground.record.words.outages import instant
 from playground.report.json_report import as_json
 from playground.report.report import report_of
 from playground.systems.raft.system import RaftInspection
@@ -164,7 +164,10 @@ def test_hints_are_reported_as_delivered_only_after_their_node_is_back():
         return " ".join(row.values["ring"].remarks)
 
     assert "undelivered at the end" in remarks("at 1s kill n1\nwait 2s\n")
-    assert float(re.search(r"at ([\d.]+) s", remarks("at 1s kill n1 for 2s\nwait 2s\n"))[1]) >= 3
+    returns = "at 1s kill n1 for 2s\nwait 2s\n"
+    delivered_at = results_of(RING + returns).overview.end_states["ring"].recovery_finished_at["hints"]
+    assert delivered_at >= 3 * SECOND
+    assert instant(delivered_at) in remarks(returns)
     assert remarks(QUIET) == ""
 
 
