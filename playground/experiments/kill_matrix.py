@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 
 from algorithms.machine import counted
 from playground.experiments.hunt import HuntResult
+from playground.text.layout import aligned
 from playground.text.svg import Svg, element, picture
 
 SECONDS = (3, 10, 30)
@@ -102,8 +103,7 @@ def heat_lines(found: Sequence[HuntResult]) -> list[str]:
     rows += [
         (bug, *(f"{BLOCKS[_heat(hunt)] * 2} {_words(hunt)}" for hunt in by)) for (_, bug), by in _cells(found).items()
     ]
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return ["  ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in rows]
+    return aligned(rows)
 
 
 def heat_map(found: Sequence[HuntResult]) -> str:

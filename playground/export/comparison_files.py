@@ -11,11 +11,14 @@ from playground.debugger.time_travel.comparison import Divergence
 from playground.experiments.compare.comparison_table import ComparisonTable, complaints_of, repeat_of
 from playground.experiments.compare.differences import CHECK, Cell, FaultRows, Row, answers_of, violated_checks
 from playground.experiments.experiment import Column
+from playground.export.comparison_markdown import lane_blocks
 from playground.record.incidents.group_record import GROUP
 from playground.record.run_record import RunRecord
+from playground.report.document import MARKS
 from playground.report.json_report import lanes_json
-from playground.report.terminal import MARKS
 from playground.scripts.files.compared_designs import Design
+from playground.text import layout
+from playground.text.document import Section, Table
 
 
 def as_json(table: ComparisonTable, scenario: str, verdict: str, designs: Sequence[Design], **further: Any) -> bytes:
@@ -126,21 +129,21 @@ def grid_as_page(
     plots: Mapping[str, list[Bar]] | None = None,
 ) -> bytes:
     """A page with any cells. A `table` adds its failures, and the worst runs of the `plots`."""
-    from playground.export.group_plot import page_lanes
+    from playground.text.html import blocks_as_html
     from playground.text.pages import render  # Jinja is slow to import.
 
-    lanes = table.lanes() if table else []
+    lanes = lane_blocks(table.lanes() if table else [])
     return render(
         "export/templates/comparison.html",
         marks=MARKS,
         chapters=(),
         title=headline,
         verdict=verdict,
-        grid=grid,
+        grid=blocks_as_html([Table(grid, layout.grid)]),
         table=table,
         notes=notes,
         plots=plots,
-        partition_lanes=[page_lanes(panels, heading) for heading, panels in lanes],
+        lanes=blocks_as_html([Section("Consumer groups", lanes)]),
     ).encode()
 
 

@@ -20,13 +20,13 @@ from playground.experiments.during_faults import AVAILABILITY
 from playground.record.account import RunSetup
 from playground.record.metrics import OUTAGE
 from playground.record.run_record import NETWORK
-from playground.report.lanes import as_text, paint_lanes
-from playground.report.markdown import LANES_WIDTH
-from playground.report.setup_lines import add_setup
+from playground.report.sections import lanes_drawing
+from playground.report.setup_lines import setup_blocks
 from playground.runner.account import setup_of
 from playground.scripts.files.compared_designs import Design, heading_of
 from playground.scripts.files.scenario import Scenario
-from playground.text.markdown import Document
+from playground.text import layout, markdown
+from playground.text.document import Block, Code, Command, Document, Legend, Paragraph, Section, Table, Tone, bullets
 from playground.text.values import join_with_and
 
 MOST_VALUES = 4
@@ -68,41 +68,33 @@ class Findings(NamedTuple):
 def as_markdown(subject: Subject, findings: Findings) -> str:
     """Return the source of the document."""
     scenarios = list(subject.scenarios.values())
-    document = Document()
-    document.heading(scenarios[0].question or findings.title, level=1)
-    document.paragraph(findings.answer, is_bold=True)
-    for paragraph in subject.comment.split("\n\n"):
-        document.paragraph(" ".join(paragraph.split()))
-
-    document.heading("Setup", level=2)
-    _add_setups(document, subject)
-
-    document.heading("Results", level=2)
-    document.table(findings.grid)
-    document.paragraph(" ".join(findings.legend))
-    document.bullets(findings.remarks)
-    for heading, panels in findings.lanes:
-        document.paragraph(f"{heading}:")
-        document.code("\n".join(map(as_text, paint_lanes(panels, LANES_WIDTH))))
-
-    document.heading("Causes", level=2)
-    document.bullets(findings.causes or ["No cause was identified."])
-
-    document.heading("Assumptions", level=2)
     assumptions = ["These results come from a simulation, not from measurements of a real system."]
     if any(short_timeouts(scenario.spec) for scenario in scenarios):
         assumptions.append("Timeouts are shorter than the defaults of the real systems.")
-    document.bullets([*assumptions, *findings.assumptions])
+    results: list[Block] = [
+        Table(findings.grid, layout.grid),
+        Legend(" ".join(findings.legend)),
+        bullets(findings.remarks),
+    ]
+    repeats = [Command(f"{description}:", command) for description, command in findings.repeats.items()]
+    blocks: list[Block] = [
+        Paragraph(findings.answer, Tone.STRONG),
+        *(Paragraph(" ".join(paragraph.split())) for paragraph in subject.comment.split("\n\n")),
+        Section("Setup", list(_setups(subject))),
+        Section("Results", [*results, *lane_blocks(findings.lanes)]),
+        Section("Causes", [bullets(findings.causes or ["No cause was identified."])]),
+        Section("Assumptions", [bullets([*assumptions, *findings.assumptions])]),
+        Section("Reproduce", [Command("", subject.command), *repeats]),
+    ]
+    return markdown.as_markdown([Document(Paragraph(scenarios[0].question or findings.title), blocks)])
 
-    document.heading("Reproduce", level=2)
-    document.code(subject.command, "sh")
-    for description, command in findings.repeats.items():
-        document.paragraph(f"{description}:")
-        document.code(command, "sh")
-    return document.text()
+
+def lane_blocks(lanes: Sequence[ComparedLanes]) -> list[Block]:
+    """Return the lanes of each group under its heading."""
+    return [Section("", [Paragraph(f"{heading}:"), lanes_drawing(panels)]) for heading, panels in lanes]
 
 
-def _add_setups(document: Document, subject: Subject) -> None:
+def _setups(subject: Subject) -> Iterator[Block]:
     """Describe each distinct cluster once, and then each distinct script, with a `compare` line for the settings."""
     scenarios = list(subject.scenarios.values())
     shared = tuple(setting for setting in scenarios[0].stated if all(setting in own.stated for own in scenarios))
@@ -117,16 +109,16 @@ def _add_setups(document: Document, subject: Subject) -> None:
         scripts = {design: _with_compare_line(script, subject) for design, script in scripts.items()}
 
     if len(scenarios) > 1:
-        document.paragraph(f"Configurations: {'; '.join(map(format_for_title, subject.scenarios))}.")
+        yield Paragraph(f"Configurations: {'; '.join(map(format_for_title, subject.scenarios))}.")
     for introduction, cluster in _distinct(clusters):
-        document.paragraph(introduction)
-        add_setup(document, cluster)
+        yield Paragraph(introduction)
+        yield from setup_blocks(cluster)
     for introduction, script in _distinct(scripts):
         if script:
-            document.paragraph(introduction)
-            document.code(script)
+            yield Paragraph(introduction)
+            yield Code(script)
     if scenarios[0].chaos:
-        document.paragraph("Each run also has random faults, which depend on its seed.")
+        yield Paragraph("Each run also has random faults, which depend on its seed.")
 
 
 def _with_compare_line(script: str, subject: Subject) -> str:

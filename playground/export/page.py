@@ -5,11 +5,13 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any, NamedTuple
 
 import tomli_w
 from msgspec.structs import replace
 
+from algorithms.machine import counted
 from playground.checks.histories.history import Operation
 from playground.checks.picture import operations_svg
 from playground.checks.verdict import CheckResult, Finding
@@ -22,24 +24,36 @@ from playground.debugger.sharing.sharing import as_line, settings_tables
 from playground.debugger.why.diagram import Diagram, as_svg
 from playground.debugger.why.graph import Graph
 from playground.debugger.why.why import of_violation
-from playground.export.group_plot import lag_plot, page_lanes
-from playground.export.holdings_plot import holdings_plot
-from playground.export.latency_plot import LatencyPlot, fault_lanes
 from playground.export.trace import Excerpt, RunTrace, traced
 from playground.model.conditions import Word
 from playground.record.fault_spans import FaultSpan
 from playground.record.run_record import RunRecord
+from playground.report.document import MARKS, run_document
 from playground.report.figure_table import sweep_rows
-from playground.report.holdings_table import developments, holdings_tables, idle_notes, token_notes
-from playground.report.outage_table import OUTAGE_LEGEND
-from playground.report.phase_table import phase_blocks, phase_grid, phase_legend
-from playground.report.report import RunReport, report_of
-from playground.report.sentences import check_lines, guarantee_words, summary_lines
-from playground.report.setup_lines import topic_lines, zone_line
-from playground.report.terminal import MARKS, WIDEST
+from playground.report.latency_plot import fault_lanes
+from playground.report.report import report_of
+from playground.report.sentences import check_lines, seconds, size_line, summary_lines, tally
 from playground.runner.run import Run, played
 from playground.scripts.files.scenario import Scenario
+from playground.text.document import (
+    Block,
+    Bullets,
+    Code,
+    Command,
+    Document,
+    Drawing,
+    Legend,
+    Paragraph,
+    Section,
+    Table,
+    Tone,
+    bullets,
+)
+from playground.text.html import as_html, blocks_as_html
+from playground.text.layout import grid, pairs
 from playground.text.pages import render
+from playground.text.phrases import fitted
+from playground.text.svg import Svg
 
 NEAR = 25
 """How many messages the diagram has on the less interesting side of its moment."""
@@ -50,6 +64,7 @@ EARLIER = 8
 SLICES = 100
 """The slices of the timeline, for counting operations."""
 MOST_COMMANDS = 2_000
+LONGEST_COMMAND = 300
 
 
 class Chapter(NamedTuple):
@@ -61,9 +76,16 @@ class Chapter(NamedTuple):
 
 
 def chapter(
-    running: Run, result: RunRecord, observed: RunTrace | None = None, repeat: str = "", is_replayable: bool = True
+    running: Run,
+    result: RunRecord,
+    observed: RunTrace | None = None,
+    repeat: Block | None = None,
+    is_replayable: bool = True,
 ) -> Chapter:
-    """Describe a run. `repeat` replaces the usual command. A run that `is_replayable` gets a line to share."""
+    """Render a run's report, followed by what only a replay can show.
+
+    `repeat` replaces the usual command. A run that `is_replayable` gets a line to share.
+    """
     recording = running.recording
     result = running.with_overview(result)
     check, finding = first_violation(result.checks) or (None, Finding(""))
@@ -72,118 +94,115 @@ def chapter(
     recorder = OriginRecorder(recording.spec, whole=False)
     trace = observed or traced(running, recorder, service, _moment(focus, spans, recording), check is not None)
 
-    line = ""
+    report = report_of(replace(result, background=()))  # A page has room for the services that a brief report omits.
+    title, blocks = run_document(report, is_full=True, repeat=repeat)
+    blocks = [*blocks, *_diagrams(running, trace, service, focus, spans, is_violation=check is not None)]
+    if check:
+        blocks.append(_causes(trace, recording, check, finding, focus or finding, service))
+    blocks.append(Section("Operations", list(_operations(running.histories, focus or finding))))
+    blocks += [_checks(result), _commands(recording), _settings(running, result)]
     if is_replayable:
         origin = origin_of(recording, result, whole=False) if observed else recorder.origin(running, result)
-        line = as_line(recording, origin)
-
-    # A page has room for the services that a brief report omits.
-    report = report_of(replace(result, background=()))
-    by_verdict = sorted(result.checks, key=lambda checked: checked.verdict)
-    html = _render(
-        "run.html",
-        **_report_values(report),
-        **_diagram_values(trace, recording, service, focus),
-        **_violation_values(trace, recording, check, finding, focus or finding, service),
-        story=running.scenario.story,
-        summary=summary_lines(replace(result, drawn=())),
-        checks=[(checked, *_worded(checked)) for checked in by_verdict],
-        faults=fault_lanes(spans, recording.until),
-        served=_served(running.histories[service], recording.until),
-        operations=list(_operations(running.histories, focus or finding)),
-        commands=recording.interventions,
-        most_commands=MOST_COMMANDS,
-        settings=tomli_w.dumps(settings_tables(recording.spec)),
-        repeat=repeat or result.repeat,
-        line=line,
-    )
-    return Chapter(result.scenario, report.sign, html)
+        label = "This line holds the whole run, and opens it on the screen. A click selects it."
+        blocks.append(Section("Share", [Command(label, f"playground open {as_line(recording, origin)}")]))
+    return Chapter(result.scenario, report.sign, as_html(Document(title, blocks)))
 
 
-def _report_values(report: RunReport) -> dict[str, object]:
-    """Return the template's values for the parts that the page shares with the other formats of a report."""
-    result = report.result
-    values: dict[str, object] = {
-        "result": result,
-        "report": report,
-        "facts": list(filter(None, (report.cluster, zone_line(result.setup), *topic_lines(result.setup)))),
-        "summary_table": report.summary_table(),
-        "holdings": list(holdings_tables(report.holdings, WIDEST)),
-        "token_notes": [*idle_notes(report.holdings), *token_notes(report.holdings)],
-        "timeline": None,
-        "outages": None,
-        "outage_legend": OUTAGE_LEGEND,
-        "phases": (),
-        "plot": "",
-        "holdings_plot": "",
-        "partition_lanes": (),
-        "lag_plot": "",
-    }
-    results = report.results
-    if results is None:
-        return values
-
-    overview = results.overview
-    values["timeline"] = results.events
-    values["outages"] = results.outages
-    if moved := [history for history in developments(result.figures, only_changed=False) if history.moves]:
-        values["holdings_plot"] = holdings_plot(moved, overview.until)
-    groups = [group for record in overview.incidents.values() for group in record.groups]
-    if any(group.incidents for group in groups):
-        values["partition_lanes"] = [page_lanes([panel]) for panel in results.group_panels()]
-        values["lag_plot"] = lag_plot(groups, overview.until)
-    if overview.has_load:
-        values["plot"] = LatencyPlot(overview).svg()
-    if overview.has_load and results.shown_phases:
-        blocks = phase_blocks(results.shown_phases, overview, verbose=False, is_compact=False)
-        values["phases"] = phase_grid(blocks)
-        values["phase_legend"] = phase_legend(blocks, overview)
-    return values
-
-
-def _diagram_values(
-    trace: RunTrace | Excerpt, recording: Recording, service: str, focus: Finding | None
-) -> dict[str, object]:
-    """Return the template's values for the lanes of the nodes and for the diagram of their messages."""
+def _diagrams(
+    running: Run,
+    trace: RunTrace | Excerpt,
+    service: str,
+    focus: Finding | None,
+    spans: Sequence[FaultSpan],
+    *,
+    is_violation: bool,
+) -> Iterator[Section]:
+    """Yield the roles of the nodes over time, and the diagram of their messages."""
+    recording = running.recording
     graph = trace.graph
     active = {flight.sender.node for flight in graph.flights.values() if flight.sender.service == service}
     idle = [client for client in recording.spec.clients if client not in active]
     diagram = _diagram(graph, service, focus, idle)
-    return {
-        "service": service,
-        "moment": focus.at if focus else None,
-        "lanes": {node: _from_zero(trace.roles.bands(node, service, recording.until)) for node in diagram.rows},
-        "whole": Diagram(graph, 0, recording.until),
-        "diagram": diagram,
-        "messages": as_svg(diagram),
-        "excerpt": (max(0, graph.since), graph.recording.until) if isinstance(trace, Excerpt) else None,
-    }
+    roles = _render(
+        "roles.html",
+        lanes={node: _from_zero(trace.roles.bands(node, service, recording.until)) for node in diagram.rows},
+        faults=fault_lanes(spans, recording.until),
+        served=_served(running.histories[service], recording.until),
+        whole=Diagram(graph, 0, recording.until),
+        diagram=diagram,
+        moment=focus.at if focus else None,
+    )
+    yield Section(f"Timeline of {service}", [Drawing(markup=partial(Svg, roles))])
+
+    caption = (
+        f"From {seconds(diagram.since)} to {seconds(diagram.until)}, the frame in the timeline. "
+        "Point at a line or a dot to read it."
+    )
+    limit = ""
+    if isinstance(trace, Excerpt):
+        limit = (
+            f"This run is long, so single turns were traced only from {seconds(max(0, graph.since))} to "
+            f"{seconds(graph.recording.until)}. Messages and causes outside that time are left out. The metrics, the "
+            "timeline and the checks cover the whole run, and --events prints all its events."
+        )
+    messages = Drawing(markup=partial(as_svg, diagram), caption=caption)
+    yield Section("Messages around the violation" if is_violation else "Messages", [messages, Legend(limit)])
 
 
-def _violation_values(
-    trace: RunTrace | Excerpt,
-    recording: Recording,
-    check: CheckResult | None,
-    finding: Finding,
-    focus: Finding,
-    service: str,
-) -> dict[str, object]:
-    """Return the template's values for the first violation, and for the events that led to the `focus`."""
-    if check is None:
-        return {"check": None, "finding": finding, "promise": "", "reasons": (), "short_reasons": (), "events": ()}
-
+def _causes(
+    trace: RunTrace | Excerpt, recording: Recording, check: CheckResult, finding: Finding, focus: Finding, service: str
+) -> Section:
+    """Explain the first violation, and list the events that led to the `focus`."""
     graph = trace.graph
     is_traced = graph.since <= _moment(finding, (), recording) <= graph.recording.until
     answer = of_violation(graph, check) if is_traced else None
+    blocks: list[Block] = []
+    if answer:
+        turns = ((it.point.at, f"· {it.text}" if it.aside else it.text, it.source) for it in answer.reasons)
+        blocks.append(_timed((reason.at, reason.said, "") for reason in answer.story))
+        blocks.append(Section("Every turn, from the effect back to its causes", [_timed(turns)], is_folded=True))
     events = explanation(trace.log.lines, focus, check.service or service)
-    return {
-        "check": check,
-        "finding": finding,
-        "promise": guarantee_words(check),
-        "reasons": answer.reasons if answer else (),
-        "short_reasons": answer.story if answer else (),
-        "events": [(event.at, sentence(event), event.source) for event in events],
-    }
+    log = _timed((event.at, sentence(event), event.source) for event in events)
+    blocks.append(Section("From the event log", [log], is_folded=True) if answer and answer.reasons else log)
+    return Section("What led to it", blocks)
+
+
+def _timed(events: Iterable[tuple[int, str, str]], heading: str = "event") -> Table:
+    """Make a table from instants, sentences and their sources."""
+    rows = [(seconds(at), f"{text} [{source}]" if source else text) for at, text, source in events]
+    return Table([("time", heading), *rows] if rows else [], pairs, numeric=[0])
+
+
+def _checks(result: RunRecord) -> Section:
+    """List all checks with their proofs, and all statistics."""
+    blocks: list[Block] = []
+    for check in sorted(result.checks, key=lambda check: check.verdict):
+        mark, tone = MARKS[check.sign]
+        is_plain = check.verdict == "pass" and not check.is_expected_failure
+        first, *details = [check.detail] if is_plain else check_lines(check, verbose=True)
+        proof = []
+        if "\n" in check.printable:
+            details, proof = details[:1], details[1:]
+        heading = Paragraph(f": {first}", tone, lead=f"{mark} {check.name}")
+        blocks.append(Bullets([heading, *(Paragraph(detail, depth=1) for detail in details)]))
+        blocks.append(Code("\n".join(proof)))
+    statistics = bullets([*summary_lines(replace(result, drawn=())), size_line(result, wall_seconds=0)], Tone.DIM)
+    return Section("Checks", [Section(tally(result), blocks, is_folded=True), statistics])
+
+
+def _commands(recording: Recording) -> Section:
+    commands = recording.interventions
+    rows = ((command.at, fitted(command.text, LONGEST_COMMAND), command.reason) for command in commands[:MOST_COMMANDS])
+    heading = f"The first {MOST_COMMANDS:,}" if len(commands) > MOST_COMMANDS else counted(len(commands), "command")
+    table = Section(heading, [_timed(rows, "command")], is_folded=True)
+    return Section("Faults and other commands", [table if commands else Paragraph("There were none.")])
+
+
+def _settings(running: Run, result: RunRecord) -> Section:
+    drawn: list[Block] = [Paragraph("Chosen at random:"), bullets(result.drawn)] if result.drawn else []
+    settings = Code(tomli_w.dumps(settings_tables(running.recording.spec)))
+    folded = Section("The cluster, with the settings that differ from their defaults", [settings], is_folded=True)
+    return Section("Settings", [Paragraph(running.scenario.story), *drawn, folded])
 
 
 def _from_zero(bands: Iterable[tuple[int, int, str]]) -> list[tuple[int, int, str]]:
@@ -212,14 +231,6 @@ def _moment(finding: Finding | None, faults: Sequence[FaultSpan], recording: Rec
     return recording.until if finding.at is None else finding.at
 
 
-def _worded(check: CheckResult) -> tuple[list[str], str]:
-    """A check's sentences as the run's report has them, and the drawing of its proof, if it has one."""
-    if check.verdict == "pass" and not check.is_expected_failure:
-        return [check.detail], ""
-    lines = check_lines(check, verbose=True)
-    return (lines[:2], "\n".join(lines[2:])) if "\n" in check.printable else (lines, "")
-
-
 def _diagram(graph: Graph, service: str, finding: Finding | None, idle: Sequence[str]) -> Diagram:
     """The time that leads to the finding, or else the time that follows the first fault, without `idle` nodes."""
     end = graph.recording.until
@@ -246,11 +257,11 @@ def _served(operations: Sequence[Operation], end: int) -> list[int]:
     return [counts[index] for index in range(SLICES)]
 
 
-def _operations(histories: Mapping[str, Sequence[Operation]], found: Finding) -> Iterator[tuple[str, str]]:
-    """Drawings with their captions: the proof of the finding, and the operations on each service near its moment."""
+def _operations(histories: Mapping[str, Sequence[Operation]], found: Finding) -> Iterator[Drawing]:
+    """Draw the proof of the finding, and the operations on each service near its moment."""
     if proof := [item for item in found.evidence if isinstance(item, Operation)]:
         culprit = next((operation for operation in proof if operation.ended_at == found.at), None)
-        yield "Those that prove the violation", operations_svg(proof, proof, culprit)
+        yield Drawing(markup=partial(operations_svg, proof, proof, culprit), caption="Those that prove the violation")
     for name, operations in histories.items():
         first = max(
             0, bisect_right(operations, found.at or 0, key=lambda operation: operation.invoked_at or 0) - EARLIER
@@ -259,7 +270,7 @@ def _operations(histories: Mapping[str, Sequence[Operation]], found: Finding) ->
             caption = (
                 f"On {name}: {len(shown)} of {len(operations):,}, from {(shown[0].invoked_at or 0) / 1e6:.3f} s on"
             )
-            yield caption, operations_svg(shown)
+            yield Drawing(markup=partial(operations_svg, shown), caption=caption)
 
 
 def page(chapters: Sequence[Chapter]) -> bytes:
@@ -272,7 +283,11 @@ def sweep_page(sweep: Mapping[str, Any], failures: Sequence[object], first: Scen
     running = played(first) if first is not None else None
     chapters = [chapter(running, running.result())] if running is not None else []
     title = f"Sweep of {', '.join(entry['scenario'] for entry in sweep['scenarios']) or 'nothing'}"
-    tables = {total["scenario"]: sweep_rows(total["figures"]) for total in sweep["scenarios"] if total.get("figures")}
+    legend = Legend("Each metric as median/worst, and the #seed of the worst run.")
+    measured = (total for total in sweep["scenarios"] if total.get("figures"))
+    tables = blocks_as_html(
+        Section(it["scenario"], [legend, Table(sweep_rows(it["figures"]), grid)]) for it in measured
+    )
     return _render("sweep.html", tables=tables, title=title, sweep=sweep, failures=failures, chapters=chapters).encode()
 
 

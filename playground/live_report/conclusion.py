@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
@@ -13,33 +13,26 @@ from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
 from playground.live_report.ending import Cell, Ending
 from playground.model.line import Claim
-from playground.record.account import COLUMNS, ReportBlock, WalkBlock
+from playground.record.account import WalkBlock
 from playground.record.run_record import LIVENESS, STEPS, RunRecord, without_background
+from playground.report.document import assumption_list, caveats, remarks
 from playground.report.headline import broken_checks, lasting_harm
-from playground.report.layout import (
-    assumption_lines,
-    caveat_lines,
-    distribution_lines,
-    headed_table,
-    outage_lines,
-    phase_table_lines,
-    remark_lines,
-    summary_lines,
-    timeline_lines,
-    wrapped,
-)
 from playground.report.report import RunReport, report_of
+from playground.report.sections import GROUPS, OVER_TIME, SUMMARY, result_sections
 from playground.report.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
+from playground.report.shown_blocks import shown_blocks
 from playground.runner.evidence import ProgramWatcher, earned
 from playground.runner.expectations import expectations_for_replay, expected
 from playground.runner.run import Run
 from playground.runner.suspects import with_suspects_tested
 from playground.scripts.steps.show import VALUE_PLACEHOLDER
-from playground.system_api.followed import Tone
+from playground.system_api import followed
+from playground.text.console import lines_of
+from playground.text.document import Block, Paragraph, Tone, bullets
 from playground.text.phrases import as_sentence
 
 LATE = "This includes the final checks, which clear all faults and send more requests off screen."
-STYLES: dict[Tone, str] = {"plain": "", "good": "green", "waiting": "yellow", "bad": "red"}
+TONES: dict[followed.Tone, Tone] = {"plain": Tone.PLAIN, "good": Tone.GOOD, "waiting": Tone.WARNING, "bad": Tone.BAD}
 
 
 @dataclass
@@ -69,35 +62,30 @@ class Conclusion:
     def lines(self, width: int) -> list[Text]:
         """All of it, so many columns wide."""
         if width not in self._lines:
-            self._lines = {width: list(self._laid_out(max(1, width)))}
+            room = max(1, width)
+            tone = "waiting" if self.sentence.tone == "plain" else self.sentence.tone  # It reports past trouble.
+            opening = lines_of([Paragraph(visible(self.sentence.text), TONES[tone])], room)
+            for line in opening:
+                line.style = f"bold {line.style}"
+            self._lines = {width: [*opening, *lines_of(self._blocks(), room)]}
         return self._lines[width]
 
-    def _laid_out(self, width: int) -> Iterator[Text]:
-        result = self.result
-        color = STYLES[self.sentence.tone] or STYLES["waiting"]  # A plain sentence reports trouble that is over.
-        yield from _paragraphs([self.sentence.text], width, f"bold {color}")
-        for note in self.notes:
-            yield from _paragraphs([note.text], width, STYLES[note.tone])
-        report = self.report or _report(result)
-        yield from _paragraphs(list(assumption_lines(report.decisive_assumptions, width)), width, "dim")
-        if report.results is not None:
-            yield from summary_lines(report.summary_table(is_narrow=True), width)
-            yield Text()
-            if phases := phase_table_lines(report.results, width):
-                yield from (*phases, Text())
-            if outages := list(outage_lines(report.results.outages, width)):
-                yield from (*outages, Text())
-            yield from timeline_lines(report.results.events, width)
-            yield from distribution_lines(report.holdings, width)
-            yield from remark_lines(report, width)
-            yield from caveat_lines(report, width)
-        # The sections describe the servers after the final healing, which the picture does not show.
-        yield from _paragraphs(brief_lines(replace(result, sections=()), with_faults=False), width)
-        for block in result.shown:
-            is_table = bool(block.columns) and not result.is_summed_up(block)
-            if is_table or result.account is None:  # The timeline has single values.
-                yield from _shown(block, width)
-        yield from _paragraphs(list(assumption_lines(report.minor_assumptions, width)), width, "dim")
+    def _blocks(self) -> Iterator[Block]:
+        report = self.report or _report(self.result)
+        yield from (Paragraph(visible(note.text), TONES[note.tone]) for note in self.notes)
+        yield assumption_list(report.decisive_assumptions, Tone.DIM)
+
+        # The screen has drawings of its own, and the summary belongs on its first page.
+        sections = [section for section in result_sections(report) if section.heading not in (OVER_TIME, GROUPS)]
+        for section in sections:
+            yield from section.blocks if section.heading == SUMMARY else ()
+        yield from (section for section in sections if section.heading != SUMMARY)
+
+        yield from (*remarks(report), *caveats(report))
+        # The systems' sections describe the servers after the final healing, which the picture does not show.
+        yield bullets(map(visible, brief_lines(replace(self.result, sections=()), with_faults=False)))
+        yield from report.shown
+        yield assumption_list(report.minor_assumptions, Tone.DIM)
 
 
 def conclude(ending: Ending) -> Conclusion:
@@ -117,7 +105,9 @@ def _report(result: RunRecord) -> RunReport:
     """Build the report with every step. The screen has no -v, but it can scroll."""
     brief = report_of(result)
     full = report_of(result, verbose=True)
-    return brief._replace(results=full.results, caveats=full.caveats)
+    without_walks = replace(result, shown=tuple(block for block in result.shown if not isinstance(block, WalkBlock)))
+    shown = list(shown_blocks(without_walks, verbose=False))  # The screen has walks of its own.
+    return brief._replace(results=full.results, caveats=full.caveats, shown=shown)
 
 
 # ---------------------------------------------------------------- the run
@@ -176,7 +166,7 @@ def _sentence(report: RunReport) -> str:
     return f"{checks} {lasting_harm(result)}".rstrip()
 
 
-def _tone(report: RunReport) -> Tone:
+def _tone(report: RunReport) -> followed.Tone:
     """Choose green only if nothing was down, failed, lost or stale, because the sentence reports those.
 
     A guarantee that is broken on purpose is still broken.
@@ -232,18 +222,3 @@ def _failed_step(step: Claim, ending: Ending) -> str:
     if ending.unmet and not (step.line and ending.scenario.is_script):
         return ending.unmet[0]
     return f"line {step.line}: {step.text}, at {seconds(step.at)}: {step.detail}"
-
-
-def _shown(block: ReportBlock, width: int) -> Iterator[Text]:
-    """The answer to a `show` step. The screen has walks of its own, and the table has a scoreboard's figures."""
-    if isinstance(block, WalkBlock) or block.columns == COLUMNS:
-        return
-    if block.columns:
-        yield Text()
-        yield from _paragraphs([f"{block.label}, as of {seconds(block.at)}:"], width)
-        yield from headed_table([block.columns, *([*map(visible, row)] for row in block.rows)], width)
-    yield from _paragraphs(block.lines, width)
-
-
-def _paragraphs(sentences: Sequence[str], width: int, style: str = "") -> Iterator[Text]:
-    return (Text(line, style) for sentence in sentences for line in wrapped(visible(sentence), width))

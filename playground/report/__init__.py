@@ -2,8 +2,7 @@
 
 `report` builds one `RunReport`, which decides what is stated. Start there. These modules render it:
 
-    terminal        the text of "playground run", whose body `layout` lays out
-    markdown        a document for a design review
+    document        the report for people, with the tables and drawings of `sections`, in any format of playground/text
     json_report     the report for programs
     junit           test cases and annotations for build servers
 
@@ -18,10 +17,11 @@ These modules provide its content:
     summary         the rows at the end, with a column for each service
     headline        the opening sentences, with the findings on each service and the outcomes of changes
     check_entries   the checks and steps that failed; `shown_blocks` has what the script prints
-    strips          the diagram of faults and outages over time
+    strips          the diagram of faults and outages over time; a page has `latency_plot` in its place
     holdings_table  the distribution of data
     figure_table    the table of all metrics, for -v and for sweeps
     sentences       the remaining sentences
 
-Its only input is a `RunRecord`. The HTML report is in playground/export, and the dashboard's in playground/live_report.
+Its only input is a `RunRecord`. playground/export adds a replay for a page.
+The dashboard's report is in playground/live_report.
 """

@@ -1,9 +1,8 @@
 """Builds a report's table of figures, with a column for each service and a row for each figure.
 
-A *figure* is one measured value of a service, such as its availability or its longest outage. There are three parts:
+A *figure* is one measured value of a service, such as its availability or its longest outage. There are two parts:
 
     run_rows                the rows for one run
-    table_lines, as_texts   lay out rows, for a terminal of a given width or for an HTML page
     Spread, sweep_rows      the rows for a sweep over many seeds, with each figure's median and worst value
 
 A row is left out if, for every service, it would only repeat what the other rows say.
@@ -11,11 +10,9 @@ A row is left out if, for every service, it would only repeat what the other row
 
 from __future__ import annotations
 
-import re
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping
 from itertools import zip_longest
-from textwrap import wrap
 from typing import Any, NamedTuple
 
 from algorithms.machine import counted
@@ -33,11 +30,7 @@ from playground.record.words.labels import (
     value_of,
     written,
 )
-
-Cell = tuple[str, ...]
-"""A figure's value, followed by its details. A narrow table puts the details on further lines."""
-Row = Sequence[str | Cell]
-"""A label, followed by a cell for each service."""
+from playground.text.document import Cell, Row
 
 TOLD_ELSEWHERE = ("total_outage", "latency_p99", "peak_lag", "stayed_down_for")
 """The figures without a row of their own: they share another's cell, or the timeline has them."""
@@ -48,16 +41,6 @@ COPIED_KEYS = "copied-keys"
 have brought, so the two numbers would confuse."""
 MOST_CLIENTS = 2
 """How many cut-off clients the cell of the longest outage names."""
-
-GLUE = "\N{NO-BREAK SPACE}"
-"""Stands in for a space at which a cell must not be wrapped."""
-NARROW_LABEL = 15
-"""The width at which labels are wrapped, if that keeps all services in one table."""
-LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 25), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
-"""The layouts to try, from roomy to tight: what separates two cells, and the width at which a cell is wrapped."""
-
-_UNBREAKABLE_SPACE = re.compile(r"(?<=≥) | (?=m?s\b|req/s|~|of \d+\b|failed|pending)|(?<=\d of) ")
-"""A space within a phrase such as `≥ 2 s`, `30 ms`, `3 of 5` or `4 failed`, or before a `~`."""
 
 
 # ---------------------------------------------------------------- the rows of one run
@@ -189,101 +172,6 @@ def _recovery_column(figures: ServiceFigures) -> list[str]:
     if texts:
         return texts
     return ["none"] if figures.recovery else ["-"]
-
-
-# ---------------------------------------------------------------- layout
-
-
-def as_texts(rows: Sequence[Row]) -> list[tuple[str, ...]]:
-    """Return the rows with each cell as one text, for an HTML page, which wraps its cells by itself."""
-    texts = []
-    for row in rows:
-        texts.append(tuple(", ".join(_as_cell(cell)) for cell in row))
-    return texts
-
-
-def table_lines(rows: Sequence[Row], width: int) -> list[str]:
-    """Lay out the rows in `width` columns, as roomily as fits. If nothing fits, half of the services continue below."""
-    column_count = len(rows[0])
-    can_be_split = column_count > 2  # The labels, and more than one service.
-    for separator, cell_width in LAYOUTS:
-        lines = _lay_out(rows, separator, cell_width)
-        if max(map(len, lines)) <= width or not can_be_split:
-            return lines
-
-    narrow_rows = [(_wrap_label(label), *cells) for label, *cells in rows]
-    lines = _lay_out(narrow_rows, *LAYOUTS[-1])
-    if max(map(len, lines)) <= width:
-        return lines
-
-    split_at = column_count // 2 + 1
-    upper_table = [row[:split_at] for row in rows]
-    lower_table = [(row[0], *row[split_at:]) for row in rows]
-    return table_lines(upper_table, width) + table_lines(lower_table, width)
-
-
-def _lay_out(rows: Sequence[Row], separator: str, cell_width: int) -> list[str]:
-    """Wrap each cell at `cell_width`, and pad the columns to equal width."""
-    grid: list[tuple[str, ...]] = []
-    for row in rows:
-        grid += _wrap_row(row, cell_width)
-    column_widths = [max(map(len, column)) for column in zip(*grid, strict=True)]
-
-    lines = []
-    for texts in grid:
-        if any(texts):
-            padded = map(str.ljust, texts, column_widths, strict=False)
-            lines.append(separator.join(padded).rstrip())
-    return lines
-
-
-def _as_cell(cell: str | Cell) -> Cell:
-    return (cell,) if isinstance(cell, str) else cell
-
-
-def _wrap_label(label: str | Cell) -> Cell:
-    return tuple(line for part in _as_cell(label) for line in wrap(part, NARROW_LABEL, break_long_words=False) or [""])
-
-
-def _wrap_row(row: Row, cell_width: int) -> Iterator[tuple[str, ...]]:
-    """Turn one row into as many lines as its tallest cell needs. The label is not wrapped."""
-    label, *cells = row
-    wrapped_cells = [_wrap_cell(_as_cell(cell), cell_width) for cell in cells]
-    return zip_longest(_as_cell(label), *wrapped_cells, fillvalue="")
-
-
-def _wrap_cell(cell: Cell, width: int) -> list[str]:
-    """Break a cell between its parts, and within a part only if that is not enough."""
-    lines: list[str] = []
-    for part in cell:
-        if lines and len(f"{lines[-1]}, {part}") <= width:
-            lines[-1] += f", {part}"
-        else:
-            lines += _wrap_part(part, width)
-    return lines
-
-
-def _wrap_part(part: str, width: int) -> Iterator[str]:
-    """Break a text after its slashes, then between words, then within a name. A number stays with its unit."""
-    glued = _UNBREAKABLE_SPACE.sub(GLUE, part)
-    pieces = [glued]
-    if len(glued) > width:
-        pieces = re.split(r"(?<=/)(?!s\b)", glued)
-
-    for piece in pieces:
-        for line in wrap(piece, width, break_long_words=False):
-            for short_line in _wrap_name(line, width):
-                yield short_line.replace(GLUE, " ")
-
-
-def _wrap_name(word: str, width: int) -> list[str]:
-    """Break a word that is too long for a cell, such as a setting with its value, after `_` or `=`."""
-    lines = [""]
-    for piece in re.split(r"(?<=[_=])", word):
-        if lines[-1] and len(lines[-1] + piece) > width:
-            lines.append("")
-        lines[-1] += piece
-    return lines
 
 
 # ---------------------------------------------------------------- the rows of a sweep

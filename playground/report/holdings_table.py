@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from playground.health.holdings import Held, Move, Shares
 from playground.io.escaping import visible
 from playground.record.figures import ServiceFigures
 from playground.record.words.moves import has_spare_consumers, idle_words
+from playground.text.console import WIDEST
+from playground.text.document import Paragraph, Table
+from playground.text.layout import grid
 
 HEADING = "distribution"
 GAP = 2
@@ -66,8 +70,8 @@ def developments(services: Mapping[str, ServiceFigures], only_changed: bool = Tr
     return [change for change in found if change.has_changed or change.has_idle_consumers or not only_changed]
 
 
-def holdings_tables(found: Sequence[HoldingHistory], width: int) -> Iterator[list[tuple[str, ...]]]:
-    """One for the servers and one for the consumers, each with its headings.
+def holdings_tables(found: Sequence[HoldingHistory]) -> Iterator[Table]:
+    """Yield a table for the servers and one for the consumers.
 
     The nodes are its columns if they fit, or else its rows. Too many nodes give only the extremes.
     """
@@ -75,10 +79,15 @@ def holdings_tables(found: Sequence[HoldingHistory], width: int) -> Iterator[lis
     consumers = [change for change in found if change.after.group]
     for own, heading in ((servers, HEADING), (consumers, "assignment")):
         if own:
-            yield _fitting_table(own, heading, width)
+            yield Table(fitting_rows(own, heading, WIDEST), partial(_fitted, own, heading))
 
 
-def _fitting_table(found: Sequence[HoldingHistory], heading: str, width: int) -> list[tuple[str, ...]]:
+def _fitted(found: Sequence[HoldingHistory], heading: str, table: Table, width: int) -> list[Paragraph]:
+    return grid(table._replace(rows=fitting_rows(found, heading, width)), width)
+
+
+def fitting_rows(found: Sequence[HoldingHistory], heading: str, width: int) -> list[tuple[str, ...]]:
+    """Return the headings and the rows of the form of the table that fits into this width."""
     rows = _by_node(found, heading)
     columns = list(zip(*rows, strict=True))
     needed = sum(max(map(len, column)) + GAP for column in columns) - GAP

@@ -1,10 +1,9 @@
-"""Formats the phases of a run as a table, and lays it out for a terminal."""
+"""Formats the phases of a run as a table."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from itertools import zip_longest
-from textwrap import wrap
+from functools import partial
 from typing import NamedTuple
 
 from algorithms.machine import counted
@@ -14,6 +13,8 @@ from playground.record.request_stats import RequestStats
 from playground.record.words.labels import AT_LEAST, percent_text
 from playground.record.words.outages import instant
 from playground.report.phases import Phase, PhaseOutage, PhaseRow
+from playground.text.document import Table
+from playground.text.layout import in_blocks
 from playground.text.phrases import at_least, fitted, in_tenths, lasting
 
 MIN_REQUESTS_FOR_P99 = 100
@@ -23,9 +24,6 @@ MAX_CLIENT_ROWS = 4
 NUMERIC = ("from", "sent", "failed", "pending", "slow", "p50", "p99", "max")
 """The headings of the columns that are aligned to the right."""
 LATENCY_NOTE = "Latencies cover only successful requests."
-GAP = "  "
-MIN_LABEL_WIDTH = 12
-"""With less room than this, the label of a phase gets a line of its own."""
 MAX_GROUP_WIDTH = 18
 
 
@@ -171,18 +169,25 @@ def used_columns(blocks: Sequence[PhaseBlock]) -> list[str]:
     return [name for name in PhaseLine._fields if any(getattr(line, name) != empty.get(name) for line in lines)]
 
 
-def phase_grid(blocks: Sequence[PhaseBlock], *, with_outages: bool = True) -> list[tuple[str, ...]]:
-    """Return the headings and the rows, for a format that lays out its tables by itself."""
+def phase_table(blocks: Sequence[PhaseBlock], *, is_compact: bool = False, with_outages: bool = True) -> Table:
+    """Return the table of these phases. One that `is_compact` leaves a cell empty if there is nothing to report."""
+    if is_compact:  # The headline states that there was no outage.
+        with_outages = any(line.unavailable for block in blocks for line in block.lines)
     columns = [name for name in used_columns(blocks) if with_outages or name != "unavailable"]
-    grid = [("from", "phase", *("scope" if name == "group" else name for name in columns))]
+    group_heading = "" if is_compact else "scope"
+    rows = [("from", "phase", *(group_heading if name == "group" else name for name in columns))]
     for block in blocks:
         since, label = block.since, block.label
         for line in block.lines:
-            line = line._replace(group=line.group or "all", unavailable=line.unavailable or "none")
-            cells = (getattr(line, name) for name in columns)
-            grid.append((since, label, *("n/a" if cell == "-" else cell for cell in cells)))
+            if is_compact:
+                line = line._replace(group=fitted(line.group, MAX_GROUP_WIDTH))
+            else:
+                line = PhaseLine._make("n/a" if cell == "-" else cell for cell in line)
+                line = line._replace(group=line.group or "all", unavailable=line.unavailable or "none")
+            rows.append((since, label, *(getattr(line, name) for name in columns)))
             since = label = ""
-    return grid
+    numeric = [column for column, heading in enumerate(rows[0]) if heading in NUMERIC]
+    return Table(rows, partial(in_blocks, optional=("p99", "unavailable", "slow")), numeric)
 
 
 def phase_legend(blocks: Sequence[PhaseBlock], overview: Overview) -> str:
@@ -200,53 +205,3 @@ def phase_legend(blocks: Sequence[PhaseBlock], overview: Overview) -> str:
     if any(line.unavailable for block in blocks for line in block.lines):
         sentences.append("The last column has the longest outage that started in the phase.")
     return " ".join(sentences)
-
-
-# ---------------------------------------------------------------- layout for a terminal
-
-
-def phase_lines(blocks: Sequence[PhaseBlock], width: int) -> list[str]:
-    """Lay out the table in `width` columns. The first line has the headings."""
-    time_width = max(len("from"), *(len(block.since) for block in blocks))
-    margin = time_width + len(GAP)
-    wanted_label_width = max(len("phase"), *(len(block.label) for block in blocks))
-
-    # Drop the least important columns until the labels fit beside the numbers.
-    columns = used_columns(blocks)
-    if not any(line.unavailable for block in blocks for line in block.lines):
-        columns.remove("unavailable")  # The headline states that there was no outage.
-    for dropped in ((), ("p99",), ("p99", "unavailable"), ("p99", "unavailable", "slow")):
-        heading, cells = _aligned_cells(blocks, [name for name in columns if name not in dropped])
-        label_width = min(wanted_label_width, width - margin - len(GAP) - len(heading))
-        if label_width >= min(wanted_label_width, MIN_LABEL_WIDTH):
-            lines = [f"{'from':>{time_width}}{GAP}{'phase':<{label_width}}{GAP}{heading}"]
-            for block, own_cells in zip(blocks, cells, strict=True):
-                labels = wrap(block.label, label_width, break_on_hyphens=False)
-                for since, label, text in zip_longest([block.since], labels, own_cells, fillvalue=""):
-                    lines.append(f"{since:>{time_width}}{GAP}{label:<{label_width}}{GAP}{text}")
-            return [line.rstrip() for line in lines]
-
-    indent = " " * max(0, min(margin, width - len(heading)))
-    lines = [indent + heading]
-    for block, own_cells in zip(blocks, cells, strict=True):
-        lines += wrap(f"{block.since}{GAP}{block.label}", width, subsequent_indent=" " * margin, break_on_hyphens=False)
-        lines += [indent + text for text in own_cells]
-    return [line.rstrip() for line in lines]
-
-
-def _aligned_cells(blocks: Sequence[PhaseBlock], columns: Sequence[str]) -> tuple[str, list[list[str]]]:
-    """Return the headings of these columns as one text, and the lines of each block. All have the same length."""
-    headings = PhaseLine._make(PhaseLine._fields)._replace(group="")
-    all_lines = [headings, *(line for block in blocks for line in block.lines)]
-    widths = {name: max(len(getattr(line, name)) for line in all_lines) for name in columns}
-    if "group" in widths:
-        widths["group"] = min(widths["group"], MAX_GROUP_WIDTH)
-
-    def aligned(line: PhaseLine) -> str:
-        cells = []
-        for name, width in widths.items():
-            cell = fitted(getattr(line, name), width)
-            cells.append(cell.rjust(width) if name in NUMERIC else cell.ljust(width))
-        return GAP.join(cells)
-
-    return aligned(headings), [[aligned(line) for line in block.lines] for block in blocks]

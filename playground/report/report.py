@@ -1,7 +1,7 @@
 """The report of a finished run as one value, from which every format is rendered.
 
-`report_of` decides what a report states, and in which words. The renderers decide only the order, the layout and the
-colours: `terminal`, `markdown`, `json_report`, `live_report` and `playground.export.page`.
+`report_of` decides what a report states, and in which words. `document` puts that in order for people, and
+`json_report` for programs.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from playground.io.escaping import visible
 from playground.record.account import traffic_rows
 from playground.record.run_record import RunRecord, without_background
 from playground.report.check_entries import CheckEntry, check_entries, featured_checks
-from playground.report.figure_table import Row, run_rows
+from playground.report.figure_table import run_rows
 from playground.report.headline import closing_words, headline_sentences, lasting_harm, own_words
 from playground.report.holdings_table import HoldingHistory, developments
 from playground.report.leader_notes import untested_failover
@@ -33,12 +33,12 @@ from playground.report.sentences import (
     story_in_brief,
     summary_lines,
     unserved_line,
-    verdict_line,
     why_lines,
 )
-from playground.report.shown_blocks import ShownBlock, shown_blocks
+from playground.report.shown_blocks import shown_blocks
 from playground.report.summary import summary_grid
 from playground.report.timeline import unused_nodes
+from playground.text.document import Block, Row
 
 
 class RunReport(NamedTuple):
@@ -57,8 +57,6 @@ class RunReport(NamedTuple):
     """The worst impact on each service, and how the run ended. An item can have several sentences."""
     is_degraded: bool
     """Whether data was lost, or something was still unavailable or overloaded at the last step."""
-    tally: str
-    """A sentence that counts the checks by outcome."""
     verdict: str
     """The outcome in a sentence, for the end of the report."""
     description: Sequence[str]
@@ -70,7 +68,7 @@ class RunReport(NamedTuple):
     caveats: Sequence[str]
     """Warnings about idle services and about steps that had less effect than it seems. An indented line is advice."""
     step_warnings: Sequence[StepWarning]
-    """The warnings about steps, for a format that shows neither line numbers nor advice."""
+    """All warnings about steps, of which `caveats` may have only the first."""
     assumptions: Sequence[StepWarning]
     cluster: str
     """The preset and the real systems that the run is based on."""
@@ -81,7 +79,7 @@ class RunReport(NamedTuple):
     metrics_table: Sequence[Row]
     """With `verbose`: the table of all metrics that conditions can use."""
     holdings: Sequence[HoldingHistory]
-    shown: Sequence[ShownBlock]
+    shown: Sequence[Block]
     misread: Sequence[str]
     """Sentences on the records that consumers skipped or read twice, with the causes."""
     statistics: Sequence[str]
@@ -141,7 +139,6 @@ def report_of(result: RunRecord, verbose: bool = False) -> RunReport:
         points=own_words(result),
         headline=headline_sentences(result, results),
         is_degraded=bool(lasting_harm(result)),
-        tally=verdict_line(result, verbose),
         verdict=closing_words(result, verbose),
         description=_description(result, verbose=verbose),
         unserved=unserved_line(result) if result.unserved else "",

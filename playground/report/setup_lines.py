@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+from itertools import pairwise
+
 from algorithms.machine import counted
+from algorithms.units import SECOND
 from playground.io.escaping import visible
-from playground.record.account import RunSetup
-from playground.text.markdown import Document
-from playground.text.phrases import lasting, listed
+from playground.record.account import Kind, RunSetup
+from playground.record.run_record import RunRecord
+from playground.scripts.steps.state import LONGEST_WAIT
+from playground.text.document import Block, Code, bullets
+from playground.text.phrases import capitalized, lasting, listed
 
 MAX_NODES_PER_ZONE = 8
 """A zone with more nodes is described by their number."""
@@ -28,8 +33,8 @@ def topic_lines(setup: RunSetup | None) -> list[str]:
     return [visible(f"topic: {topic}") for topic in setup.topics] if setup else []
 
 
-def add_setup(document: Document, setup: RunSetup) -> None:
-    """Add the body of the section "Setup" to a Markdown report."""
+def setup_blocks(setup: RunSetup) -> list[Block]:
+    """Return the body of the section "Setup"."""
     network = f"network: {lasting(setup.latency)} one-way latency"
     if setup.latency_between_zones is not None:
         network += f" within a zone, and {lasting(setup.latency_between_zones)} between zones"
@@ -42,9 +47,17 @@ def add_setup(document: Document, setup: RunSetup) -> None:
         network,
         _workload(setup),
     ]
-    document.bullets(fact[0].upper() + fact[1:] for fact in facts if fact)
-    if setup.script:
-        document.code(setup.script.strip())
+    return [bullets(capitalized(fact) for fact in facts if fact), Code(setup.script.strip())]
+
+
+def script_delays(result: RunRecord) -> str:
+    """Explain why the steps ran later than the script's `wait` lines suggest; empty if they did not."""
+    for moment, following in pairwise(result.account.moments if result.account else ()):
+        if moment.kind is Kind.REQUEST and moment.reply:
+            wait = min(moment.reply.took, LONGEST_WAIT)
+            if SECOND <= wait <= following.at - moment.at:
+                return f"After a request, the script waits up to {lasting(LONGEST_WAIT)} for the response."
+    return ""
 
 
 def _workload(setup: RunSetup) -> str:

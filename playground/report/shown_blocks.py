@@ -3,43 +3,39 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from collections.abc import Iterable, Iterator
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
 from playground.record.account import COLUMNS, WalkBlock
 from playground.record.run_record import RunRecord
 from playground.report.sentences import seconds
+from playground.text.document import Block, Bullets, Paragraph, Table, Tone, Wrap, bullets
+from playground.text.layout import numbers
 
 
-class ShownBlock(NamedTuple):
-    """An optional heading and table, followed by lines. All texts are escaped for a terminal."""
-
-    heading: str = ""
-    table: Sequence[Sequence[str]] = ()
-    """The column headings, followed by the rows."""
-    lines: Sequence[str] = ()
-    is_walkthrough: bool = False
-
-
-def shown_blocks(result: RunRecord, *, verbose: bool) -> Iterator[ShownBlock]:
+def shown_blocks(result: RunRecord, *, verbose: bool) -> Iterator[Block]:
     """Yield the blocks whose content is not already in the report's timeline or summary."""
     for block in result.shown:
-        lines = [visible(line) for line in block.lines]
         if isinstance(block, WalkBlock):
-            yield ShownBlock(f"{visible(block.label)}, step by step:", lines=lines, is_walkthrough=True)
+            heading = Paragraph(f"{visible(block.label)}, step by step:", Tone.STRONG, Wrap.ON_SCREEN)
+            yield Bullets([heading, *(item._replace(depth=1) for item in _lines(block.lines).items)])
         elif block.columns == COLUMNS:  # The summary has the numbers of this comparison of services.
             if verbose:
-                yield ShownBlock(lines=lines)
+                yield _lines(block.lines)
         elif result.is_summed_up(block) and not verbose:
             continue
         elif block.columns:
-            table = [[visible(cell) for cell in row] for row in (block.columns, *block.rows)]
-            yield ShownBlock(f"{visible(block.label)}, as of {seconds(block.at)}:", table, lines)
+            rows = [[visible(cell) for cell in row] for row in (block.columns, *block.rows)]
+            yield Paragraph(f"{visible(block.label)}, as of {seconds(block.at)}:", wrap=Wrap.ON_SCREEN)
+            yield Table(rows, numbers, numeric=range(1, len(block.columns)), wrap=Wrap.ON_SCREEN)
+            yield _lines(block.lines)
         elif result.account is None:  # Otherwise the timeline has the single values.
-            sentences = [_value_sentence(block.label, value, seconds(block.at)) for value in block.answers]
-            yield ShownBlock(lines=[visible(sentence) for sentence in sentences])
+            yield _lines(_value_sentence(block.label, value, seconds(block.at)) for value in block.answers)
+
+
+def _lines(lines: Iterable[str]) -> Bullets:
+    return bullets(map(visible, lines), wrap=Wrap.ON_SCREEN)
 
 
 def _value_sentence(label: str, value: str, when: str) -> str:

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from playground.io.errors import BadInput
 from playground.record.run_record import STEPS, RunRecord
 from playground.runner.run import Run
+from playground.text.document import Paragraph
 
 
 class ChecksFailed(AssertionError):
@@ -43,7 +44,8 @@ def report_text(running: Run, verbose: bool) -> str:
     """What `playground run` would write into a file."""
     from rich.console import Console  # Most tests ask for no report, and these imports take time.
 
-    from playground.report.terminal import PLAIN, print_report
+    from playground.report.document import print_report
+    from playground.text.console import PLAIN
 
     text = StringIO()
     console = Console(file=text, width=PLAIN, force_terminal=False, force_jupyter=False, color_system=None)
@@ -53,10 +55,12 @@ def report_text(running: Run, verbose: bool) -> str:
 
 def report_markdown(running: Run) -> str:
     """Return what `playground run --markdown` would write."""
-    from playground.report.markdown import as_markdown
+    from playground.report.document import run_document
     from playground.report.report import report_of
+    from playground.text.markdown import as_markdown
 
-    return as_markdown([report_of(running.with_overview(_result(running)))], _how_to_repeat(running))
+    report = report_of(running.with_overview(_result(running)))
+    return as_markdown([run_document(report, is_full=True, repeat=_how_to_repeat(running))])
 
 
 def report_data(running: Run) -> dict[str, Any]:
@@ -77,8 +81,8 @@ def report_page(running: Run) -> HtmlReport:
     return HtmlReport(page([chapter(running, _result(running), repeat=_how_to_repeat(running))]).decode())
 
 
-def _how_to_repeat(running: Run) -> str:
-    return f"To repeat the run, start your code again with the seed {running.seed}."
+def _how_to_repeat(running: Run) -> Paragraph:
+    return Paragraph(f"To repeat the run, start your code again with the seed {running.seed}.")
 
 
 def has_sockets(running: Run) -> bool:

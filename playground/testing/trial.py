@@ -153,12 +153,13 @@ class Trial:
     def page(self, repeat: str) -> bytes:
         """The page of a trial that was observed. `repeat` is the command that repeats it."""
         from playground.export.page import chapter, page
+        from playground.text.document import Command
 
         recording = self.running.recording
         if self.observed is not None:
             self.observed.graph.recording = recording
         is_replayable = not has_sockets(self.running)
-        return page([chapter(self.running, self._result(), self.observed, repeat, is_replayable)])
+        return page([chapter(self.running, self._result(), self.observed, Command("repeat:", repeat), is_replayable)])
 
     def _result(self) -> RunRecord:
         """The verdict, in which the test's exception is a check."""

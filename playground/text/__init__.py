@@ -1,7 +1,8 @@
-"""Formats text for people: phrases, values, terminal output, Markdown, HTML and SVG.
+"""Formats text for people: phrases, values, and documents for the terminal, Markdown and HTML.
 
-`phrases` has names, counts and times as parts of sentences, and `values` formats any Python value. `console`,
-`markdown`, `pages` and `svg` each write one format, and escape all text that comes from outside.
+`phrases` has names, counts and times as parts of sentences, and `values` formats any Python value. A report is a
+`document`, which `console`, `markdown` and `html` render. `layout` pads and wraps plain text, `pages` fills in
+templates, and `svg` draws. All of them escape text that comes from outside.
 
 Nothing here knows about clusters.
 """

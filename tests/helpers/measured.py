@@ -18,7 +18,7 @@ from playground.health.timeline import Timeline
 from playground.meters.meter import ServiceMeter
 from playground.meters.outages.sampling import diagnose
 from playground.model.spec import service_of
-from playground.report.terminal import print_report
+from playground.report.document import print_report
 from playground.runner.run import Run
 from playground.scripts.files.scenario import load, read_scenario
 from playground.scripts.files.what_if import edited

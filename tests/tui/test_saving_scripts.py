@@ -22,7 +22,7 @@ from playground.debugger.saved_runs.saving import origin_of
 from playground.debugger.sharing.as_script import MARKER, as_file, as_script, header_of
 from playground.debugger.sharing.sharing import as_scenario
 from playground.io.release import VERSION, writer_of
-from playground.report.terminal import print_report
+from playground.report.document import print_report
 from playground.runner.background import in_background
 from playground.runner.run import Run, played
 from playground.scripts.files.built_in import question_of

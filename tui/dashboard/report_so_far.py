@@ -12,10 +12,12 @@ from playground.live_report.so_far import overview_so_far
 from playground.record.measured.history import RequestHistory
 from playground.report.headline import measured_sentences
 from playground.report.holdings_table import HoldingHistory, developments
-from playground.report.layout import outage_lines, phase_table_lines, summary_lines, timeline_lines, wrapped
 from playground.report.results import results_of
+from playground.report.sections import event_section, outage_section, phase_section, summary_section
 from playground.report.strips import Strips, histories_of, names_of_strips
 from playground.report.summary import summary_grid
+from playground.text.console import lines_of
+from playground.text.layout import wrapped
 from tui.live.live import LiveRun
 
 STAYS = 250_000
@@ -68,10 +70,8 @@ def _report(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSo
     strips = Strips(overview, widths.strips, MOST_LANES)
     results = results_of(overview, verbose=True)
 
-    timeline = list(timeline_lines(results.events, widths.timeline))
-    for table in (list(outage_lines(results.outages, widths.timeline)), phase_table_lines(results, widths.timeline)):
-        if table:
-            timeline = [*table, Text(), *timeline]
+    sections = [phase_section(results), outage_section(results.outages), event_section(results.events)]
+    summary = summary_section(summary_grid(results.summary, overview, is_narrow=True))
     headline: list[Text] = []
     for paragraph in measured_sentences(results):
         headline += (*map(Text, wrapped(paragraph, widths.strips)), Text())
@@ -79,8 +79,8 @@ def _report(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSo
         faults=list(strips.fault_lines()),
         strips=list(zip(names_of_strips(overview), histories_of(overview), strict=True)),
         margin=strips.margin,
-        timeline=timeline,
-        table=summary_lines(summary_grid(results.summary, overview, is_narrow=True), widths.table),
+        timeline=lines_of(sections, widths.timeline),
+        table=lines_of([summary], widths.table),
         headline=headline,
         holdings=developments(overview.figures, only_changed=False),
     )

@@ -29,10 +29,10 @@ from playground.io.errors import BadInput, NothingFails
 from playground.io.processes import spread
 from playground.language import read_duration, write_duration
 from playground.record.run_record import RunRecord
-from playground.report.terminal import width_of_tables
 from playground.runner.run import Run, check_names, is_simulated
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.system_api.planted_bugs.catalogue import with_bug
+from playground.text.console import width_of_tables
 
 FORMATS = {"svg": as_svg, "shiviz": as_shiviz, "perfetto": as_perfetto}
 SEQUENCE_FORMATS = {"text": as_text, "mermaid": as_mermaid}

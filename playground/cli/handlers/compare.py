@@ -34,14 +34,15 @@ from playground.io.ranges import COMPARED_SEEDS
 from playground.io.terminal import say, say_json, tell
 from playground.model.steps import Expect, ExpectFor, WaitUntil
 from playground.record.findings import lasting_harm_in
+from playground.report.document import MARKS
 from playground.report.junit import Suite, annotate, junit
-from playground.report.terminal import MARKS, width_of_tables
 from playground.runner.run import refuse_unknown_checks
 from playground.runner.shortcuts import needs_invariants
 from playground.scripts.files.compared_designs import Design, heading_of
 from playground.scripts.files.estimate import announce_cost
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.files.what_if import edited, refuse_too_few_nodes
+from playground.text.console import width_of_tables
 from playground.text.values import join_with_and
 
 USUAL_SEEDS = 5

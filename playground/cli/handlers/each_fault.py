@@ -22,8 +22,6 @@ from playground.export.comparison_files import grid_as_page
 from playground.export.comparison_markdown import Findings
 from playground.io.errors import BadInput
 from playground.io.terminal import tell
-from playground.report.layout import wrapped
-from playground.report.terminal import width_of_tables
 from playground.runner.run import is_simulated
 from playground.runner.shortcuts import may_end_early
 from playground.scripts.files.compared_designs import Design, heading_of
@@ -31,6 +29,8 @@ from playground.scripts.files.scenario import Scenario
 from playground.scripts.files.single_fault import NO_FAULT, fault_duration, single_faults
 from playground.scripts.files.what_if import edited
 from playground.system_api.cures import Cure
+from playground.text.console import width_of_tables
+from playground.text.layout import wrapped
 from playground.text.phrases import lasting
 
 SCREEN = 22

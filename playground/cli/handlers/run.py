@@ -49,9 +49,9 @@ from playground.io.output_file import Output
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_file, say_json, tell
 from playground.record.run_record import RunRecord
+from playground.report.document import print_report, run_document
 from playground.report.json_report import as_json
-from playground.report.report import RunReport, report_of
-from playground.report.terminal import print_report
+from playground.report.report import report_of
 from playground.runner.evidence import (
     ProgramWatcher,
     evidence_of,
@@ -74,6 +74,7 @@ from playground.scripts.files.scenario import Scenario, load
 from playground.scripts.files.single_fault import FAULT, KILL, NO_FAULT, SingleFault
 from playground.scripts.files.what_if import edited
 from playground.text.console import Report
+from playground.text.document import Document
 
 if TYPE_CHECKING:
     from playground.cli.handlers.compare import Comparison, Request
@@ -97,7 +98,7 @@ class JointReports:
         self._print_line = speak
         self._suites: list[Suite] = []
         self._chapters: list[Chapter] = []
-        self._reports: list[RunReport] = []
+        self._documents: list[Document] = []
 
     def add(self, running: Run, result: RunRecord, wall_seconds: float) -> None:
         """Add a finished run, and rewrite the files so that they exist even if the next run crashes."""
@@ -115,10 +116,10 @@ class JointReports:
 
         markdown_file = self._outputs.get("--markdown")
         if markdown_file:
-            from playground.report.markdown import as_markdown
+            from playground.text.markdown import as_markdown
 
-            self._reports.append(report_of(running.with_overview(result)))
-            markdown_file.write(as_markdown(self._reports).encode())
+            self._documents.append(run_document(report_of(running.with_overview(result)), is_full=True))
+            markdown_file.write(as_markdown(self._documents).encode())
 
         html_file = self._outputs.get("--html")
         if html_file:

@@ -32,8 +32,8 @@ from playground.io.terminal import can_show_screen, say, say_json, tell
 from playground.language import read_duration
 from playground.language.grammar import LONGEST_SENTENCE
 from playground.nemesis.schedule import Chaos
+from playground.report.document import print_report
 from playground.report.json_report import as_json
-from playground.report.terminal import print_report
 from playground.runner.evidence import refuse_gaps
 from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario

@@ -22,11 +22,11 @@ from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.terminal import say, say_json, tell
 from playground.record.metrics import ELECTIONS
 from playground.record.run_record import RunRecord
-from playground.report.terminal import width_of_tables
 from playground.scripts.files.compared_designs import heading_of
 from playground.scripts.files.estimate import announce_cost
 from playground.scripts.files.scenario import Scenario
 from playground.system_api.planted_bugs.mutation import planted_now
+from playground.text.console import width_of_tables
 
 
 def share(

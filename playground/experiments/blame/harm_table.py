@@ -21,8 +21,7 @@ from playground.experiments.blame.harm import (
 from playground.record.run_record import RunRecord
 from playground.record.words.labels import measure_of, written
 from playground.record.words.outages import instant
-from playground.report.figure_table import table_lines
-from playground.report.layout import wrapped
+from playground.text.layout import table_lines, wrapped
 from playground.text.phrases import lasting
 from playground.text.values import join_with_and
 

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from textwrap import wrap
 
 from playground.io.escaping import visible
-from playground.report.figure_table import table_lines
 from playground.scripts.files.compared_designs import Design, shown_settings
+from playground.text.layout import table_lines
 
 
 def grid_lines(grid: Sequence[tuple[str, ...]], width: int, designs: Sequence[Design] = ()) -> list[str]:

@@ -38,12 +38,13 @@ from playground.record.service_record import ServiceFinding
 from playground.record.words.labels import MEASURES, measure_of, time_range
 from playground.record.words.load import lasting_overload
 from playground.record.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
+from playground.report.document import MARKS, assumption_list
 from playground.report.holdings_table import by_hand_words
 from playground.report.junit import complaint_of
 from playground.report.lanes import as_text, paint_lanes
-from playground.report.layout import assumption_lines
-from playground.report.terminal import MARKS
 from playground.scripts.files.compared_designs import Design
+from playground.text import console
+from playground.text.document import Wrap
 from playground.text.values import join_with_and
 
 CHANCE = "~"
@@ -169,7 +170,7 @@ class ComparisonTable:
         """The table and its notes within this width, and then the commands, which are never broken."""
         if self.rows or self.faults or self.shows_verdicts:
             yield from grid_lines(self.grid(), width, self._designs)
-        yield from assumption_lines(self.assumptions(), width)
+        yield from (line.plain for line in console.lines_of([assumption_list(self.assumptions())], width, Wrap.ALWAYS))
         for sentence in self.notes():
             yield from wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)
         for sentence, repeat in self.failures():

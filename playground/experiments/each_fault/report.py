@@ -33,7 +33,7 @@ from playground.language import write_step
 from playground.model.line import Line
 from playground.record.weaknesses import LOST
 from playground.record.words.sentences import of_requests
-from playground.report.layout import assumption_lines, wrapped
+from playground.report.document import assumption_list
 from playground.runner.assumptions import CLIENT_LINKS, first_of_each_topic
 from playground.scripts.files.single_fault import (
     ISOLATE,
@@ -42,6 +42,9 @@ from playground.scripts.files.single_fault import (
     fault_duration,
 )
 from playground.system_api.registry import system_of
+from playground.text import console
+from playground.text.document import Wrap
+from playground.text.layout import wrapped
 from playground.text.phrases import lasting
 from playground.text.values import join_with_and
 
@@ -131,7 +134,7 @@ class FaultReport:
     def findings(self, width: int) -> Iterator[str]:
         """The table and its causes within this width."""
         yield from lines_of(self.grid(), width)
-        yield from assumption_lines(self.assumptions(), width)
+        yield from (line.plain for line in console.lines_of([assumption_list(self.assumptions())], width, Wrap.ALWAYS))
         for sentence in self.explanations():
             yield from wrapped(sentence, width)
 

@@ -15,8 +15,8 @@ from playground.record.incidents.group_record import GroupIncidentKind
 from playground.record.measured.moves import expired_sessions
 from playground.record.words.impact import MOST_TOPICS
 from playground.record.words.labels import time_range
-from playground.report.layout import wrapped
 from playground.scripts.files.single_fault import KINDS, NO_FAULT, SingleFault
+from playground.text.layout import wrapped
 from playground.text.phrases import lasting, listed
 from playground.text.values import join_with_and
 

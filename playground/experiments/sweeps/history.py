@@ -15,6 +15,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.release import VERSION
 from playground.migrations import migrate_arguments
+from playground.text.layout import aligned
 
 
 def existing(path: str | None) -> AbstractContextManager[Store]:
@@ -84,8 +85,7 @@ def sweeps_text(summaries: Sequence[Summary]) -> str:
     if not summaries:
         return 'no sweep is stored yet; "playground sweep NAME" runs one'
     rows = [("sweep", "began", "scenario", "seeds", "runs", "failed", "CPU", "version", ""), *map(_row, summaries)]
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return "\n".join("  ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in rows)
+    return "\n".join(aligned(rows))
 
 
 def _row(summary: Summary) -> tuple[str, ...]:

@@ -17,9 +17,10 @@ from playground.experiments.causes import new_causes
 from playground.experiments.sweeps.batch import SeedResult
 from playground.io.escaping import visible
 from playground.record.weaknesses import DesignFinding
-from playground.report.figure_table import Spread, sweep_rows, table_lines
+from playground.report.figure_table import Spread, sweep_rows
 from playground.report.json_report import plain
 from playground.runner.evidence import refuse_gap
+from playground.text.layout import table_lines
 
 TABLE_WIDTH = 78
 MOST_CAUSES = 1_000

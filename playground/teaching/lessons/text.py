@@ -18,6 +18,7 @@ from playground.teaching.lessons.sheet import needed, rules
 from playground.teaching.lessons.vocabulary import preview
 from playground.teaching.lessons.walk import steps_on, told
 from playground.teaching.lessons.wording import demands
+from playground.text.layout import aligned
 from playground.text.markdown import escaped, escaped_around_code, fenced
 
 
@@ -86,8 +87,7 @@ def table_text(records: list[dict[str, object]]) -> str:
         "seconds": "{seconds}",
     }
     table = [list(forms), *([form.format(**record) for form in forms.values()] for record in records if record["page"])]
-    widths = [max(map(len, column)) for column in zip(*table, strict=True)]
-    lines = ["  ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in table] if table[1:] else []
+    lines = aligned(table) if table[1:] else []
     return "\n".join([*lines, f"{sum(bool(record['done']) for record in records)} of {len(records)} lessons finished"])
 
 

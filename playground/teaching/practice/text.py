@@ -10,7 +10,9 @@ from algorithms.machine import counted
 from algorithms.wording import join_with_and
 from playground.teaching.practice.case import Case, CirclePicture, Kind, LogPicture, Picture, Point, Table
 from playground.teaching.practice.progress import Standing
+from playground.text.layout import aligned
 
+GAP = "   "
 WIDTH = 78
 CELL = 3
 """Columns for an entry of a log."""
@@ -30,7 +32,7 @@ def picture_lines(picture: Picture) -> list[str]:
             groups = {"Tokens": picture.tokens, "New tokens": picture.joining, "Keys": picture.keys}
             return [f"{title}: {_points(points)}" for title, points in groups.items() if points]
         case Table():
-            return aligned([picture.headings, *picture.rows])
+            return aligned([picture.headings, *picture.rows], GAP)
         case _:
             assert_never(picture)
 
@@ -46,13 +48,7 @@ def _log_lines(picture: LogPicture) -> list[str]:
     for row in picture.rows:
         cells = "".join(f"{'x' if entry is None else entry:>{CELL}}" for entry in row.entries)
         rows.append((row.node, cells, row.remark))
-    return aligned(rows)
-
-
-def aligned(rows: Sequence[Sequence[str]]) -> list[str]:
-    """The rows as lines, with their cells in columns."""
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return ["   ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in rows]
+    return aligned(rows, GAP)
 
 
 def question_text(case: Case) -> str:
@@ -105,4 +101,4 @@ def list_text(kinds: Sequence[Kind], standings: Mapping[str, Standing]) -> str:
     for kind in kinds:
         standing = standings.get(kind.name)
         rows.append((kind.name, kind.title, standing.summary if standing else ""))
-    return "\n".join(aligned(rows))
+    return "\n".join(aligned(rows, GAP))

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import NamedTuple
-
-from rich.cells import cell_len, set_cell_size
 
 from algorithms.machine import Failed, Unknown
 from playground.cluster.requests import comparable
@@ -15,6 +13,7 @@ from playground.runner.run import Run
 from playground.teaching.lessons.passage import Passage
 from playground.teaching.lessons.prediction import rounded
 from playground.teaching.walkthroughs.stops import Position, start_of
+from playground.text.layout import aligned
 from playground.text.phrases import in_tenths
 
 
@@ -60,14 +59,8 @@ def _format_block(block: ReportBlock) -> Passage:
     label = f"At {in_tenths(block.at)}:"
     if block.summary or not block.columns:
         return Passage("plain", visible(block.summary or " ".join(block.lines)), label, is_literal=True)
-    lines = [f"{label} {block.label}", *_aligned([block.columns, *block.rows]), *block.lines]
+    lines = [f"{label} {block.label}", *aligned([block.columns, *block.rows]), *block.lines]
     return Passage("table", "\n".join(map(visible, lines)))
-
-
-def _aligned(rows: Sequence[Sequence[str]]) -> Iterator[str]:
-    widths = [max(map(cell_len, column)) for column in zip(*rows, strict=True)]
-    for row in rows:
-        yield "  ".join(map(set_cell_size, row, widths, strict=False)).rstrip()
 
 
 def _responses(run: Run) -> Iterator[StepResult]:

@@ -43,7 +43,7 @@ def read(name):
 
 def pictures_in(page):
     """Return the text of each picture of lanes in a page."""
-    pictures = re.findall(r'<pre class="partition-lanes \w+">(.*?)</pre>', page, re.DOTALL)
+    pictures = re.findall(r'<pre class="drawing \w+">(.*?)</pre>', page, re.DOTALL)
     return [unescape(re.sub(r"</?span[^>]*>", "", picture)) for picture in pictures]
 
 

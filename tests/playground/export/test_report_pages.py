@@ -40,8 +40,8 @@ def page_of(line: str, code: int) -> str:
 
 def test_a_page_has_every_part_and_its_line_repeats_the_run() -> None:
     page, digest = page_of("run primary-backup-lost-write", 0), Digest()
-    parts = ["What", "Timeline", "Messages", "What", "Operations", "Checks", "Faults", "Settings", "Share"]
-    assert re.findall(r"<h2>(\w+)", page) == parts
+    parts = ["Timeline", "Messages", "What", "Operations", "Checks", "Faults", "Settings", "Share"]
+    assert re.findall(r"<h2>(\w+)", page) == ["Setup", "Events", "Assumptions", "Reproduce", *parts]
     assert "playground run primary-backup-lost-write --seed" in page
     assert "check failed, as the scenario expects. It verifies that some server" in page.partition("<h2>Checks")[2]
     assert "as it must here" not in page

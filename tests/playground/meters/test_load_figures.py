@@ -10,11 +10,11 @@ from helpers.tiers import cases
 from playground.cluster.digest import Digest
 from playground.cluster.recording import load, save
 from playground.cluster.session import Session
-from playground.export.latency_plot import LatencyPlot
 from playground.health.gauges import Gauge
 from playground.meters.load import OverloadWatch
 from playground.record.measured.load import TICK
 from playground.report.headline import headline
+from playground.report.latency_plot import LatencyPlot
 from playground.runner.run import played
 
 SEEDS = pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3]))

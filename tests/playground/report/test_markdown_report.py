@@ -6,9 +6,11 @@ from random import Random
 import pytest
 from markdown_it import MarkdownIt
 
-from playground.report.markdown import as_markdown
+from playground.report.document import run_document
 from playground.report.report import report_of
-from playground.text.markdown import Document
+from playground.text.document import Code, Document, Paragraph, Table, bullets
+from playground.text.layout import grid
+from playground.text.markdown import as_markdown
 from tests.helpers.measured import script
 from tests.helpers.releases import playground
 
@@ -50,31 +52,27 @@ def test_any_text_is_rendered_as_itself(seed):
         text = "".join(chance.choices([*MARKUP, "a", "b c", " ", "+", "=", "---"], k=chance.randint(1, 6))).strip()
         if not text:
             continue
-        document = Document()
-        document.heading(text, level=2)
-        document.paragraph(text)
-        document.bullets([text])
-        document.table([[text, "x"], ["y", text]])
-        assert list(texts(document.text())) == [text, text, text, text, "x", "y", text]
+        document = Document(
+            Paragraph(text), [Paragraph(text), bullets([text]), Table([[text, "x"], ["y", text]], grid)]
+        )
+        assert list(texts(as_markdown([document]))) == [text, text, text, text, "x", "y", text]
 
 
 def test_a_code_block_cannot_be_closed_by_its_text():
-    document = Document()
-    document.code("````\n# no heading\n```")
-    assert [token.content for token in PARSER.parse(document.text()) if token.type == "fence"] == [
-        "````\n# no heading\n```\n"
-    ]
+    text = "````\n# no heading\n```"
+    markdown = as_markdown([Document(Paragraph("Title"), [Code(text)])])
+    assert [token.content for token in PARSER.parse(markdown) if token.type == "fence"] == [f"{text}\n"]
 
 
 def test_a_report_has_the_question_the_results_and_the_command():
     question = "Is *Raft* <b>safe</b> | [here](x)?"
     _, result = script(f'# {question}\nset services=["raft"]\nwait 1s\nkill leader for 1s\nwait 1s\n')
     report = report_of(result)
-    markdown = as_markdown([report])
+    markdown = as_markdown([run_document(report, is_full=True)])
     found = list(texts(markdown))
 
-    assert found[0] == question
-    headings = ["Setup", "Results", "Outages", "Events", "Assumptions", "Reproduce"]
+    assert found[0].endswith(question)
+    headings = ["Setup", "Phases", "Outages", "Events", "Summary", "Assumptions", "Reproduce"]
     assert [text for text in found if text in headings] == headings
     assert {cell for row in report.results.outages.grid() for cell in row} <= set(found)
     assert set(report.headline) <= set(found)
@@ -102,7 +100,7 @@ def test_the_option_replaces_its_own_file_but_not_a_users(tmp_path, monkeypatch)
 
 def test_the_appendix_has_each_client_and_kind_of_request_even_if_they_are_alike():
     _, result = script('set services=["raft"]\nwait 2s\nslow * -- * 30ms\nwait 2s\n')
-    main, _, appendix = as_markdown([report_of(result)]).partition("Appendix")
+    main, _, appendix = as_markdown([run_document(report_of(result), is_full=True)]).partition("Appendix")
     groups = {"app1", "app2", "reads", "writes"}
     assert groups <= set(texts(appendix))
     assert {"app1", "app2"}.isdisjoint(texts(main))

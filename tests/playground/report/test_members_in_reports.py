@@ -8,7 +8,7 @@ from helpers.measured import SECOND, flowing, report, script
 from helpers.tiers import cases
 
 from playground.report import moves_by_step
-from playground.report.holdings_table import developments, holdings_tables
+from playground.report.holdings_table import developments, fitting_rows
 from playground.report.results import results_of
 
 pytestmark = pytest.mark.slow
@@ -135,7 +135,7 @@ def test_a_reassignment_that_a_fault_interrupts_has_one_count():
 def test_up_to_a_dozen_nodes_have_a_row_each(node_count):
     _, result = script("add node\nwait 2s", RING, f"nodes={node_count}")
     counts = result.figures["ring"].spread.counts
-    ((_, *rows, ratio),) = holdings_tables(developments(result.figures), width=78)
+    _, *rows, ratio = fitting_rows(developments(result.figures), "", width=78)
     assert {node: int(cell.split("→")[-1]) for node, cell in rows} == counts
     assert (len(counts), ratio[0]) == (node_count + 1, "max/mean")
 

@@ -9,7 +9,7 @@ from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import SHOWN
 from playground.experiments.experiment import Column
 from playground.export.page import chapter
-from playground.report.holdings_table import developments, holdings_tables
+from playground.report.holdings_table import developments, fitting_rows
 from playground.report.results import results_of
 from playground.runner.run import Run
 from playground.scripts.files.scenario import load
@@ -74,7 +74,7 @@ def test_a_consumer_without_a_partition_is_called_idle():
 def test_a_table_of_many_nodes_has_the_extremes():
     _, result = script("add node", RING, "nodes=19")
     counts = result.figures["ring"].spread.counts
-    ((_, (_, nodes, fewest, most, _)),) = holdings_tables(developments(result.figures), width=78)
+    _, (_, nodes, fewest, most, _) = fitting_rows(developments(result.figures), "", width=78)
     assert nodes == "19→20"
     assert [counts[cell.partition(":")[0]] for cell in (fewest, most)] == [min(counts.values()), max(counts.values())]
 

@@ -10,7 +10,7 @@ from rich.console import Console
 
 from playground.debugger.event_report import story_of
 from playground.record.words.moves import _one_of
-from playground.report.terminal import print_report
+from playground.report.document import print_report
 
 TOO_SOON = "set expect.settle=1ms\n"
 LIMITED = f'{TOO_SOON}set services=["ring"]\nlimit n1 -> * 1kB/s for 300ms\nwait 500ms'

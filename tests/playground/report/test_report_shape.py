@@ -13,8 +13,8 @@ from playground.checks.verdict import CheckResult, Finding
 from playground.cli.main import _main
 from playground.cluster.event_log.notation import Notations
 from playground.cluster.recording import Intervention
+from playground.report.document import print_report
 from playground.report.sentences import brief_lines, check_lines, next_command
-from playground.report.terminal import print_report
 from playground.runner.expectations import expected
 from playground.scripts.files.built_in import source_of
 from playground.text.values import disagreement

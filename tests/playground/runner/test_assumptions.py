@@ -7,12 +7,14 @@ from helpers import measured
 from helpers.releases import playground
 from msgspec.structs import replace
 
-from playground.report.layout import assumption_lines
+from playground.report.document import assumption_list
 from playground.runner import assumptions
 from playground.runner.run import played
 from playground.scripts.files.scenario import read_scenario, script_scenario
 from playground.scripts.files.what_if import edited
 from playground.systems.raft.production import PRODUCTION
+from playground.text.console import lines_of
+from playground.text.document import Wrap
 
 KAFKA, ETCD, CASSANDRA = (f'set services=["{name}"]; set nodes=3; ' for name in ("broker", "raft", "ring"))
 RF3 = KAFKA + "set replication.factor=3; "
@@ -120,7 +122,7 @@ def test_the_advised_partition_cuts_the_clients_off_too():
 
 @pytest.mark.slow
 def test_a_plain_kill_gets_two_lines_at_most():
-    lines = list(assumption_lines(run("kill n1").assumptions, 78))
+    lines = lines_of([assumption_list(run("kill n1").assumptions)], 78, Wrap.ALWAYS)
     assert len(lines) == 2
     assert max(map(len, lines)) <= 78
 

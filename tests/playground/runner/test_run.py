@@ -20,8 +20,8 @@ from playground.cluster.digest import Digest
 from playground.cluster.session import replay
 from playground.io.errors import BadInput
 from playground.record.run_record import RunRecord
+from playground.report.document import print_report
 from playground.report.json_report import as_json
-from playground.report.terminal import print_report
 from playground.runner.evidence import run_scenario as run
 from playground.runner.expectations import expected
 from playground.runner.run import Run, check_names

@@ -9,7 +9,7 @@ from rich.console import Console
 
 from algorithms.machine import Machine
 from playground.cluster.session import Session
-from playground.report.terminal import print_report
+from playground.report.document import print_report
 from playground.runner.run import Run
 from playground.scripts.files.scenario import load, script_scenario
 

@@ -9,8 +9,8 @@ import pytest
 from rich.console import Console
 
 from playground.record.run_record import RunRecord
+from playground.report.document import print_report
 from playground.report.json_report import as_json
-from playground.report.terminal import print_report
 from playground.runner.evidence import run_scenario as run
 from playground.scripts.files.scenario import Scenario, read_scenario
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from playground.export.latency_plot import HEIGHT, LEFT, RIGHT, TITLE, WIDTH
 from playground.health.holdings import Held
 from playground.io.amounts import time_ticks
 from playground.report.holdings_table import HoldingHistory
+from playground.report.latency_plot import HEIGHT, LEFT, RIGHT, TITLE, WIDTH
 from playground.text.svg import Svg, element, picture
 
 TALL = HEIGHT * 3 // 2

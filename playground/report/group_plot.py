@@ -1,36 +1,19 @@
-"""Presents consumer groups on a page: their lanes, as `lanes` paints them, and a plot of their lag."""
+"""Plots the lag of consumer groups over time."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from math import ceil
-from typing import NamedTuple
 
-from playground.export.latency_plot import HEIGHT, LEFT, RIGHT, TITLE, WIDTH
 from playground.io.amounts import time_ticks
 from playground.record.incidents.group_record import GroupRecord
 from playground.record.measured.intervals import joined
-from playground.report.lanes import LEAST_LAG_SCALE, Panel, Row, columns_of, paint_lanes
+from playground.report.lanes import LEAST_LAG_SCALE, columns_of
+from playground.report.latency_plot import HEIGHT, LEFT, RIGHT, TITLE, WIDTH
 from playground.text.svg import Svg, element, picture
 
-WIDE = 120
-NARROW = 40
-"""The columns of the lanes on a wide screen and on a phone."""
 STEP = 2
 """The pixels for which the plot has one value."""
-
-
-class PageLanes(NamedTuple):
-    """The same lanes in two widths, of which the page's styles show one."""
-
-    heading: str
-    wide: Sequence[Row]
-    narrow: Sequence[Row]
-
-
-def page_lanes(panels: Sequence[Panel], heading: str = "") -> PageLanes:
-    """Paint some panels for a page."""
-    return PageLanes(heading, paint_lanes(panels, WIDE), paint_lanes(panels, NARROW))
 
 
 def lag_plot(records: Sequence[GroupRecord], end: int) -> Svg:

@@ -1,0 +1,234 @@
+"""Builds the report of one run as a `Document`, for the terminal, Markdown and HTML. `run_document` lists its parts.
+
+Scripts rely on the first line, on the digest and on the `repeat:` line.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from rich.console import Console
+
+from playground.cluster.commands.step_warnings import StepWarning
+from playground.cluster.event_log.lines import TIME_WIDTH
+from playground.cluster.event_log.notation import Notations
+from playground.io.release import VERSION
+from playground.record.run_record import RunRecord
+from playground.report.check_entries import EXPECTED, CheckEntry
+from playground.report.report import RunReport, report_of
+from playground.report.sections import breakdown_section, result_sections
+from playground.report.sentences import size_line, verdict_line
+from playground.report.setup_lines import script_delays, setup_blocks, topic_lines, zone_line
+from playground.text.console import print_document
+from playground.text.document import Block, Bullets, Code, Command, Document, Paragraph, Section, Tone, Wrap, bullets
+from playground.text.phrases import as_sentence
+
+MARKS = {
+    "pass": ("✓", Tone.GOOD),
+    "fail": ("✗", Tone.BAD),
+    "unknown": ("?", Tone.WARNING),
+    "undecided": ("?", Tone.WARNING),
+    "nothing": ("-", Tone.DIM),
+    "degraded": ("!", Tone.WARNING),
+    EXPECTED: ("!", Tone.WARNING),
+}
+"""The symbol and the tone for each sign of a check or of a run."""
+EVENT_HANG = 4
+"""The columns by which the rest of a wrapped event is indented, after its time."""
+
+
+def print_report(
+    result: RunRecord,
+    wall_seconds: float,
+    console: Console,
+    verbose: bool = False,
+    story: Sequence[str] = (),
+    advice: str = "",
+) -> None:
+    """Print a run's report. Without `verbose`, checks that pass are only counted, and most statistics are left out."""
+    document = run_document(report_of(result, verbose), wall_seconds=wall_seconds, story=story, advice=advice)
+    print_document(document, console)
+
+
+def run_document(
+    report: RunReport,
+    *,
+    is_full: bool = False,
+    wall_seconds: float = 0,
+    story: Sequence[str] = (),
+    advice: str = "",
+    repeat: Block | None = None,
+) -> Document:
+    """Build the document of a run. One that `is_full` must stand alone in a design review, and has no limit of width.
+
+    `story` is the trace of a failure: a heading, and a line for each event. `advice` replaces the usual next command,
+    and `repeat` the command that repeats the run.
+    """
+    result = report.result
+    notations = Notations()  # It explains each notation once, below the first line that uses it.
+    # Beside tables, a long line would stick out.
+    wrap = Wrap.ALWAYS if result.overview and not result.overview.is_sparse else Wrap.ON_SCREEN
+
+    headline = list(_headline(report, with_cluster=not (is_full and result.setup)))
+    checks = list(_checks(report, story, wrap, notations, is_full=is_full))
+    blocks: list[Block] = [Paragraph(report.unserved, Tone.WARNING, Wrap.ON_SCREEN)]
+    blocks += [*headline, *checks] if result.outcome == "pass" else [*checks, *headline]
+    blocks += [Section("", [Paragraph(paragraph, Tone.DIM, hang=0)]) for paragraph in report.description]
+
+    if is_full and result.setup:
+        blocks.append(Section("Setup", [*setup_blocks(result.setup), Paragraph(script_delays(result))]))
+    blocks += result_sections(report, is_full=is_full)
+
+    details = [*remarks(report), *report.shown, _statistics(report, wall_seconds, wrap, notations)]
+    blocks.append(Section("Details", details, is_spaced=False))
+    blocks.append(Section("Assumptions", [_assumptions(report, is_full=is_full)], is_spaced=False))
+    if report.results is not None and not is_full:
+        # Repeat the outcome, because the timeline may have scrolled the first lines away.
+        mark, tone = MARKS[report.sign]
+        blocks.append(Paragraph(f"{mark} {report.verdict}", tone))
+    blocks.append(Section("Reproduce", list(_commands(report, advice, repeat, is_full=is_full)), is_spaced=False))
+    if is_full and report.results:
+        blocks.append(breakdown_section(report.results))
+    return Document(_title(report), blocks)
+
+
+# ---------------------------------------------------------------- the answer
+
+
+def _title(report: RunReport) -> Paragraph:
+    result = report.result
+    # A script's title begins with the name of its file, which must not be printed twice.
+    is_named = result.title.partition(" ")[0] == result.scenario and "." in result.scenario
+    text = result.title.removeprefix(result.scenario) if is_named else f": {result.title}"
+    if result.interrupted:
+        text += " (interrupted; checked up to that point)"
+    mark, tone = MARKS[report.sign]
+    return Paragraph(text + report.title_note, tone, Wrap.ON_SCREEN, lead=f"{mark} {result.scenario}")
+
+
+def _headline(report: RunReport, *, with_cluster: bool) -> Iterator[Block]:
+    """Yield how the run ended: in the scenario's own words, in ours, and under which assumptions."""
+    yield from (Paragraph(sentence, Tone.STRONG) for sentence in report.points)
+    yield from (Paragraph(sentence, Tone.WARNING if report.is_degraded else Tone.PLAIN) for sentence in report.headline)
+    yield assumption_list(report.decisive_assumptions)
+    yield from caveats(report, with_cluster=with_cluster)
+
+
+def caveats(report: RunReport, *, with_cluster: bool = True) -> Iterator[Block]:
+    """Yield the warnings and the facts about the cluster that qualify the headline."""
+    yield _warnings(report.caveats)
+    if with_cluster and report.results is not None:
+        setup = report.result.setup
+        yield bullets((report.cluster, zone_line(setup), *topic_lines(setup)), Tone.DIM)
+
+
+def assumption_list(assumptions: Iterable[StepWarning], tone: Tone = Tone.PLAIN) -> Bullets:
+    """List assumptions, each with the setting or the command that would test it."""
+    items = []
+    for assumption in assumptions:
+        advice = f"To {assumption.purpose}: {assumption.remedy}" if assumption.remedy else ""
+        items.append(Paragraph(f"{assumption.text}.", tone, advice=advice))
+    return Bullets(items)
+
+
+def _warnings(lines: Iterable[str], wrap: Wrap = Wrap.ALWAYS, *, saves_lines: bool = True) -> Bullets:
+    """List warnings, of which an indented line is advice. If that `saves_lines`, it can follow on the same line."""
+    items: list[Paragraph] = []
+    for line in lines:
+        if not line.startswith(" "):
+            items.append(Paragraph(line, Tone.WARNING, wrap))
+        elif saves_lines and not items[-1].advice and not items[-1].depth:
+            items[-1] = items[-1]._replace(advice=line.strip())
+        else:
+            items.append(Paragraph(line.strip(), Tone.WARNING, Wrap.NEVER, depth=1))
+    return Bullets(items)
+
+
+# ---------------------------------------------------------------- the checks
+
+
+def _checks(
+    report: RunReport, story: Sequence[str], wrap: Wrap, notations: Notations, *, is_full: bool
+) -> Iterator[Block]:
+    """Yield the checks. Those that pass come first, so that a failure is next to the events that explain it."""
+    if is_full or report.result.outcome != "pass" or report.results is None:
+        yield Paragraph(verdict_line(report.result, is_full or report.verbose), wrap=wrap)
+    yield _warnings(report.other_weaknesses, wrap, saves_lines=False)
+
+    if report.verbose:
+        width = max((len(check.name) for check in report.passing_checks), default=0)
+        passing = []
+        for check in report.passing_checks:
+            mark, tone = MARKS[check.sign]
+            lead = f"{mark} {check.name:<{width}}  "
+            passing.append(Paragraph(check.printable, tone, Wrap.ON_SCREEN, lead, hang=len(lead)))
+        yield Bullets(passing)
+    for entry in report.checks:
+        yield from _check(entry, wrap, notations)
+
+    for event in story:
+        # An event has its time in a column of its own, followed by two spaces. The heading has no time.
+        has_time = event[TIME_WIDTH : TIME_WIDTH + 2].isspace()
+        yield Paragraph(event, wrap=wrap, hang=EVENT_HANG + (TIME_WIDTH if has_time else 0))
+        yield from _new_notations([event], notations)
+
+
+def _check(entry: CheckEntry, wrap: Wrap, notations: Notations) -> Iterator[Block]:
+    """Yield one check that did not simply pass, or one failed step: a heading, and its details below."""
+    if not entry.label:
+        yield Paragraph(entry.summary, wrap=wrap)
+        return
+
+    # A step stays as it is in the script. Its first detail is its outcome, which scripts search for.
+    mark, tone = MARKS[entry.sign]
+    items = [Paragraph(entry.summary, tone, Wrap.ON_SCREEN if entry.is_step else wrap, f"{mark} {entry.label}")]
+    for index, detail in enumerate(entry.details):
+        step_wrap = Wrap.ALWAYS if index else Wrap.ON_SCREEN
+        items.append(Paragraph(detail, wrap=step_wrap if entry.is_step else wrap, depth=1))
+    yield Bullets(items)
+    yield Code("\n".join(entry.drawing), depth=1)
+    if entry.is_violation:
+        yield from _new_notations([entry.summary, *entry.details, *entry.drawing], notations)
+
+
+def _new_notations(lines: Sequence[str], notations: Notations) -> Iterator[Paragraph]:
+    return (Paragraph(f"notation: {clause}", Tone.DIM, Wrap.ON_SCREEN, depth=1) for clause in notations.new_in(lines))
+
+
+# ---------------------------------------------------------------- the closing
+
+
+def remarks(report: RunReport) -> list[Block]:
+    """Return the explanations that belong to no step."""
+    wrap = Wrap.ALWAYS if report.results else Wrap.ON_SCREEN
+    return [bullets(report.misread), _warnings(report.accepted_weaknesses, wrap, saves_lines=bool(report.results))]
+
+
+def _statistics(report: RunReport, wall_seconds: float, wrap: Wrap, notations: Notations) -> Bullets:
+    """List the run's statistics: all with -v, and otherwise a few, with the checks that the scenario is about."""
+    lines = [*report.statistics, size_line(report.result, wall_seconds)] if report.verbose else report.statistics
+    items = []
+    for line in lines:
+        items += [Paragraph(line, wrap=Wrap.ON_SCREEN if report.verbose else wrap), *_new_notations([line], notations)]
+    if not report.verbose:
+        items += [Paragraph(f"{MARKS[it.sign][0]} {it.name}: {it.printable}") for it in report.passing_checks]
+    return Bullets(items)
+
+
+def _assumptions(report: RunReport, *, is_full: bool) -> Bullets:
+    """List the minor assumptions. A full report lists all in one place, although its opening has some of them."""
+    if not is_full:
+        return assumption_list(report.minor_assumptions, Tone.DIM)
+    decisive = [as_sentence(warning.text) for warning in (*report.decisive_assumptions, *report.step_warnings)]
+    origin = f"These results come from one simulated run (seed {report.result.seed}), not from a real cluster."
+    return Bullets([*map(Paragraph, decisive), *assumption_list(report.minor_assumptions).items, Paragraph(origin)])
+
+
+def _commands(report: RunReport, advice: str, repeat: Block | None, *, is_full: bool) -> Iterator[Block]:
+    """Yield the digest, and the commands that explain or repeat the run."""
+    result = report.result
+    yield Command("To see the impact of each fault:", report.blame_command)
+    yield Command("next:", advice or report.next_command, Tone.STRONG)
+    version = f"Cluster playground {VERSION}, run " if is_full else ""
+    yield Paragraph(f"{version}digest {result.digest}", Tone.DIM, Wrap.NEVER)
+    yield repeat or Command("repeat:", result.repeat if result.typed else "", Tone.DIM)
