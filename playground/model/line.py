@@ -37,3 +37,5 @@ class Claim(Record, frozen=True):
     """The questions of a condition that has not held."""
     is_invalid: bool = False
     """Whether the step itself was in error, so that `detail` is the whole explanation."""
+    is_expectation: bool = False
+    """Whether the step is an `expect`."""

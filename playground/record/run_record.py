@@ -158,6 +158,8 @@ class RunRecord(Record, frozen=True, dict=True, gc=True):
     impossible: tuple[Intervention, ...] = ()
     """In a rerun without some faults: the other commands that could not be executed."""
     packed: Packed | None = None
+    expectations: tuple[Claim, ...] = ()
+    """The result of each `expect` line."""
 
     # What is derived from the overview is built on first use. A search for failures needs none of it.
 

@@ -14,6 +14,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible_lines
 from playground.io.terminal import WorkflowCommand
 from playground.language import write_duration
+from playground.model.line import Claim
 from playground.record.figures import Outage, Period, ServiceFigures
 from playground.record.metrics import longest_outage
 from playground.record.run_record import STEPS, RunRecord
@@ -32,6 +33,8 @@ class Case(NamedTuple):
     complaint: str
     repeat: str
     seconds: float = 0.0
+    output: str = ""
+    """What a case that passes has measured."""
 
     @property
     def text(self) -> str:
@@ -70,7 +73,7 @@ def _in_full(check: CheckResult) -> str:
 
 
 def suite_of(result: RunRecord, seconds: float) -> Suite:
-    """A run, with a case for each check and for each failed line. A check that could not decide is an error."""
+    """A run, with a case for each check and for each `expect`. A check that could not decide is an error."""
     cases = [case for check in result.checks for case in _cases_of(check, result)]
     verdicts = [case.verdict for case in cases]
     properties: dict[str, object] = {}
@@ -85,19 +88,32 @@ def suite_of(result: RunRecord, seconds: float) -> Suite:
 
 
 def _cases_of(check: CheckResult, result: RunRecord) -> Iterator[Case]:
-    """Yield the case of a check. If several lines fail `steps`, each gets a case, and the first keeps that name."""
-    claims = failed_lines(result) if check.name == STEPS else []
-    if len(claims) < 2:
-        yield Case(check.name, check.verdict, _in_full(check), result.repeat)
-        return
-
+    """Yield the case of a check. `steps` has one more for each `expect` line, and for each other line that fails."""
+    failed = {claim.line: claim for claim in failed_lines(result)} if check.name == STEPS else {}
+    expectations = result.expectations if check.name == STEPS else ()
     sentences = {finding.which: finding.sentence for finding in reversed(check.findings)}
-    for claim in claims:
+
+    def failure(name: str, claim: Claim) -> Case:
         line = which_step(claim.line)
         sentence = sentences.get(line, f"{line}: {claim.text} ({claim.detail})")
         causes = (f"cause: {cause}" for cause in claim.causes)
         complaint = "\n".join((f"violation: {sentence}, at {write_duration(claim.at)}", *causes))
-        yield Case(STEPS if claim is claims[0] else f"{STEPS} ({line})", "fail", complaint, result.repeat)
+        return Case(name, "fail", complaint, result.repeat)
+
+    others = [claim for claim in failed.values() if not claim.is_expectation]
+    if not failed:
+        yield Case(check.name, check.verdict, _in_full(check), result.repeat)
+    elif not others:
+        yield Case(STEPS, "pass", "", result.repeat)
+    for claim in others:
+        yield failure(STEPS if claim is others[0] else f"{STEPS} ({which_step(claim.line)})", claim)
+
+    for claim in expectations:
+        name = f"{which_step(claim.line)}: {claim.text}"
+        if claim.line in failed and failed[claim.line].is_expectation:
+            yield failure(name, failed[claim.line])
+        elif claim.held:  # Otherwise the scenario allows its failure.
+            yield Case(name, "pass", "", result.repeat, output=claim.detail)
 
 
 def _properties(figures: ServiceFigures, outages: Sequence[Period]) -> dict[str, object]:
@@ -140,7 +156,8 @@ def _numbers(suites: Sequence[Suite]) -> str:
 def _element(suite: str, case: Case) -> str:
     opening = f'<testcase classname="{_xml(suite)}" name="{_xml(case.name)}" time="{case.seconds:.3f}"'
     if case.verdict == "pass":
-        return f"{opening}/>\n"
+        output = f"<system-out>{_xml(case.output)}</system-out>"
+        return f"{opening}>{output}</testcase>\n" if case.output else f"{opening}/>\n"
     tag = "failure" if case.verdict == "fail" else "error"
     message = case.complaint.partition("\n")[0]
     return f'{opening}><{tag} message="{_xml(message)}">{_xml(case.text)}</{tag}></testcase>\n'

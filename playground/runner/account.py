@@ -27,9 +27,8 @@ from playground.narration.captions.conditions import condition_clause
 from playground.narration.captions.naming import Naming
 from playground.record.account import Account, AnswerCaption, Kind, Moment, Reply, RunSetup
 from playground.record.fault_spans import has_span, span_of
-from playground.scripts.conditions.evaluation import calls_in
-from playground.scripts.conditions.inquiry import Nodes, Value, format_answer
-from playground.scripts.conditions.unit_mistakes import UNITS
+from playground.scripts.conditions.evaluation import calls_in, with_any_unit
+from playground.scripts.conditions.inquiry import Nodes, Value
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.steps.evaluated_steps import EvaluatedStep, open_questions, parts_of
 from playground.scripts.steps.script import Script
@@ -192,11 +191,10 @@ def _clause(condition: Condition, values: Mapping[Call, Value], naming: Naming) 
         if isinstance(value, Nodes) and len(value.names) == len(calls) == 1:
             return condition_clause(ValueComparison("==", Word(value.names[0]), call), naming)
         if isinstance(value, int | float) and not isinstance(value, bool):
-            numbers.append(
-                f"{round(value, 1):,g} {UNITS[call.function]}" if call.function in UNITS else format_answer(value)
-            )
+            numbers.append(with_any_unit(call, value))
     clause = condition_clause(condition, naming)
-    return f"{clause} ({' vs. '.join(numbers)})" if numbers else clause
+    separator = " vs. " if isinstance(condition, ValueComparison) else ", "
+    return f"{clause} ({separator.join(numbers)})" if numbers else clause
 
 
 def setup_of(scenario: Scenario, nodes: Sequence[str]) -> RunSetup:

@@ -68,7 +68,7 @@ from playground.runner.weaknesses import ExposedWeaknesses, reports_loss, with_w
 from playground.scripts.files.estimate import reject_oversized
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.scripts.hints.for_load import load_lines
-from playground.scripts.steps.claims import failed_steps
+from playground.scripts.steps.claims import expectations, failed_steps
 from playground.scripts.steps.script import Script
 from playground.scripts.steps.show import VALUE_PLACEHOLDER
 from playground.system_api.adapter import WithWarnings
@@ -400,6 +400,7 @@ class Run(FullRecorder):
             background=in_background(scenario, commands, raw_checks),
             failed_steps=self._explain_failed_claims(by_design),
             has_ended_early=self.has_ended_early,
+            expectations=expectations(self._script.claims),
         )
 
     def with_overview(self, result: RunRecord) -> RunRecord:

@@ -7,7 +7,7 @@ the leader of a leaderless cluster) is never true, neither with == nor with !=.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, assert_never
 
 from algorithms.units import MS, SECOND
@@ -97,15 +97,23 @@ def _sum(left: Value, sign: int, right: Value) -> Value:
 
 def explain(condition: Condition, session: Session, bound: Bound | None = None) -> str:
     """The current values of everything that the condition asks for: `role(n1) is follower, up(n2) is false`."""
-    calls = dict.fromkeys(calls_in(condition))
-    values = {call: look_up(call, session, bound) for call in calls}
-    told = ", ".join(f"{write_term(call)} is {_explained(call, value)}" for call, value in values.items())
-    told += "".join(_why_unhealthy(call, session) for call in calls if call.function == "health")
+    return explain_answers(answers_to(calls_in(condition), session, bound), session)
+
+
+def answers_to(calls: Iterable[Call], session: Session, bound: Bound | None = None) -> dict[Call, Value]:
+    """Look up each distinct question once."""
+    return {call: look_up(call, session, bound) for call in dict.fromkeys(calls)}
+
+
+def explain_answers(values: Mapping[Call, Value], session: Session) -> str:
+    """Like `explain`, for answers that have just been looked up."""
+    told = ", ".join(f"{write_term(call)} is {with_any_unit(call, value)}" for call, value in values.items())
+    told += "".join(_why_unhealthy(call, session) for call in values if call.function == "health")
     return told + "".join(_misplaced_service(call, session) for call, value in values.items() if value is None)
 
 
-def _explained(call: Call, value: Value) -> str:
-    """`with_unit` gives a whole percentage without its sign, because programs read the result of `show` as it is."""
+def with_any_unit(call: Call, value: Value) -> str:
+    """Like `with_unit`, which omits the sign of a whole percentage because programs read the result of `show`."""
     if isinstance(value, int) and UNITS.get(call.function) == "%":
         return f"{value}%"
     return with_unit(call, value)

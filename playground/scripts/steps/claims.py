@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from operator import attrgetter
 
 from msgspec.structs import replace
@@ -14,7 +15,7 @@ from playground.model.metrics import BY_QUESTION, RECOVERY, Unit
 from playground.model.requests import is_several
 from playground.model.steps import Expect, ExpectFor, StepAction, Wait, WaitUntil, introduced
 from playground.scripts.conditions.causes import causes_behind
-from playground.scripts.conditions.evaluation import calls_in
+from playground.scripts.conditions.evaluation import Value, calls_in
 from playground.scripts.conditions.impossible import impossible
 from playground.scripts.steps.member_changes import change_complaint
 from playground.scripts.steps.request_outcomes import StepRequest, complaint
@@ -30,8 +31,18 @@ GROWING = (*(name for name, figure in BY_QUESTION.items() if not figure.can_fall
 """The figures that never fall."""
 
 
-def claim(script: ScriptState, line: Line, held: bool, detail: str, is_invalid: bool = False) -> None:
-    """Record the result of a step. A condition whose outcome could never change fails, even if it has held."""
+def claim(
+    script: ScriptState,
+    line: Line,
+    held: bool,
+    detail: str,
+    is_invalid: bool = False,
+    answers: Mapping[Call, Value] = {},
+) -> None:
+    """Record the result of a step. A condition whose outcome could never change fails, even if it has held.
+
+    `answers` has those of the condition's questions that were looked up already, since a metric is costly.
+    """
     step = line.step
     calls: tuple[Call, ...] = ()
     if isinstance(step, Expect | ExpectFor | WaitUntil):
@@ -50,7 +61,7 @@ def claim(script: ScriptState, line: Line, held: bool, detail: str, is_invalid: 
             waiting_step = write_step(WaitUntil(step.condition, LONGEST_WAIT))
             detail += f"; no time has passed since the last command, so try: {waiting_step}"
         if held:
-            script.note_reading(line, step.condition)
+            script.note_reading(line, step.condition, answers=answers)
     if isinstance(step, Expect) and script.session.spec.script_rules:
         detail += _about_the_loop(script, line, held)
     at = script.now - script.start
@@ -66,6 +77,7 @@ def claim(script: ScriptState, line: Line, held: bool, detail: str, is_invalid: 
             causes=causes,
             calls=calls,
             is_invalid=is_invalid,
+            is_expectation=isinstance(step, Expect | ExpectFor),
         )
     )
 
@@ -119,6 +131,16 @@ def with_requests(script: ScriptState) -> list[Claim]:
             at = ended_at - script.start
             claims.append(Claim(line=request.line, text=text, at=at, held=not wrong, detail=wrong or "refused"))
     return sorted(claims, key=attrgetter("at"))
+
+
+def expectations(claims: list[Claim]) -> tuple[Claim, ...]:
+    """Return one result for each `expect` line that was reached: its first failure, or else its last success."""
+    by_line: dict[int, Claim] = {}
+    for result in claims:
+        has_failed = result.line in by_line and not by_line[result.line].held
+        if result.is_expectation and not has_failed:
+            by_line[result.line] = result
+    return tuple(by_line.values())
 
 
 def _check_request(script: ScriptState, request: StepRequest) -> tuple[str, int]:

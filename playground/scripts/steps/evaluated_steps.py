@@ -9,6 +9,7 @@ from playground.language.table import FIGURES
 from playground.model.conditions import Both, Call, Condition, ValueComparison
 from playground.model.line import Line
 from playground.model.values import Group
+from playground.scripts.conditions.evaluation import calls_in
 from playground.scripts.conditions.inquiry import Value
 
 
@@ -34,10 +35,11 @@ def parts_of(condition: Condition) -> tuple[Condition, ...]:
 def open_questions(condition: Condition) -> Iterator[Call]:
     """The questions whose answers do not follow from the condition, as in `term(n1) > 2`.
 
-    Figures are left out, because they are costly and the report has them anyway.
+    Within a sum, a negation or an alternative, only the metrics count.
     """
     for part in parts_of(condition):
         if isinstance(part, Both):
             yield from open_questions(part)
-        sides = (part.left, part.right) if isinstance(part, ValueComparison) and part.operator != "==" else (part,)
-        yield from (side for side in sides if isinstance(side, Call) and side.function not in FIGURES)
+        elif not (isinstance(part, ValueComparison) and part.operator == "=="):
+            sides = (part.left, part.right) if isinstance(part, ValueComparison) else (part,)
+            yield from (call for call in calls_in(part) if call in sides or call.function in FIGURES)

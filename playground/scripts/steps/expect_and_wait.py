@@ -11,13 +11,16 @@ from playground.language import write_duration, write_step
 from playground.model.conditions import Condition
 from playground.model.line import Line
 from playground.model.steps import Sometimes
+from playground.scripts.conditions.evaluation import answers_to, calls_in, explain_answers
 from playground.scripts.steps.claims import claim, why_impossible
 from playground.scripts.steps.state import GRID, ScriptState, Thread
 
 
 def expect(script: ScriptState, line: Line, condition: Condition) -> None:
     """The condition must hold now."""
-    claim(script, line, script.holds(condition), script.explain(condition))
+    held = script.holds(condition)
+    answers = answers_to(calls_in(condition), script.session, script.bound)
+    claim(script, line, held, explain_answers(answers, script.session), answers=answers)
 
 
 def expect_for(script: ScriptState, line: Line, condition: Condition, duration: int) -> Thread:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Generator
+from collections.abc import Generator, Mapping
 from heapq import heappush
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -11,12 +11,12 @@ from playground.cluster.commands.standing_faults import StandingFaults
 from playground.cluster.commands.step_warnings import StepWarnings
 from playground.language import write_step
 from playground.language.resolve import bind_node
-from playground.model.conditions import Condition
+from playground.model.conditions import Call, Condition
 from playground.model.line import Claim, Line
 from playground.model.steps import StepAction
 from playground.model.values import Group, Who
 from playground.record.account import ReportBlock
-from playground.scripts.conditions.evaluation import Bound, explain, holds, look_up, named
+from playground.scripts.conditions.evaluation import Bound, Value, explain, holds, look_up, named
 from playground.scripts.conditions.inquiry import Inquiry
 from playground.scripts.steps.evaluated_steps import EvaluatedStep, open_questions
 from playground.scripts.steps.follow import FollowedCommand
@@ -127,10 +127,14 @@ class ScriptState:
         first = FollowedCommand(write_step(line.step), action.command, at=self.now, number=number, until=self.now)
         self.followed.setdefault(line.number, first).until = self.now + action.lasts
 
-    def note_reading(self, line: Line, held: Condition | None = None, shown: str = "") -> None:
+    def note_reading(
+        self, line: Line, held: Condition | None = None, shown: str = "", answers: Mapping[Call, Value] = {}
+    ) -> None:
         """Keep what this step sees now: a condition that has `held`, a value that is `shown`, or a new name."""
         questions = () if held is None else open_questions(held)
-        values = {call: look_up(call, self.session, self.bound) for call in questions}
+        values = {
+            call: answers[call] if call in answers else look_up(call, self.session, self.bound) for call in questions
+        }
         self.readings.append(
             EvaluatedStep(line, self.now, len(self.session.interventions), dict(self.names), values, shown)
         )

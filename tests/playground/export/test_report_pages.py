@@ -75,7 +75,7 @@ def test_several_runs_share_a_page_and_a_junit_file(
     assert page_of("run hostile.toml primary-backup-lost-write --junit out.xml", 1).count("<article") == 2
     root = ElementTree.parse("out.xml").getroot()
     assert [each.get("failures") for each in root] == ["1", "0"]
-    assert [each.get("name") for each in root.findall("*/testcase[failure]")] == ["steps"]
+    assert [each.get("name")[:14] for each in root.findall("*/testcase[failure]")] == ["line 6: expect"]
     assert root.find("*/testcase/failure").get("message").startswith("violation: hostile.toml, line 6")
 
 

@@ -166,5 +166,5 @@ def test_each_failed_line_counts_in_the_tally_and_in_junit(count):
     failed = [case for case in suite.cases if case.verdict == "fail"]
     assert tally(result).split()[0] == str(count)
     assert suite.failures == len({case.name for case in failed}) == count
-    assert failed[0].name == "steps"
+    assert [case.name for case in failed] == [f"line {step.line}: {step.text}" for step in result.failed_steps]
     assert all(f"line {line}:" in case.complaint for line, case in enumerate(failed, 3))
