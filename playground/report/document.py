@@ -71,7 +71,9 @@ def run_document(
 
     headline = list(_headline(report, with_cluster=not (is_full and result.setup)))
     checks = list(_checks(report, story, wrap, notations, is_full=is_full))
-    blocks: list[Block] = [Paragraph(report.unserved, Tone.WARNING, Wrap.ON_SCREEN)]
+    question = result.setup.question if is_full and result.setup else ""
+    blocks: list[Block] = [Paragraph("" if question in result.title else question, Tone.STRONG)]
+    blocks.append(Paragraph(report.unserved, Tone.WARNING, Wrap.ON_SCREEN))
     blocks += [*headline, *checks] if result.outcome == "pass" else [*checks, *headline]
     blocks += [Section("", [Paragraph(paragraph, Tone.DIM, hang=0)]) for paragraph in report.description]
 
