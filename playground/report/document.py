@@ -17,7 +17,7 @@ from playground.record.run_record import RunRecord
 from playground.report.check_entries import EXPECTED, CheckEntry
 from playground.report.report import RunReport, report_of
 from playground.report.sections import breakdown_section, result_sections
-from playground.report.sentences import size_line, verdict_line
+from playground.report.sentences import MAX_STEP_WARNINGS, size_line, verdict_line
 from playground.report.setup_lines import script_delays, setup_blocks, topic_lines, zone_line
 from playground.text.console import print_document
 from playground.text.document import Block, Bullets, Code, Command, Document, Paragraph, Section, Tone, Wrap, bullets
@@ -83,7 +83,7 @@ def run_document(
 
     details = [*remarks(report), *report.shown, _statistics(report, wall_seconds, wrap, notations)]
     blocks.append(Section("Details", details, is_spaced=False))
-    blocks.append(Section("Assumptions", [_assumptions(report, is_full=is_full)], is_spaced=False))
+    blocks.append(_assumptions(report, is_full=is_full))
     if report.results is not None and not is_full:
         # Repeat the outcome, because the timeline may have scrolled the first lines away.
         mark, tone = MARKS[report.sign]
@@ -217,13 +217,14 @@ def _statistics(report: RunReport, wall_seconds: float, wrap: Wrap, notations: N
     return Bullets(items)
 
 
-def _assumptions(report: RunReport, *, is_full: bool) -> Bullets:
-    """List the minor assumptions. A full report lists all in one place, although its opening has some of them."""
-    if not is_full:
-        return assumption_list(report.minor_assumptions, Tone.DIM)
-    decisive = [as_sentence(warning.text) for warning in (*report.decisive_assumptions, *report.step_warnings)]
-    origin = f"These results come from one simulated run (seed {report.result.seed}), not from a real cluster."
-    return Bullets([*map(Paragraph, decisive), *assumption_list(report.minor_assumptions).items, Paragraph(origin)])
+def _assumptions(report: RunReport, *, is_full: bool) -> Section:
+    """List the assumptions that the opening omits. A full report also has all warnings, and names its limits."""
+    blocks = [assumption_list(report.minor_assumptions, Tone.PLAIN if is_full else Tone.DIM)]
+    if is_full:
+        warnings = [as_sentence(warning.text) for warning in report.step_warnings[MAX_STEP_WARNINGS:]]
+        origin = f"These results come from one simulated run (seed {report.result.seed}), not from a real cluster."
+        blocks.append(bullets([*warnings, origin]))
+    return Section("Other assumptions" if report.decisive_assumptions else "Assumptions", blocks, is_spaced=False)
 
 
 def _commands(report: RunReport, advice: str, repeat: Block | None, *, is_full: bool) -> Iterator[Block]:

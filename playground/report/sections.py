@@ -64,8 +64,8 @@ def _time_section(overview: Overview) -> Section:
     drawing = Drawing(
         paint=lambda width: Strips(overview, width).lines(),
         markup=lambda: LatencyPlot(overview).svg(),
-        caption="Each request is drawn at the time when it was sent: ● succeeded, × failed or was pending at the last "
-        "step. A thick bar marks an outage, and a thin bar an outage of some shards.",
+        caption="The latency of each request, at the time when it was sent: ● succeeded, × failed or was pending at "
+        "the last step. A thick bar marks an outage, and a thin bar an outage of some shards.",
     )
     return Section(OVER_TIME, [drawing] if overview.has_load else [])
 
