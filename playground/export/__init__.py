@@ -1,7 +1,7 @@
-"""Writes runs, sweeps and comparisons as files for people: HTML pages, and Markdown for comparisons.
+"""Writes runs and sweeps as HTML pages, and comparisons as JSON.
 
-Start with `page`, for which `trace` repeats a run. `comparison_files` and `comparison_markdown` write a comparison,
-and `film` writes a page that plays a run. All get results that are already decided, and change no verdict.
+Start with `page`, which adds to a run's report what `trace` finds by repeating the run. `film` writes a page that plays
+a run. All get results that are already decided, and change no verdict.
 
-The report of a single run in the terminal, Markdown, JSON and JUnit is in `playground.report`.
+The reports themselves are documents, which `playground.report` and `playground.experiments` build.
 """

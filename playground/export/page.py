@@ -278,6 +278,11 @@ def page(chapters: Sequence[Chapter]) -> bytes:
     return _render("page.html", title=title, chapters=chapters).encode()
 
 
+def document_page(document: Document, name: str, sign: str) -> bytes:
+    """Return a page with one document."""
+    return page([Chapter(name, sign, as_html(document))])
+
+
 def sweep_page(sweep: Mapping[str, Any], failures: Sequence[object], first: Scenario | None) -> bytes:
     """The page of a sweep, with some of its `failures`, and a chapter on the run of `first`."""
     running = played(first) if first is not None else None

@@ -124,11 +124,13 @@ def caveats(report: RunReport, *, with_cluster: bool = True) -> Iterator[Block]:
         yield bullets((report.cluster, zone_line(setup), *topic_lines(setup)), Tone.DIM)
 
 
-def assumption_list(assumptions: Iterable[StepWarning], tone: Tone = Tone.PLAIN) -> Bullets:
+def assumption_list(
+    assumptions: Iterable[StepWarning], tone: Tone = Tone.PLAIN, *, with_advice: bool = True
+) -> Bullets:
     """List assumptions, each with the setting or the command that would test it."""
     items = []
     for assumption in assumptions:
-        advice = f"To {assumption.purpose}: {assumption.remedy}" if assumption.remedy else ""
+        advice = f"To {assumption.purpose}: {assumption.remedy}" if with_advice and assumption.remedy else ""
         items.append(Paragraph(f"{assumption.text}.", tone, advice=advice))
     return Bullets(items)
 

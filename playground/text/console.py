@@ -82,8 +82,9 @@ def document_lines(document: Document, console: Console) -> Iterator[Text]:
     """Yield the lines that `print_document` prints: the title, and the blocks indented below it."""
     width = width_of_tables(console)
     up_to = Wrap.ON_SCREEN if console.is_terminal else Wrap.ALWAYS
-    yield from _paragraph(document.title, width, up_to)
-    for line in lines_of(document.blocks, width, up_to):
+    first, *rest_of_title = _paragraph(document.title, width, up_to)
+    yield first
+    for line in (*rest_of_title, *lines_of(document.blocks, width, up_to)):
         parts = [line]
         if console.is_terminal and not line.no_wrap and len(INDENT) + line.cell_len > console.width:
             parts = list(line.wrap(console, console.width - 3 * len(INDENT)))  # Wide characters, or a wide proof.
@@ -109,6 +110,11 @@ def lines_of(blocks: Iterable[Block], width: int, up_to: Wrap = Wrap.NEVER) -> l
     return lines
 
 
+def plain_lines(blocks: Iterable[Block], width: int) -> list[str]:
+    """Lay out blocks as in a file, without colours."""
+    return [line.plain.rstrip() for line in lines_of(blocks, width, Wrap.ALWAYS)]
+
+
 def _rendered(block: Block, width: int, up_to: Wrap) -> Iterator[Text]:
     match block:
         case Section():
@@ -121,7 +127,7 @@ def _rendered(block: Block, width: int, up_to: Wrap) -> Iterator[Text]:
             pass
         case Command():
             text = block.command and f"{block.label} {block.command}".lstrip()
-            yield from _paragraph(Paragraph(text, block.tone, Wrap.NEVER), width, up_to)
+            yield from _paragraph(Paragraph(text, block.tone, Wrap.NEVER, depth=block.depth), width, up_to)
         case Code():
             yield from (Text(INDENT * block.depth + line) for line in visible_lines(block.text).splitlines())
         case Table():

@@ -78,6 +78,7 @@ class Command(NamedTuple):
     label: str
     command: str
     tone: Tone = Tone.PLAIN
+    depth: int = 0
 
 
 class Code(NamedTuple):

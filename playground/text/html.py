@@ -33,7 +33,7 @@ SHORT_CELL = 16
 
 def as_html(document: Document) -> Svg:
     """Return the markup of a document."""
-    title = _tag("h1", document.title.whole, class_=document.title.tone)
+    title = tag("h1", document.title.whole, class_=document.title.tone)
     return Svg(f"{title}\n{blocks_as_html(document.blocks)}")
 
 
@@ -42,7 +42,7 @@ def blocks_as_html(blocks: Iterable[Block]) -> Svg:
     return Svg("\n".join(part for block in blocks for part in _rendered(block)))
 
 
-def _tag(name: str, *children: str, **attributes: str) -> Svg:
+def tag(name: str, *children: str, **attributes: str) -> Svg:
     """Make an element. `class_` becomes `class` and `data_label` `data-label`, and an empty attribute is omitted."""
     head = name
     for key, value in attributes.items():
@@ -57,22 +57,22 @@ def _rendered(block: Block) -> Iterator[Svg]:
         case Section():
             content = blocks_as_html(block.blocks)
             if content and block.is_folded:
-                yield _tag("details", _tag("summary", block.heading), content)
+                yield tag("details", tag("summary", block.heading), content)
             elif content:
-                yield from (_tag("h2", block.heading), content) if block.heading else [content]
+                yield from (tag("h2", block.heading), content) if block.heading else [content]
         case Paragraph():
             yield from [_paragraph("p", block)] if block.whole else ()
         case Bullets():
             items = [_paragraph("li", item) for item in block.items if item.whole]
-            yield from [_tag("ul", *items)] if items else ()
+            yield from [tag("ul", *items)] if items else ()
         case Legend():
             yield from _rendered(Paragraph(block.text, Tone.DIM))
         case Command():
             if block.command:
                 yield from _rendered(Legend(block.label))
-                yield _tag("pre", block.command, class_="copy")
+                yield tag("pre", block.command, class_="copy")
         case Code():
-            yield from [_tag("pre", block.text)] if block.text else ()
+            yield from [tag("pre", block.text)] if block.text else ()
         case Table():
             yield from [_table(block)] if block.rows else ()
         case Drawing():
@@ -84,9 +84,9 @@ def _rendered(block: Block) -> Iterator[Svg]:
 def _paragraph(name: str, paragraph: Paragraph) -> Svg:
     depth = "detail" if paragraph.depth else ""
     if not paragraph.lead:
-        return _tag(name, paragraph.whole, class_=f"{paragraph.tone} {depth}".strip())
-    lead = _tag("b", paragraph.lead, class_=paragraph.tone)
-    return _tag(name, lead, paragraph.whole.removeprefix(paragraph.lead.rstrip()), class_=depth)
+        return tag(name, paragraph.whole, class_=f"{paragraph.tone} {depth}".strip())
+    lead = tag("b", paragraph.lead, class_=paragraph.tone)
+    return tag(name, lead, paragraph.whole.removeprefix(paragraph.lead.rstrip()), class_=depth)
 
 
 def _table(table: Table) -> Svg:
@@ -95,27 +95,27 @@ def _table(table: Table) -> Svg:
     if table.has_notes:
         headings = headings[:-1]
     alignments = ["numeric" if index in table.numeric else "" for index in range(len(headings))]
-    rows = [_tag("tr", *(_tag("th", text, class_=side) for text, side in zip(headings, alignments, strict=True)))]
+    rows = [tag("tr", *(tag("th", text, class_=side) for text, side in zip(headings, alignments, strict=True)))]
     for row, tone in zip(body, table.tones or [Tone.PLAIN] * len(body), strict=True):
         cells = []
         for heading, side, text in zip(headings, alignments, row, strict=False):
             classes = f"{side} short" if len(text) <= SHORT_CELL else side
-            cells.append(_tag("td", text, class_=classes.strip(), data_label=heading))
-        rows.append(_tag("tr", *cells, class_=tone))
+            cells.append(tag("td", text, class_=classes.strip(), data_label=heading))
+        rows.append(tag("tr", *cells, class_=tone))
         if table.has_notes and row[-1]:
-            rows.append(_tag("tr", _tag("td", row[-1], colspan=str(len(headings))), class_="note"))
-    element = _tag("table", Svg("\n".join(rows)), class_="many-columns" if len(headings) > 2 else "")
-    return _tag("div", element, class_="table")
+            rows.append(tag("tr", tag("td", row[-1], colspan=str(len(headings))), class_="note"))
+    element = tag("table", Svg("\n".join(rows)), class_="many-columns" if len(headings) > 2 else "")
+    return tag("div", element, class_="table")
 
 
 def _drawing(drawing: Drawing) -> Iterator[Svg]:
     if drawing.markup:
         yield from _rendered(Legend(drawing.caption))
-        yield _tag("figure", drawing.markup())
+        yield tag("figure", drawing.markup())
     elif drawing.paint:
         for name, width in DRAWING_WIDTHS.items():
             spans = (span for line in drawing.paint(width) for span in _spans(line))
-            yield _tag("pre", *spans, class_=f"drawing {name}")
+            yield tag("pre", *spans, class_=f"drawing {name}")
 
 
 def _spans(line: Text) -> Iterator[str]:
@@ -124,5 +124,5 @@ def _spans(line: Text) -> Iterator[str]:
     for start, end, style in line.spans:
         styles[start:end] = [str(style)] * (end - start)
     for style, characters in groupby(zip(styles, line.plain, strict=False), key=lambda pair: pair[0]):
-        yield _tag("span", "".join(character for _, character in characters), class_=style)
+        yield tag("span", "".join(character for _, character in characters), class_=style)
     yield "\n"

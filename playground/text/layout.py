@@ -1,6 +1,6 @@
 """Lays out sentences and tables as lines of plain text. All padding of columns is done here.
 
-`grid`, `pairs`, `abreast`, `numbers`, `with_notes` and `in_blocks` are the choices for `Table.layout`.
+`grid`, `pairs`, `abreast`, `numbers`, `with_notes`, `two_texts` and `in_blocks` are the choices for `Table.layout`.
 """
 
 from __future__ import annotations
@@ -18,6 +18,8 @@ GAP = "  "
 GUTTER = "    "
 NARROWEST = 20
 """The columns that a sentence gets, however narrow the terminal is."""
+NARROWEST_TEXT = 16
+"""The same for each of two sentences side by side."""
 MIN_LABEL_WIDTH = 12
 """With less room than this, the label of a block of rows gets a line of its own."""
 GLUE = "\N{NO-BREAK SPACE}"
@@ -112,6 +114,24 @@ def with_notes(table: Table, width: int) -> Iterator[Paragraph]:
             yield from map(Paragraph, wrap(line, width))
             note = f"{headings[-2].capitalize()}: {last}. {note}".rstrip()
         yield from (Paragraph(GAP + part, Tone.DIM) for part in wrapped(note, max(NARROWEST, width - len(GAP)), 0))
+
+
+def two_texts(table: Table, width: int) -> list[Paragraph]:
+    """Let the two columns before the last share the room that the others leave, so that the fewest lines wrap."""
+    rows = table.texts
+    *others, left, right, last = (max(map(len, column)) for column in zip(*rows, strict=True))
+    room = max(2 * NARROWEST_TEXT, width - sum(others) - last - len(GAP) * (len(rows[0]) - 1))
+
+    def laid_out(split: int) -> list[str]:
+        widths = (*others, split, min(right, room - split), last)
+        lines: list[list[str]] = []
+        for row in rows:
+            parts = zip_longest(*map(wrapped, row, widths, strict=True), fillvalue="")
+            lines += (list(map(str.ljust, line, widths, strict=True)) for line in parts)
+        return aligned(lines)
+
+    splits = range(min(left, room - NARROWEST_TEXT), min(left, NARROWEST_TEXT) - 1, -1)
+    return _under_headings(min(map(laid_out, splits), key=len))
 
 
 def in_blocks(table: Table, width: int, optional: Sequence[str] = ()) -> list[Paragraph]:

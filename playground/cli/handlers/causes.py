@@ -23,7 +23,7 @@ from playground.debugger.why.summary import Reason
 from playground.debugger.why.why import Explanation, of_violation, why
 from playground.experiments.blame.blame import Case, FailureRate, fails, jump, odds, still_fails, without_each_command
 from playground.experiments.blame.harm import Group, ended, groups_of, without_each
-from playground.experiments.blame.harm_table import HarmTable, fault_lines
+from playground.experiments.blame.harm_table import HarmTable, fault_list
 from playground.experiments.sweeps.progress import SweepProgress
 from playground.io.errors import BadInput, NothingFails
 from playground.io.processes import spread
@@ -32,7 +32,7 @@ from playground.record.run_record import RunRecord
 from playground.runner.run import Run, check_names, is_simulated
 from playground.scripts.files.scenario import Expectations, Scenario
 from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.text.console import width_of_tables
+from playground.text.console import plain_lines, width_of_tables
 
 FORMATS = {"svg": as_svg, "shiviz": as_shiviz, "perfetto": as_perfetto}
 SEQUENCE_FORMATS = {"text": as_text, "mermaid": as_mermaid}
@@ -203,14 +203,14 @@ def _blamed_for_harm(run: Run, jobs: int) -> Iterator[str]:
     width = width_of_tables()
     without = "each fault" if groups[1:] else "its fault"
     yield f"Rerunning seed {run.seed} without {without} to measure the impact."
-    yield from _indented(fault_lines(groups, run.recording_before_settling.until, width))
+    yield from _indented(plain_lines(fault_list(groups, run.recording_before_settling.until, width), width))
     actual = run.with_overview(run.result())
     others = _reruns(run, groups, jobs)
     table = HarmTable(groups, actual, others)
     if table.has_unexplained_harm:
         table = HarmTable(groups, actual, others + _reruns(run, [run.fault_spans()], jobs))
     yield ""
-    yield from _indented(table.lines(width))
+    yield from _indented(plain_lines(table.blocks(), width))
 
 
 def _reruns(run: Run, groups: Sequence[Group], jobs: int) -> list[RunRecord]:

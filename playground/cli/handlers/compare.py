@@ -8,7 +8,6 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from textwrap import wrap
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -20,13 +19,14 @@ from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, local_jobs
 from playground.cli.handlers.sweep_files import as_case
 from playground.config.timings import cluster_line, short_timeouts
 from playground.config.variation import as_options, format_for_title
+from playground.experiments.compare.comparison_document import comparison_document
 from playground.experiments.compare.comparison_table import ComparisonTable
+from playground.experiments.compare.review import Subject
 from playground.experiments.experiment import Experiment, Variant
 from playground.experiments.sweeps.batch import SeedResult
 from playground.experiments.sweeps.progress import SweepProgress, can_preview
 from playground.experiments.sweeps.untouched import untouched_services, without_services
-from playground.export.comparison_files import as_json, as_page
-from playground.export.comparison_markdown import Findings, Subject, as_markdown, findings_of
+from playground.export.comparison_json import as_json
 from playground.io.errors import BUG, BadInput
 from playground.io.escaping import as_argument
 from playground.io.output_file import Output
@@ -42,7 +42,9 @@ from playground.scripts.files.compared_designs import Design, heading_of
 from playground.scripts.files.estimate import announce_cost
 from playground.scripts.files.scenario import Scenario
 from playground.scripts.files.what_if import edited, refuse_too_few_nodes
-from playground.text.console import width_of_tables
+from playground.text.console import Report, document_lines
+from playground.text.document import Document, Paragraph, Wrap
+from playground.text.markdown import as_markdown
 from playground.text.values import join_with_and
 
 USUAL_SEEDS = 5
@@ -58,20 +60,6 @@ class Request(NamedTuple):
     jobs: int | None = None
     dask: str | None = None
     each_fault: bool = False
-
-
-class Presentation(NamedTuple):
-    """What a comparison says of its runs."""
-
-    headline: str
-    lines: Sequence[str]
-    """For the terminal, beginning with the headline."""
-    page: Callable[[str, str], bytes]
-    """Makes the page for a headline and a verdict."""
-    facts: Mapping[str, Any] = {}
-    """Further fields for JSON."""
-    findings: Callable[[], Findings] | None = None
-    """Collects the contents of the Markdown report, if there is one."""
 
 
 class Comparison:
@@ -94,7 +82,6 @@ class Comparison:
         is_as_written = not (settings or request.texts or scenario.chaos)
         self._comment = scenario.story if is_as_written else ""
         """The script's comment, unless other settings may have made it false."""
-        self._question = f"{scenario.question} {self._comment}" if scenario.question else ""
         self._said = 0
         """How many lines of the report were printed ahead of it."""
         self._left_out: list[str] = []
@@ -185,8 +172,8 @@ class Comparison:
         """The report so far. Its headline has no verdict, since any later seed may fail."""
         table = self._table(verbose)
         headline = f"So far, after {len(table.seeds):,} of {len(self._seeds):,} seeds: {self._name}"
-        _, *body = self._presented(table, "").lines
-        return [headline, *(f"  {line}" for line in body)]
+        document = self._document(table, "undecided")._replace(title=Paragraph(headline))
+        return [line.plain for line in document_lines(document, Report())]
 
     def report(self, outputs: Mapping[str, Output], prints_json: bool, verbose: bool) -> int:
         """Print the table of the seeds that all designs have finished, and write the files. Returns the exit code."""
@@ -200,12 +187,12 @@ class Comparison:
             return EXIT_CODES["undecided"]
         table = self._table(verbose)
         decision = decide("unknown" if outcome == "undecided" else outcome for outcome in table.outcomes)
-        shown = self._presented(table, self._opening(decision.outcome))
-        content = as_json(table, self._name, decision.outcome, self._designs, **shown.facts)
+        sign = self._sign(decision.outcome)
+        content = as_json(table, self._name, decision.outcome, self._designs, **self._facts(verbose))
         if prints_json:
             say_json(content.decode())
         else:
-            self._say(shown.lines)
+            self._say(self._document(table, sign))
         for scenario, own in zip(self.scenarios, results, strict=True):
             if failure := next((run for run in own if run.verdict != "pass"), None):
                 annotate(scenario, as_case(failure), tell if prints_json else say)
@@ -213,15 +200,17 @@ class Comparison:
             output.write(content + b"\n")
         if output := outputs.get("--junit"):
             output.write(junit(list(map(_suite, self.scenarios, results, strict=False))))
+        subject = Subject(self._setups(), self._comment, self._command(table.seeds))
         if output := outputs.get("--html"):
-            output.write(shown.page(shown.headline, decision.outcome))
-        if shown.findings and (output := outputs.get("--markdown")):
-            subject = Subject(self._setups(), self._comment, self._command(table.seeds))
-            output.write(as_markdown(subject, shown.findings()).encode())
+            from playground.export.page import document_page  # Jinja is slow to import.
+
+            output.write(document_page(self._document(table, sign, subject), self._name, sign))
+        if output := outputs.get("--markdown"):
+            output.write(as_markdown([self._document(table, sign, subject)]).encode())
         return decision.exit_code
 
     def _setups(self) -> dict[Design, Scenario]:
-        """Return the scenarios that a Markdown report describes, by their settings."""
+        """Return the scenarios that a design review describes, by their settings."""
         return dict(zip(self._designs, self.scenarios, strict=True))
 
     def _command(self, seeds: Sequence[int | str]) -> str:
@@ -233,16 +222,19 @@ class Comparison:
         options += f" --seeds {seeds[0]}..{seeds[-1]}"
         return f"playground run {self._scenario.typed}{options}"
 
-    def _opening(self, outcome: Outcome) -> str:
+    def _sign(self, outcome: Outcome) -> str:
         runs = (run for column in self._experiment.columns() for run in column.runs)
         is_degraded = not self._request.each_fault and any(lasting_harm_in(list(run.figures.values())) for run in runs)
-        sign = "degraded" if outcome == "pass" and is_degraded else outcome
-        return f"{MARKS[sign][0]} {self._name}:"
+        return "degraded" if outcome == "pass" and is_degraded else outcome
 
-    def _say(self, lines: Sequence[str]) -> None:
+    def _title(self, sign: str, text: str, wrap: Wrap = Wrap.ON_SCREEN) -> Paragraph:
+        mark, tone = MARKS[sign]
+        return Paragraph(f": {text}", tone, wrap, lead=f"{mark} {self._name}")
+
+    def _say(self, document: Document) -> None:
         """Print those lines of the report that have not been printed yet."""
-        indented = [lines[0], *(f"  {line}".rstrip() for line in lines[1:])]
-        say("\n".join(indented[self._said :]))
+        lines = [line.plain for line in document_lines(document, Report())]
+        say("\n".join(lines[self._said :]))
         self._said = len(lines)
 
     def _shortcuts(self) -> list[str]:
@@ -253,23 +245,25 @@ class Comparison:
     def _has_goal(self) -> bool:
         return any(isinstance(line.step, Expect | ExpectFor | WaitUntil) for line in self.scenarios[0].lines)
 
-    def _presented(self, table: ComparisonTable, opening: str) -> Presentation:
-        headline = f"{opening} {_summary(table, self._has_goal)}"
-        notes = [*(self._shortcuts() if table.verbose else ()), *self._assumed()]
-        if self._left_out:
-            notes.insert(
-                0,
-                f"Not simulated: {join_with_and(self._left_out)} (same in all configurations). "
-                "Use -v to run everything.",
-            )
+    def _facts(self, verbose: bool) -> dict[str, Any]:
+        """Return further fields for JSON."""
+        return {}
+
+    def _document(self, table: ComparisonTable, sign: str, subject: Subject | None = None) -> Document:
+        """Build the report: for a design review if there is a `subject`, and otherwise for the terminal."""
+        notes = []
         if len(table.seeds) == 1 and not table.has_one_design:
-            notes.insert(0, "Only one seed was run, so the differences may be due to chance.")
-        question = wrap(self._question, width_of_tables(), break_on_hyphens=False)
-        gap = [""] if question else []
-        lines = [headline, *question, *gap, *table.lines(width_of_tables()), *notes]
-        lines += table.lane_lines(width_of_tables())
-        page = partial(as_page, table, notes=[*filter(None, [self._question]), *notes])
-        return Presentation(headline, lines, page, findings=partial(findings_of, table, self._name, self._left_out))
+            notes.append("Only one seed was run, so the differences may be due to chance.")
+        elif len(table.seeds) == 1 and subject:
+            notes.append("Only one seed was run. Other seeds can elect other leaders and give other results.")
+        if self._left_out:
+            advice = "" if subject else " Use -v to run everything."
+            notes.append(f"Not simulated: {join_with_and(self._left_out)} (same in all configurations).{advice}")
+        if subject is None:
+            notes += [*(self._shortcuts() if table.verbose else ()), *self._assumed()]
+        introduction = f"{self._scenario.question} {self._comment}" if self._scenario.question else ""
+        title = self._title(sign, _summary(table, self._has_goal))
+        return comparison_document(table, title, notes, introduction, subject)
 
     def _assumed(self) -> list[str]:
         """The cluster that all designs have, if they do. Otherwise the table's headings say how they differ."""

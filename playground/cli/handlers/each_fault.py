@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import partial
+from typing import Any
 
 from msgspec.structs import replace
 
-from playground.cli.handlers.compare import Comparison, Presentation, Request
+from playground.cli.handlers.compare import Comparison, Request
 from playground.config.production import parts_of
 from playground.experiments.compare.comparison_table import ComparisonTable
+from playground.experiments.compare.review import Subject, for_review
 from playground.experiments.each_fault.answer import Survey
 from playground.experiments.each_fault.cures import CureSearch, cured_lines
 from playground.experiments.each_fault.effects import with_harm_checked
@@ -18,8 +20,6 @@ from playground.experiments.each_fault.report import FaultReport, TriedCure
 from playground.experiments.each_fault.table import Detail
 from playground.experiments.experiment import Experiment, Variant
 from playground.experiments.sweeps.batch import SeedResult
-from playground.export.comparison_files import grid_as_page
-from playground.export.comparison_markdown import Findings
 from playground.io.errors import BadInput
 from playground.io.terminal import tell
 from playground.runner.run import is_simulated
@@ -29,9 +29,8 @@ from playground.scripts.files.scenario import Scenario
 from playground.scripts.files.single_fault import NO_FAULT, fault_duration, single_faults
 from playground.scripts.files.what_if import edited
 from playground.system_api.cures import Cure
-from playground.text.console import width_of_tables
-from playground.text.layout import wrapped
-from playground.text.phrases import lasting
+from playground.text.console import Report, document_lines
+from playground.text.document import Document, Paragraph, Section, Wrap
 
 SCREEN = 22
 """The lines that a terminal of 24 has between the command and the next prompt."""
@@ -72,7 +71,8 @@ class EachFault(Comparison):
         if self._error() or not survey.harmful:
             return True
         if not prints_json:
-            self._say(self._findings(f"{self._opening('fail')} {survey.answer()}.", survey, verbose))
+            title = self._title("fail", f"{survey.answer()}.", Wrap.ALWAYS)
+            self._say(Document(title, self._findings(title, survey, verbose)))
         try:
             cure = CureSearch(self._scenario, self._settings, survey.harmful).proposal()
             return cure is None or self._try(cure, is_exact)
@@ -120,10 +120,10 @@ class EachFault(Comparison):
     def _survey(self) -> Survey:
         return Survey(dict(zip(self._faults.values(), self._experiment.finished(), strict=True)), self._spec)
 
-    def _presented(self, table: ComparisonTable, opening: str) -> Presentation:
+    def _facts(self, verbose: bool) -> dict[str, Any]:
         survey = self._survey()
-        report = FaultReport(survey, self._cure, Detail.FULL if table.verbose else Detail.USUAL)
-        facts = {
+        report = FaultReport(survey, self._cure, Detail.FULL if verbose else Detail.USUAL)
+        return {
             "answer": survey.answer(),
             "assumptions": list(map(str, report.assumptions())),
             "rows": [row._asdict() for row in report.rows],
@@ -155,60 +155,35 @@ class EachFault(Comparison):
             "cure": self._cure and self._cure.facts(),
             "watch": report.watch,
         }
-        notes = [
-            *map(str, report.assumptions()),
-            *report.notes(),
-            f"To watch a run: {report.watch}",
-            *self._assumed(),
-        ]
-        headline = f"{opening} {survey.answer()}."
-        findings = self._findings(headline, survey, table.verbose)
-        lines = [*findings, *self._advice(report, table.verbose)]
-        if not _fits(len(lines), survey, table.verbose):
-            lines = [*findings, *self._advice(FaultReport(survey, self._cure, Detail.BRIEF), verbose=False)]
-        page = partial(grid_as_page, report.grid(), notes=notes)
-        return Presentation(headline, lines, page, facts, partial(self._review, survey, report))
 
-    def _review(self, survey: Survey, report: FaultReport) -> Findings:
-        """Collect the contents of the Markdown report."""
-        answer = survey.answer()
-        subject = "The cluster " if survey.survives and not survey.failed else "In this cluster, "
-        legend = [
-            f"Each fault was injected in a separate run, for {lasting(fault_duration(self._spec))}.",
-            "Faults with similar effects share a row. A range covers all faults in its row.",
-            '"Remain unavailable", "keep failing" and "keep lagging" mean for as long as the fault lasts.',
-            '"Lost writes" counts acknowledged writes that were lost; "-" means not measured.',
-        ]
-        assumptions = [f"{warning.text}." for warning in report.assumptions()]
-        return Findings(
-            title=f"Which single failure takes down {self._name}?",
-            answer=f"{subject}{answer}.",
-            grid=report.grid(),
-            legend=legend,
-            remarks=list(report.mitigation()),
-            causes=list(report.explanations()),
-            assumptions=[*assumptions, *report.limits(with_advice=False), *self._early_ends()],
-            repeats={"The worst run": report.worst_run.repeat},
-        )
+    def _document(self, table: ComparisonTable, sign: str, subject: Subject | None = None) -> Document:
+        survey = self._survey()
+        title = self._title(sign, f"{survey.answer()}.", Wrap.ALWAYS)
+        report = FaultReport(survey, self._cure, Detail.FULL if table.verbose else Detail.USUAL)
+        if subject is not None:
+            closing = report.closing([*subject.limits(), *self._early_ends()], is_full=True)
+            document = Document(title, [*report.findings(is_full=True), *closing])
+            return for_review(document, subject, f"Which single failure takes down {self._name}?")
+
+        findings = self._findings(title, survey, table.verbose)
+        document = Document(title, [*findings, *report.closing(self._notes(table.verbose))])
+        if _fits(document, survey, table.verbose):
+            return document
+        return Document(title, [*findings, *FaultReport(survey, self._cure, Detail.BRIEF).closing(self._notes(False))])
 
     def _setups(self) -> dict[Design, Scenario]:
         """Return only the scenario without a fault, since all runs have the same cluster."""
         return {(): self.scenarios[0]}
 
-    def _findings(self, headline: str, survey: Survey, verbose: bool) -> list[str]:
-        """The answer, its table and the causes. They do not depend on the cure."""
-        width = width_of_tables()
-        report = FaultReport(survey, None, Detail.FULL if verbose else Detail.USUAL)
-        lines = [*wrapped(headline, width), *report.findings(width)]
-        below = len(self._advice(FaultReport(survey, None, Detail.BRIEF), verbose))
-        if _fits(len(lines) + below + (CURE_LINES if survey.harmful else 0), survey, verbose):
-            return lines
-        return [*wrapped(headline, width), *FaultReport(survey, None, Detail.BRIEF).findings(width)]
+    def _findings(self, title: Paragraph, survey: Survey, verbose: bool) -> list[Section]:
+        """Return the table and the causes, in as much detail as leaves room for the closing and a cure."""
+        findings = FaultReport(survey, None, Detail.FULL if verbose else Detail.USUAL).findings()
+        brief = FaultReport(survey, None, Detail.BRIEF)
+        document = Document(title, [*findings, *brief.closing(self._notes(verbose))])
+        return findings if _fits(document, survey, verbose, CURE_LINES if survey.harmful else 0) else brief.findings()
 
-    def _advice(self, report: FaultReport, verbose: bool) -> list[str]:
-        width = width_of_tables()
-        sentences = [*(self._shortcuts() if verbose else ()), *self._assumed()]
-        return [*report.advice(width), *(line for sentence in sentences for line in wrapped(sentence, width))]
+    def _notes(self, verbose: bool) -> list[str]:
+        return [*(self._shortcuts() if verbose else ()), *self._assumed()]
 
     def _shortcuts(self) -> list[str]:
         return [*self._early_ends(), *super()._shortcuts()]
@@ -225,12 +200,11 @@ class EachFault(Comparison):
         survey = Survey(results, self._spec)
         if survey.effects:
             done = sum(bool(results[fault]) for fault in survey.tried)
-            opening = self._opening("fail" if survey.harmful else "undecided")
-            headline = f"{opening} interrupted after {done} of {len(survey.tried)} faults."
-            report = FaultReport(survey, None, Detail.FULL if verbose else Detail.USUAL)
-            self._say([headline, *report.findings(width_of_tables())])
+            outcome = f"interrupted after {done} of {len(survey.tried)} faults."
+            title = self._title("fail" if survey.harmful else "undecided", outcome)
+            self._say(Document(title, FaultReport(survey, None, Detail.FULL if verbose else Detail.USUAL).findings()))
 
 
-def _fits(lines: int, survey: Survey, verbose: bool) -> bool:
+def _fits(document: Document, survey: Survey, verbose: bool, spare_lines: int = 0) -> bool:
     """Only the usual report on one service must fit a screen."""
-    return lines <= SCREEN or verbose or survey.has_several
+    return verbose or survey.has_several or len(list(document_lines(document, Report()))) + spare_lines <= SCREEN

@@ -15,9 +15,10 @@ from playground.debugger.saved_runs.saving import origin_of, stored_run_of
 from playground.debugger.sharing.script_links import site_address
 from playground.debugger.sharing.sharing import as_line, moment_of
 from playground.debugger.time_travel.comparison import Divergence, divergence, with_settings
+from playground.experiments.compare.comparison_document import comparison_sections
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.experiment import Column, Experiment, Variant, unjudged
-from playground.export.comparison_files import diff_as_json
+from playground.export.comparison_json import diff_as_json
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.terminal import say, say_json, tell
 from playground.record.metrics import ELECTIONS
@@ -26,7 +27,7 @@ from playground.scripts.files.compared_designs import heading_of
 from playground.scripts.files.estimate import announce_cost
 from playground.scripts.files.scenario import Scenario
 from playground.system_api.planted_bugs.mutation import planted_now
-from playground.text.console import width_of_tables
+from playground.text.console import plain_lines, width_of_tables
 
 
 def share(
@@ -116,11 +117,9 @@ def _compare(one: Recording | Scenario, other: Recording | Scenario, asked: _Ask
     if asked.prints_json:
         say_json(diff_as_json(table, asked.settings, found).decode())
     else:
-        say("\n  ".join(("", *table.lines(width_of_tables()))))
-        if asked.settings and pairs == 1:
-            say(f"  Only seed {one.seed} was compared, so the differences may be noise.")
-        for line in table.lane_lines(width_of_tables()):
-            say(f"  {line}".rstrip())
+        caution = f"Only seed {one.seed} was compared, so the differences may be noise."
+        sections = comparison_sections(table, [caution] if asked.settings and pairs == 1 else [])
+        say("\n".join(("", *(f"  {line}".rstrip() for line in plain_lines(sections, width_of_tables())))))
     return int(found is not None)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from string import ascii_uppercase
-from textwrap import shorten, wrap
+from textwrap import shorten
 
 from algorithms.machine import counted
 from playground.experiments.blame.harm import (
@@ -21,7 +21,8 @@ from playground.experiments.blame.harm import (
 from playground.record.run_record import RunRecord
 from playground.record.words.labels import measure_of, written
 from playground.record.words.outages import instant
-from playground.text.layout import table_lines, wrapped
+from playground.text.document import Block, Paragraph, Section, Table, bullets
+from playground.text.layout import grid
 from playground.text.phrases import lasting
 from playground.text.values import join_with_and
 
@@ -34,25 +35,22 @@ UNKNOWN = "unknown"
 PARTLY = "partly"
 
 
-def fault_lines(groups: Sequence[Group], end: int, width: int) -> Iterator[str]:
-    """The faults of a run that ends at `end` (us), with the letters that stand for them in the table."""
+def fault_list(groups: Sequence[Group], end: int, width: int) -> Iterator[Paragraph]:
+    """List the faults of a run that ends at `end` (us), with the letters that stand for them in the table."""
     count = sum(map(len, groups))
     if count > len(groups):
-        yield f"The run has {count:,} faults (more than {MOST_GROUPS}), so they are removed in groups."
+        yield Paragraph(f"The run has {count:,} faults (more than {MOST_GROUPS}), so they are removed in groups.")
     digits = len(instant(groups[-1][0].since))
     for letter, group in zip(LETTERS, groups, strict=False):
         first = group[0]
         opening = f"{letter}  {instant(first.since):>{digits}}  "
         if len(group) > 1:
             commands = ", ".join(fault.command for fault in group)
-            yield opening + shorten(
-                f"{len(group):,} faults: {commands}", max(20, width - len(opening)), placeholder=" ..."
-            )
+            text = shorten(f"{len(group):,} faults: {commands}", max(20, width - len(opening)), placeholder=" ...")
         else:
             duration = f" for {lasting(first.until - first.since)}" if first.since < first.until < end else ""
-            yield from wrap(
-                first.command + duration, width, initial_indent=opening, subsequent_indent=" " * len(opening)
-            )
+            text = first.command + duration
+        yield Paragraph(text, lead=opening, hang=len(opening))
 
 
 class HarmTable:
@@ -71,24 +69,22 @@ class HarmTable:
         """Whether some harm stays without each fault. Only a run without any can tell if it is due to faults."""
         return any(self._needs_no_single_fault(harm) or self._is_unknown(harm) for harm in self._harms)
 
-    def lines(self, width: int) -> Iterator[str]:
-        if self._harms:
-            yield from table_lines(self._grid(), width)
-            yield ""
-        for sentence in (*self._conclusions(), *self._surprises(), *self._legend()):
-            yield from wrapped(sentence, width)
+    def blocks(self) -> list[Block]:
+        """Return the table, its conclusions and its legend."""
+        table = Section("", [Table(self._rows() if self._harms else [], grid)])
+        return [table, bullets((*self._conclusions(), *self._surprises(), *self._legend()))]
 
-    def _grid(self) -> list[tuple[str, ...]]:
-        grid = [("", "", "with all", *("without" for _ in self._names)), ("", "caused by", "faults", *self._names)]
+    def _rows(self) -> list[tuple[str, ...]]:
+        rows = [("", "", "with all", *("without" for _ in self._names)), ("", "caused by", "faults", *self._names)]
         width = max(len(self._name_of(harm.service)) for harm in self._harms)
         last = ""
         for harm in self._harms:
             is_first = harm.service != last
             label = f"{self._name_of(harm.service) if is_first else '':<{width}}  {_label(harm, is_first)}"
             cells = (written(harm.figure, *amount) for amount in (harm.actual, *harm.others))
-            grid.append((label, self._needs(harm), *cells))
+            rows.append((label, self._needs(harm), *cells))
             last = harm.service
-        return grid
+        return rows
 
     def _name_of(self, service: str) -> str:
         return self._actual.overview.label_of(service) if self._actual.overview else service

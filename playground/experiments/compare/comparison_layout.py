@@ -7,15 +7,17 @@ from textwrap import wrap
 
 from playground.io.escaping import visible
 from playground.scripts.files.compared_designs import Design, shown_settings
+from playground.text.document import Paragraph, Table
 from playground.text.layout import table_lines
 
 
-def grid_lines(grid: Sequence[tuple[str, ...]], width: int, designs: Sequence[Design] = ()) -> list[str]:
+def stacked_settings(table: Table, width: int, designs: Sequence[Design]) -> list[Paragraph]:
     """Lay out the headings and the rows.
 
     If anything would wrap, and `designs` has the settings of each column, each setting gets a line with its values.
     A row without values is the title of the rows below it, and may extend into their columns.
     """
+    grid = list(map(tuple, table.texts))
     titles = {}
     narrow = list(grid)
     for place, (label, *cells) in enumerate(grid):
@@ -26,7 +28,7 @@ def grid_lines(grid: Sequence[tuple[str, ...]], width: int, designs: Sequence[De
     lines = []
     for line in _fitted_lines(narrow, width, designs):
         lines += wrap(titles[line], width, subsequent_indent="  ") if line in titles else [line]
-    return lines
+    return list(map(Paragraph, lines))
 
 
 def _fitted_lines(grid: Sequence[tuple[str, ...]], width: int, designs: Sequence[Design]) -> list[str]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from textwrap import wrap
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -13,7 +12,6 @@ from algorithms.machine import counted
 from playground.checks.decision import Outcome, decide
 from playground.cluster.commands.step_warnings import StepWarning
 from playground.experiments.compare.comparison_lanes import ComparedLanes, compared_lanes
-from playground.experiments.compare.comparison_layout import grid_lines
 from playground.experiments.compare.comparison_rows import (
     BUSIEST,
     CEILING,
@@ -38,13 +36,10 @@ from playground.record.service_record import ServiceFinding
 from playground.record.words.labels import MEASURES, measure_of, time_range
 from playground.record.words.load import lasting_overload
 from playground.record.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
-from playground.report.document import MARKS, assumption_list
+from playground.report.document import MARKS
 from playground.report.holdings_table import by_hand_words
 from playground.report.junit import complaint_of
-from playground.report.lanes import as_text, paint_lanes
 from playground.scripts.files.compared_designs import Design
-from playground.text import console
-from playground.text.document import Wrap
 from playground.text.values import join_with_and
 
 CHANCE = "~"
@@ -94,7 +89,7 @@ class ComparisonTable:
     ) -> None:
         self.columns = columns
         self.verbose = verbose
-        self._designs = designs
+        self.designs = designs
         self.has_one_design = len(columns) == 1
         self.all_rows, self.all_faults = differences(columns)
         self.group_rows = [row for row in self.all_rows if GROUP in row.labels]
@@ -157,28 +152,7 @@ class ComparisonTable:
 
     def lanes(self) -> list[ComparedLanes]:
         """Return the lanes of each consumer group that was interrupted."""
-        return list(compared_lanes(self.columns, self.group_rows, self._designs, self.verbose))
-
-    def lane_lines(self, width: int) -> Iterator[str]:
-        """Yield the `lanes` within this width, each picture after an empty line."""
-        for heading, panels in self.lanes():
-            yield ""
-            yield from wrap(f"{heading}:", width, subsequent_indent="  ")
-            yield from map(as_text, paint_lanes(panels, width))
-
-    def lines(self, width: int) -> Iterator[str]:
-        """The table and its notes within this width, and then the commands, which are never broken."""
-        if self.rows or self.faults or self.shows_verdicts:
-            yield from grid_lines(self.grid(), width, self._designs)
-        yield from (line.plain for line in console.lines_of([assumption_list(self.assumptions())], width, Wrap.ALWAYS))
-        for sentence in self.notes():
-            yield from wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)
-        for sentence, repeat in self.failures():
-            yield from wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)
-            yield f"  repeat: {repeat}"
-        for repeat, figures in self.worst_runs().items() if self.verbose and len(self.seeds) > 1 else ():
-            yield from wrap(f"the worst {join_with_and(figures)}:", width, subsequent_indent="  ")
-            yield f"  {repeat}"
+        return list(compared_lanes(self.columns, self.group_rows, self.designs, self.verbose))
 
     # ------------------------------------------------------------ below the table
 
@@ -188,8 +162,12 @@ class ComparisonTable:
         has_rebalance = any(row.figure == REBALANCE_TIME for row in self.rows)
         return DURING_REBALANCE if has_rebalance else DURING_FAULTS
 
-    def notes(self) -> Iterator[str]:
-        """How to read the table, what it leaves out, and why the designs have fared as they did."""
+    def notes(self, with_advice: bool = True) -> Iterator[str]:
+        """Yield how to read the table, and what it omits. `with_advice` adds the options that would show more."""
+
+        def advised(fact: str, advice: str) -> str:
+            return f"{fact} {advice}" if with_advice else fact
+
         if self.covers_faults:
             yield self.coverage
         if self.group_rows:
@@ -197,26 +175,23 @@ class ComparisonTable:
         if self.faults and len(self.seeds) > 1:
             yield BY_FAULT
         if self._omitted_faults:
-            yield f"Use -v to see {counted(self._omitted_faults, 'more fault')} with less impact."
+            faults = f"{counted(self._omitted_faults, 'more fault')} with less impact"
+            yield f"Use -v to see {faults}." if with_advice else f"Not shown: {faults}."
         if len(self.seeds) > 1 and any(cell.may_be_chance for row in self.shown_rows() for cell in row.cells):
-            yield f"{CHANCE} marks a difference that may be noise. Use more --seeds to confirm it."
+            yield advised(f"{CHANCE} marks a difference that may be noise.", "Use more --seeds to confirm it.")
         yield from map(visible, self.full_copies())
         yield from self.same_in_all()
         services = (own for column in self.columns for run in column.runs for own in run.figures.values())
         if not self.rows and not self.has_one_design and not any(own.requests for own in services):
-            yield "There was no traffic, so there is nothing to compare. Run one configuration to see how to add load."
+            yield advised(
+                "There was no traffic, so there is nothing to compare.", "Run one configuration to see how to add load."
+            )
         reported = [*self.rows, *self.equal_rows()]
         hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in reported)
         if labels := list(dict.fromkeys(row.title for row in hidden if not self._choice.is_replaced(row))):
-            yield f"Not shown: {', '.join(labels)}. Use -v to see all rows."
-        reasons = (
-            *self._capacity(),
-            *self._past_the_ceiling(),
-            *self._tokens(with_advice=True),
-            *self.causes(of_all=self.verbose),
-            *(str(warning) for warning in self._step_warnings() if not warning.is_assumption),
-        )
-        yield from map(visible, dict.fromkeys(reasons))
+            yield advised(f"Not shown: {', '.join(labels)}.", "Use -v to see all rows.")
+        remarks = (*(self._capacity() if with_advice else ()), *self._past_the_ceiling(), *self._tokens(with_advice))
+        yield from map(visible, dict.fromkeys(remarks))
 
     def causes(self, of_all: bool) -> list[str]:
         """Explain the results. Outages are explained for the worst configuration only, unless `of_all` is set."""
@@ -229,7 +204,7 @@ class ComparisonTable:
             *self._misread(),
             *self._weaknesses(),
         )
-        return list(dict.fromkeys(causes))
+        return list(map(visible, dict.fromkeys(causes)))
 
     def uncovered_findings(self) -> dict[tuple[str, str], list[FindingInRun]]:
         """By service and kind: the findings in the runs' headlines that no reported metric quantifies."""
@@ -271,10 +246,10 @@ class ComparisonTable:
         parts = [f"{count} of {len(self.seeds)} with {heading}" for heading, count in counts.items()]
         return f"runs with a similar finding: {join_with_and(parts)}"
 
-    def caveats(self) -> list[str]:
-        """List the assumptions and warnings that qualify the results, without advice on what to run next."""
-        warnings = (f"{warning.place}{warning.text}." for warning in self._step_warnings())
-        return list(dict.fromkeys((*warnings, *self._past_the_ceiling(), *self._tokens(with_advice=False))))
+    def warnings(self, with_advice: bool = True) -> list[str]:
+        """List the steps that had less effect than it seems."""
+        found = (warning for warning in self._step_warnings() if not warning.is_assumption)
+        return [visible(str(warning) if with_advice else f"{warning.place}{warning.text}.") for warning in found]
 
     def equal_rows(self) -> list[Row]:
         """Return the rows that are worth reporting, but are not in the table because their cells are alike."""

@@ -1,8 +1,8 @@
-"""What `--each-fault` prints below its answer: the table, the causes, and the cure that was tried."""
+"""The sections of the report of `--each-fault`: the table, the causes, and the cure that was tried."""
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import islice
 from typing import Any, NamedTuple
@@ -19,7 +19,6 @@ from playground.experiments.each_fault.table import (
     either,
     faults_in_words,
     grouped,
-    lines_of,
     outages_in_words,
     row_of,
     rows_of,
@@ -42,9 +41,8 @@ from playground.scripts.files.single_fault import (
     fault_duration,
 )
 from playground.system_api.registry import system_of
-from playground.text import console
-from playground.text.document import Wrap
-from playground.text.layout import wrapped
+from playground.text.document import Command, Legend, Paragraph, Section, Table, bullets
+from playground.text.layout import two_texts
 from playground.text.phrases import lasting
 from playground.text.values import join_with_and
 
@@ -131,18 +129,30 @@ class FaultReport:
         rows = [row._replace(service=survey.name_of(row.service)) for row in (headings, *self.rows)]
         return [row if survey.has_several else row[1:] for row in rows]
 
-    def findings(self, width: int) -> Iterator[str]:
-        """The table and its causes within this width."""
-        yield from lines_of(self.grid(), width)
-        yield from (line.plain for line in console.lines_of([assumption_list(self.assumptions())], width, Wrap.ALWAYS))
-        for sentence in self.explanations():
-            yield from wrapped(sentence, width)
+    def findings(self, *, is_full: bool = False) -> list[Section]:
+        """Return the table and its causes, which do not depend on the cure."""
+        legend = Legend(
+            f"Each fault was injected in a separate run, for {lasting(fault_duration(self._survey.spec))}. "
+            "Faults with similar effects share a row. A range covers all faults in its row. "
+            '"Remain unavailable", "keep failing" and "keep lagging" mean for as long as the fault lasts. '
+            '"Lost writes" counts acknowledged writes that were lost; "-" means not measured.'
+        )
+        assumptions = assumption_list(self.assumptions(), with_advice=not is_full)
+        causes = list(self.explanations()) or (["No cause was identified."] if is_full else [])
+        return [
+            Section("Results", [Table(self.grid(), two_texts), legend, assumptions], is_spaced=False),
+            Section("Causes", [bullets(causes)], is_spaced=False),
+        ]
 
-    def advice(self, width: int) -> Iterator[str]:
-        """The other notes within this width, and then the command, which is never broken."""
-        for sentence in self._remarks():
-            yield from wrapped(sentence, width)
-        yield f"To watch a run: {self.watch}"
+    def closing(self, notes: Iterable[str], *, is_full: bool = False) -> list[Section]:
+        """Return the cure, what the table does not cover, the worst run, and `notes` on how the runs were made."""
+        worst = [Command("To watch a run:", self.watch), Command("repeat:", self.worst_run.repeat if is_full else "")]
+        return [
+            Section("Mitigation", list(map(Paragraph, self.mitigation())), is_spaced=False),
+            Section("Caveats", [bullets(self.limits(with_advice=not is_full))], is_spaced=False),
+            Section("The worst run", worst, is_spaced=False),
+            Section("Assumptions", [bullets(notes)], is_spaced=False),
+        ]
 
     def assumptions(self) -> list[StepWarning]:
         """What any run has assumed. The notes explain an isolation themselves."""
@@ -156,10 +166,6 @@ class FaultReport:
             warning for warning in found if warning.is_assumption and warning.topic != CLIENT_LINKS.topic
         )
 
-    def notes(self) -> list[str]:
-        """All sentences below the table."""
-        return [*self.explanations(), *self._remarks()]
-
     def explanations(self) -> Iterator[str]:
         """Yield the causes of what the table shows."""
         survey = self._survey
@@ -172,11 +178,6 @@ class FaultReport:
         if spared := survey.spared(Work.WRITES) or survey.spared(Work.READS):
             places = list(dict.fromkeys(fault.place for fault in spared))
             yield f"Losing {either(places)} is tolerated only because of the replica placement."
-
-    def _remarks(self) -> Iterator[str]:
-        """The cure, and what the table does not cover."""
-        yield from self.mitigation()
-        yield from self.limits(with_advice=True)
 
     def mitigation(self) -> Iterator[str]:
         """Yield the result of the rerun with a mitigation, if the cluster needs one."""

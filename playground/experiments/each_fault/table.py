@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from enum import Enum, auto
-from itertools import zip_longest
 from typing import NamedTuple
 
 from algorithms.machine import counted
@@ -16,13 +15,8 @@ from playground.record.measured.moves import expired_sessions
 from playground.record.words.impact import MOST_TOPICS
 from playground.record.words.labels import time_range
 from playground.scripts.files.single_fault import KINDS, NO_FAULT, SingleFault
-from playground.text.layout import wrapped
 from playground.text.phrases import lasting, listed
 from playground.text.values import join_with_and
-
-GAP = "  "
-NARROWEST = 16
-"""Columns of a cell that wraps."""
 
 
 class Detail(Enum):
@@ -209,19 +203,3 @@ def _range(numbers: Sequence[int]) -> str:
     least = min(numbers)
     most = max(numbers)
     return f"{most:,}" if least == most else f"{least:,}-{most:,}"
-
-
-# ---------------------------------------------------------------- layout
-
-
-def lines_of(grid: Sequence[Sequence[str]], width: int) -> list[str]:
-    """The cells as text. Faults and effects share the room that the others leave, so that the fewest lines wrap."""
-    *service, faults, effects, lost = (max(map(len, column)) for column in zip(*grid, strict=True))
-    room = max(2 * NARROWEST, width - sum(service) - lost - len(GAP) * (len(grid[0]) - 1))
-    splits = range(min(faults, room - NARROWEST), min(faults, NARROWEST) - 1, -1)
-    return min((_laid_out(grid, (*service, left, min(effects, room - left), lost)) for left in splits), key=len)
-
-
-def _laid_out(grid: Sequence[Sequence[str]], widths: Sequence[int]) -> list[str]:
-    lines = (line for row in grid for line in zip_longest(*map(wrapped, row, widths, strict=False), fillvalue=""))
-    return [GAP.join(map(str.ljust, line, widths, strict=False)).rstrip() for line in lines]

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from playground.experiments.compare.comparison_document import comparison_sections
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.experiment import Experiment, Variant
 from playground.io.escaping import visible
@@ -13,10 +14,12 @@ from playground.model.steps import Expect, ExpectFor, WaitUntil
 from playground.report.check_entries import CheckEntry
 from playground.report.headline import closing_words
 from playground.report.report import RunReport
+from playground.report.sections import GROUPS
 from playground.runner.shortcuts import needs_invariants
 from playground.scripts.files.compared_designs import Design, heading_of
 from playground.scripts.files.scenario import Scenario
 from playground.teaching.lessons.passage import Passage
+from playground.text.console import plain_lines
 
 COMPARED_SEEDS = 5
 """As in `playground run`, so that both give the same table."""
@@ -74,4 +77,5 @@ def comparison_slide(variants: dict[Design, Scenario], first_seed: int) -> tuple
     has_goal = has_expectations(next(iter(variants.values())))
     table = ComparisonTable(columns, shows_verdicts=has_goal, designs=list(variants), with_impact=True)
     heading = Passage("ask", f"{len(columns)} configurations, with {len(seeds)} seeds each", "Comparison:")
-    return heading, Passage("table", "\n".join(map(visible, table.lines(TABLE_WIDTH))))
+    sections = [section for section in comparison_sections(table) if section.heading != GROUPS]
+    return heading, Passage("table", "\n".join(plain_lines(sections, TABLE_WIDTH)))

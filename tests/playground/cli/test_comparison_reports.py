@@ -10,6 +10,7 @@ from helpers.drawn_comparisons import drawn_comparison
 from helpers.releases import playground
 from markdown_it import MarkdownIt
 
+from playground.experiments.compare.comparison_document import comparison_sections
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.during_faults import phase_metrics
 from playground.experiments.experiment import Column
@@ -17,6 +18,7 @@ from playground.record.figures import ServiceFigures
 from playground.record.request_stats import RequestStats
 from playground.record.run_record import RunRecord
 from playground.report.phases import Phase, PhaseRow
+from playground.text.console import plain_lines
 
 MS = 1_000
 RAFT = 'set services=["raft"]\n'
@@ -90,7 +92,7 @@ def shown(*columns, verbose=False):
 def test_latency_is_reported_once_whether_or_not_it_differs(has_faults, other_latency):
     columns = [column("a", 70 * MS, has_faults=has_faults), column("b", other_latency * MS, has_faults=has_faults)]
     table = ComparisonTable(columns, with_impact=True)
-    text = " ".join(table.lines(200))
+    text = " ".join(plain_lines(comparison_sections(table), 200))
     assert (text.count("latency p50"), text.count("latency p99"), text.count("requests succeeded")) == (1, 1, 1)
     assert f"{other_latency} ms" in text
     assert ("latency p50" in table.same_in_all()[0]) == (other_latency < 75)
@@ -129,7 +131,7 @@ def texts_in(tokens, *tags):
 
 def check_structure(tokens):
     """Check the sections, and that only the answer has inline markup."""
-    assert texts_in(tokens, "h2") == SECTIONS
+    assert [heading for heading in texts_in(tokens, "h2") if heading in SECTIONS] == SECTIONS
     assert len(texts_in(tokens, "h1")) == 1
     assert sum(token.type == "table_open" for token in tokens) == 1
     markup = [child.type for token in tokens for child in token.children or () if child.type != "text"]
@@ -179,11 +181,11 @@ def test_the_name_of_a_topic_stays_text(run):
         pytest.param("set nodes=1", "--each-fault", marks=pytest.mark.slow),
     ],
 )
-def test_the_first_command_reproduces_the_document(run, script, options):
+def test_the_last_command_reproduces_the_document(run, script, options):
     run(RAFT + script, options)
     tokens = parsed()
     check_structure(tokens)
-    command = next(token.content for token in tokens if token.info == "sh")
+    command = [token.content for token in tokens if token.info == "sh"][-1]
     playground(*shlex.split(command)[1:], "--jobs", "1", "--markdown", "again.md")
     assert Path("again.md").read_bytes() == Path("t.md").read_bytes()
 

@@ -87,4 +87,6 @@ def test_reads_are_said_to_stop_only_if_they_lack_their_quorum_too(settings, ans
 def test_clients_in_an_isolated_minority_are_not_said_to_reach_the_others():
     survey = survey_of(f'{ETCD} zones=3 client_zones=["app1=a"]', NO_FAULT, SingleFault("isolate", "a", is_zone=True))
     assert not survey.survives
-    assert any("also isolates the clients" in note for note in FaultReport(survey, None, Detail.BRIEF).notes())
+    assert any(
+        "also isolates the clients" in note for note in FaultReport(survey, None, Detail.BRIEF).limits(with_advice=True)
+    )

@@ -102,7 +102,7 @@ def test_a_comparison_never_leaves_out_records_that_are_not_read():
     columns = [Column(name, [played(steps)[1]]) for name, steps in (("A", RETENTION), ("B", "wait 500ms"))]
     table = ComparisonTable(columns)
     assert "never read" in [row.title for row in table.rows]
-    assert any(note.startswith("broker (A): ") and "never received" in note for note in table.notes())
+    assert any(note.startswith("broker (A): ") and "never received" in note for note in table.causes(of_all=False))
 
 
 @pytest.mark.slow

@@ -8,13 +8,15 @@ from helpers.drawn_scripts import drawn_script
 from helpers.measured import report, scenario_of
 from helpers.tiers import cases
 
+from playground.experiments.compare.comparison_document import comparison_sections
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.experiment import Column
-from playground.export import comparison_files
+from playground.export import comparison_json
 from playground.record.metrics import count_metric
 from playground.record.service_record import Reporting, ServiceFinding, ServiceRecord
 from playground.report.json_report import as_json
 from playground.runner.run import played
+from playground.text.console import plain_lines
 
 
 def recorded(text):
@@ -49,10 +51,10 @@ def test_a_new_scope_and_a_new_finding_need_no_change_to_any_view(monkeypatch):
     monkeypatch.setattr(ServiceRecord, "reporting", ByZone())
     record = recorded('set services=["raft"]\nwait 3s')
     table = ComparisonTable([Column("", [record])])
-    for text in (report(record), "\n".join(table.lines(200))):
+    for text in (report(record), "\n".join(plain_lines(comparison_sections(table), 200))):
         assert any("east" in line and "41" in line for line in text.splitlines())
         assert record.findings[-1].text in " ".join(text.split())
 
-    (design,) = json.loads(comparison_files.as_json(table, "t", "pass", [()]))["designs"]
+    (design,) = json.loads(comparison_json.as_json(table, "t", "pass", [()]))["designs"]
     assert [design["figures"]["raft"][f"zone.{zone}.evictions"]["median"] for zone in ("east", "west")] == [41, 0]
     assert json.loads(as_json(record))["report"]["summary"]["zone east"]["raft"]["number"] == 41

@@ -7,13 +7,15 @@ import pytest
 from msgspec.structs import replace
 
 from playground.checks.verdict import CheckResult
+from playground.experiments.compare.comparison_document import comparison_sections
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.experiment import Column
-from playground.export.comparison_files import as_page
 from playground.health.holdings import Held, Shares
 from playground.record.figures import Outage, Period, ServiceFigures
 from playground.record.run_record import RunRecord
 from playground.scripts.files.compared_designs import heading_of
+from playground.text.console import plain_lines
+from playground.text.html import blocks_as_html
 
 MS = 1_000
 
@@ -77,8 +79,8 @@ def test_clear_differences_come_before_those_that_may_be_chance():
 
 def test_the_page_has_a_plot_for_each_figure_that_differs_and_a_heading_stays_text():
     table = ComparisonTable([column("<b>a", [5, 6]), column("b", [1, 2], lost={1: 1})])
-    page = as_page(table, "T", "pass", ()).decode()
-    assert (page.count("<figure>"), "<b>a" in page, "&lt;b&gt;a" in page) == (2, False, True)
+    page = blocks_as_html(comparison_sections(table, is_full=True))
+    assert (page.count('class="bars"'), "<b>a" in page, "&lt;b&gt;a" in page) == (2, False, True)
 
 
 def design(heading, *runs):
@@ -117,7 +119,7 @@ def test_the_page_draws_the_share_of_the_shards_that_were_down():
         outage = Outage(0, MS, False, tuple(map(str, range(down))), count)
         return design(str(count), {"longest_outage": MS, "outage": outage, "shard_noun": "partition"})
 
-    page = as_page(ComparisonTable([losing(2, 6), losing(21, 60)]), "T", "pass", ()).decode()
+    page = blocks_as_html(comparison_sections(ComparisonTable([losing(2, 6), losing(21, 60)]), is_full=True))
     widths = [float(width) for width in re.findall(r'<b style="width: ([\d.]+)%', page)]
     assert widths == pytest.approx([100 * 2 / 6, 100 * 21 / 60], abs=0.1)
 
@@ -127,7 +129,7 @@ def test_a_long_name_of_a_setting_does_not_split_the_table():
     designs = [(f"{name}={value}s",) for value in (1, 2, 3)]
     columns = [column(heading_of(design), [outage, 900]) for outage, design in enumerate(designs, 1)]
     table = ComparisonTable(columns, shows_verdicts=True, designs=designs)
-    lines = list(table.lines(78))
+    lines = plain_lines(comparison_sections(table), 78)
     assert sum(line.startswith("verdict") for line in lines) == 1
     assert max(map(len, lines)) <= 78
 
@@ -208,6 +210,6 @@ def test_each_of_several_settings_has_a_line_with_its_values():
     designs = [(f"sloppy_quorum={sloppy}", f"zones={zones}") for sloppy in ("on", "off") for zones in ("[a, b=]", "3")]
     columns = [column(heading_of(design), [outage]) for outage, design in enumerate(designs)]
     table = ComparisonTable(columns, designs=designs)
-    first, second, *_ = (re.split("  +", line.strip()) for line in table.lines(78))
+    first, second, *_ = (re.split("  +", line.strip()) for line in plain_lines(comparison_sections(table), 78))
     assert first == ["sloppy_quorum:", "on", "on", "off", "off"]
     assert second == ["zones:", "[a, b=]", "3", "[a, b=]", "3"]

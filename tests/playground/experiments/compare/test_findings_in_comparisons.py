@@ -9,10 +9,12 @@ from helpers.measured import scenario_of, script
 from helpers.releases import playground
 from helpers.tiers import cases
 
+from playground.experiments.compare.comparison_document import comparison_sections
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.experiment import Experiment, Variant
 from playground.report.report import report_of
 from playground.scripts.files.scenario import load
+from playground.text.console import plain_lines
 
 KAFKA = 'use production\nset services=["broker"]\nset workload.rate=2\n'
 STALLED_COMMITS = f"{KAFKA}set nodes=3\nset offsets.topic.replication.factor=1\nwait 2s\nkill coordinator\nwait 14s"
@@ -26,7 +28,7 @@ def check_findings(scenario):
     (record,) = column.runs
     headline = " ".join(report_of(record.unpack(), verbose=True).headline)
     table = ComparisonTable([column], with_impact=True)
-    text = " ".join(table.lines(10_000))
+    text = " ".join(plain_lines(comparison_sections(table), 10_000))
     printed = [row for row in (*table.rows, *table.equal_rows()) if row.cells[0].text in text and not row.is_zero]
     with_rows = {(row.service, row.name) for row in printed}
 

@@ -1,9 +1,9 @@
-"""A comparison of designs as JSON, and as a page with a plot for each figure that differs."""
+"""A comparison of designs as JSON."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Sequence
+from typing import Any
 
 import msgspec
 
@@ -11,14 +11,10 @@ from playground.debugger.time_travel.comparison import Divergence
 from playground.experiments.compare.comparison_table import ComparisonTable, complaints_of, repeat_of
 from playground.experiments.compare.differences import CHECK, Cell, FaultRows, Row, answers_of, violated_checks
 from playground.experiments.experiment import Column
-from playground.export.comparison_markdown import lane_blocks
 from playground.record.incidents.group_record import GROUP
 from playground.record.run_record import RunRecord
-from playground.report.document import MARKS
 from playground.report.json_report import lanes_json
 from playground.scripts.files.compared_designs import Design
-from playground.text import layout
-from playground.text.document import Section, Table
 
 
 def as_json(table: ComparisonTable, scenario: str, verdict: str, designs: Sequence[Design], **further: Any) -> bytes:
@@ -100,60 +96,3 @@ def _figure(cell: Cell, column: Column) -> dict[str, Any]:
         "values": [reading and reading.value for reading in cell.readings],
         "may_be_chance": cell.may_be_chance,
     }
-
-
-class Bar(NamedTuple):
-    """One design in a plot: a bar up to its median, and a dot for each run. Both are shares of the plot's width."""
-
-    heading: str
-    text: str
-    median: float
-    dots: list[float]
-
-
-def as_page(table: ComparisonTable, headline: str, verdict: str, notes: Sequence[str]) -> bytes:
-    """`notes` follow those of the table."""
-    figures = (row for row in table.rows if row.service != CHECK and not row.is_zero)
-    plotted = (row for row in figures if row.differs or table.has_one_design)
-    plots = {f"{table.name_of(row.service)}: {row.title}": _bars(table, row) for row in plotted}
-    sentences = [*map(str, table.assumptions()), *table.notes(), *notes]
-    return grid_as_page(table.grid(), headline, verdict, sentences, table, plots)
-
-
-def grid_as_page(
-    grid: Sequence[Sequence[str]],
-    headline: str,
-    verdict: str,
-    notes: Sequence[str],
-    table: ComparisonTable | None = None,
-    plots: Mapping[str, list[Bar]] | None = None,
-) -> bytes:
-    """A page with any cells. A `table` adds its failures, and the worst runs of the `plots`."""
-    from playground.text.html import blocks_as_html
-    from playground.text.pages import render  # Jinja is slow to import.
-
-    lanes = lane_blocks(table.lanes() if table else [])
-    return render(
-        "export/templates/comparison.html",
-        marks=MARKS,
-        chapters=(),
-        title=headline,
-        verdict=verdict,
-        grid=blocks_as_html([Table(grid, layout.grid)]),
-        table=table,
-        notes=notes,
-        plots=plots,
-        lanes=blocks_as_html([Section("Consumer groups", lanes)]),
-    ).encode()
-
-
-def _bars(table: ComparisonTable, row: Row) -> list[Bar]:
-    """The axis begins at 0, so that a small difference looks small. That of a share ends at the whole."""
-    readings = row.readings
-    most = 1.0 if any(reading.whole for reading in readings) else max(reading.size for reading in readings)
-    bars = []
-    for column, cell, text in zip(table.columns, row.cells, table.cells(row), strict=True):
-        shares = {place: reading.size / most for place, reading in enumerate(cell.readings) if reading}
-        median = 0.0 if cell.median is None else shares[cell.median]
-        bars.append(Bar(column.heading, text, median, sorted({round(share, 3) for share in shares.values()})))
-    return bars
