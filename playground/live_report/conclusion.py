@@ -18,7 +18,7 @@ from playground.record.run_record import LIVENESS, STEPS, RunRecord, without_bac
 from playground.report.document import assumption_list, caveats, remarks
 from playground.report.headline import broken_checks, lasting_harm
 from playground.report.report import RunReport, report_of
-from playground.report.sections import GROUPS, OVER_TIME, SUMMARY, result_sections
+from playground.report.sections import GROUPS, OVER_TIME, SUMMARY, part_section, result_sections
 from playground.report.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
 from playground.report.shown_blocks import shown_blocks
 from playground.runner.evidence import ProgramWatcher, earned
@@ -74,6 +74,9 @@ class Conclusion:
         report = self.report or _report(self.result)
         yield from (Paragraph(visible(note.text), TONES[note.tone]) for note in self.notes)
         yield assumption_list(report.decisive_assumptions, Tone.DIM)
+
+        if report.results is not None:
+            yield part_section(report.results.overview)
 
         # The screen has drawings of its own, and the summary belongs on its first page.
         sections = [section for section in result_sections(report) if section.heading not in (OVER_TIME, GROUPS)]

@@ -194,6 +194,8 @@ class TopicFigures(Record, frozen=True):
     latency_p99: int | None
     lost_writes: int | None = None
     """None if the lost writes are unknown, or cannot all be traced to a topic."""
+    latency_max: int | None = None
+    """The longest time that a request took, or has waited so far."""
 
     @property
     def longest_outage(self) -> int:

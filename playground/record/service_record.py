@@ -107,6 +107,10 @@ class Reporting:
 
     summarized: tuple[str, ...] = ()
     """The kinds of part that `summary` describes. Any other part with metrics gets a row that lists them."""
+    key_metrics: Mapping[str, tuple[str, str, str]] = {}
+    """By kind of part: the names of its metrics for outage, loss and worst delay, with which a report starts."""
+    key_legend: str = ""
+    """The sentences that explain those metrics."""
 
     def metrics(self, service: ServiceRecord) -> Iterable[Metric]:
         """Return further metrics, in the order of a table. Each must have the label `service`."""

@@ -104,6 +104,7 @@ def topic_figures(log: OutageLog, requests: Sequence[Request]) -> dict[str, Topi
         own_log = log_of(shards, log)
         figures = figures_of(own_log, own_requests)
         p99 = percentile_of(own_requests, 99, log.context.slow_threshold)
+        latencies = (request.took for request in own_requests if request.has_latency(log.context.slow_threshold))
         topics[topic] = TopicFigures(
             shards=tuple(shards),
             requests=figures.requests,
@@ -112,6 +113,7 @@ def topic_figures(log: OutageLog, requests: Sequence[Request]) -> dict[str, Topi
             outage=figures.outage,
             shards_down=len({interval.shard for interval in own_log.counted}),
             latency_p99=p99.value if p99 else None,
+            latency_max=max(latencies, default=None),
         )
     return topics
 

@@ -16,7 +16,7 @@ from playground.io.release import VERSION
 from playground.record.run_record import RunRecord
 from playground.report.check_entries import EXPECTED, CheckEntry
 from playground.report.report import RunReport, report_of
-from playground.report.sections import breakdown_section, result_sections
+from playground.report.sections import breakdown_section, part_section, result_sections
 from playground.report.sentences import MAX_STEP_WARNINGS, size_line, verdict_line
 from playground.report.setup_lines import script_delays, setup_blocks, topic_lines, zone_line
 from playground.text.console import print_document
@@ -74,6 +74,7 @@ def run_document(
     question = result.setup.question if is_full and result.setup else ""
     blocks: list[Block] = [Paragraph("" if question in result.title else question, Tone.STRONG)]
     blocks.append(Paragraph(report.unserved, Tone.WARNING, Wrap.ON_SCREEN))
+    blocks += [part_section(result.overview)] if result.overview else []
     blocks += [*headline, *checks] if result.outcome == "pass" else [*checks, *headline]
     blocks += [Section("", [Paragraph(paragraph, Tone.DIM, hang=0)]) for paragraph in report.description]
 

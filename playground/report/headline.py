@@ -40,6 +40,9 @@ from playground.text.phrases import as_sentence, they
 from playground.text.phrases import listed as few_listed
 from playground.text.values import join_with_and
 
+MOST_JOINED = 3
+"""Of more findings on one service than this, each gets a paragraph of its own."""
+
 
 def headline(result: RunRecord) -> str:
     """Return the `headline_sentences` of a finished run as one paragraph."""
@@ -98,7 +101,8 @@ def measured_sentences(results: Results, found_by_checks: Sequence[str] = ()) ->
     for name in sorted(services, key=lambda name: impacts[name].impact.severity, reverse=True):
         findings = findings_of(overview, name, results.latency_rises.get(name, ()))
         if sentences := [finding.text for finding in findings if not is_risk(finding)]:
-            paragraphs.append(" ".join([*sentences, *_remarks(name, impacts[name], overview)]))
+            sentences[-1] = " ".join([sentences[-1], *_remarks(name, impacts[name], overview)])
+            paragraphs += sentences if len(sentences) > MOST_JOINED else [" ".join(sentences)]
         elif overview.has_requests(name):
             unaffected.append(impacts[name])
 

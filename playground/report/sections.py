@@ -10,7 +10,9 @@ from functools import partial
 
 from rich.text import Text
 
+from playground.io.escaping import visible
 from playground.record.overview import Overview
+from playground.record.service_record import Metric, ServiceRecord, part_in
 from playground.record.words.labels import measure_of
 from playground.report.group_plot import lag_plot
 from playground.report.holdings_plot import holdings_plot
@@ -37,6 +39,7 @@ from playground.text.phrases import fitted
 
 LANE_STYLES = {Ink.LABEL: "dim", Ink.TITLE: "bold", Ink.ACTION: "magenta", Ink.PAUSE: "red", Ink.LAG: "yellow"}
 MEMBER_STYLES = ("cyan", "green", "bright_blue", "bright_magenta")
+PART_HEADINGS = ("outage", "loss", "worst delay")
 OVER_TIME = "Requests over time"
 GROUPS = "Consumer groups"
 SUMMARY = "Summary"
@@ -58,6 +61,36 @@ def result_sections(report: RunReport, *, is_full: bool = False) -> list[Section
         _metrics_section(report.metrics_table),
         summary_section(report.summary_table(is_narrow=not (report.verbose or is_full))),
     ]
+
+
+def part_section(overview: Overview) -> Section:
+    """Return the outage, loss and worst delay of each part of a service that has several topics or the like."""
+    rows = []
+    legends = []
+    for name in overview.experiences if overview.has_load else ():
+        service = overview.service(name)
+        parts = _key_metrics(service)
+        if len(parts) == len({kind for kind, _ in parts}):
+            continue
+        prefix = f"{overview.label_of(name)} " if len(overview.experiences) > 1 else ""
+        for (kind, part), metrics in parts.items():
+            rows.append((visible(f"{prefix}{kind} {part}"), *(metric.text if metric else "-" for metric in metrics)))
+        legends.append(service.reporting.key_legend)
+
+    table = Table([("", *PART_HEADINGS), *rows] if rows else [], grid)
+    return Section("", [table, Paragraph(" ".join(dict.fromkeys(legends)), Tone.DIM)])
+
+
+def _key_metrics(service: ServiceRecord) -> dict[tuple[str, str], list[Metric | None]]:
+    """Return a metric for each of the `PART_HEADINGS`, by the kind and the name of each part."""
+    reporting = service.reporting
+    parts: dict[tuple[str, str], list[Metric | None]] = {}
+    for metric in reporting.metrics(service) if reporting.key_metrics else ():
+        part = part_in(metric.labels)
+        names = reporting.key_metrics.get(part[0], ()) if part else ()
+        if part and metric.name in names:
+            parts.setdefault(part, [None] * len(names))[names.index(metric.name)] = metric
+    return parts
 
 
 def _time_section(overview: Overview) -> Section:

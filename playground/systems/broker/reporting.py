@@ -26,6 +26,7 @@ from playground.text.phrases import listed
 from playground.text.values import join_with_and
 
 LAG = "unread_for"
+SLOWEST = "latency_max"
 _QUANTIFIED_BY = {"interruption": ("unread_total",), "lag trend": (LAG,), "late start": ("before_start",)}
 """The metrics of a group that cover a kind of finding."""
 DUPLICATE_CHECK = "duplicate"
@@ -36,6 +37,14 @@ class BrokerReporting(Reporting):
     """Divides a broker's results by topic and by consumer group."""
 
     summarized = (TOPIC, GROUP)
+    key_metrics: Mapping[str, tuple[str, str, str]] = {
+        TOPIC: (OUTAGE, "lost_writes", SLOWEST),
+        GROUP: ("unread_longest", NEVER_READ, LAG),
+    }
+    key_legend = (
+        "Topics show lost writes and the slowest request. "
+        "Groups show the time that a partition had no active consumer, skipped records, and lag."
+    )
 
     def metrics(self, service: ServiceRecord) -> Iterator[Metric]:
         yield from _assignment_metrics(service)
@@ -118,6 +127,11 @@ def _topic_metrics(service: ServiceRecord) -> Iterator[Metric]:
     for labels, topic in topics:
         if topic.requests and topic.lost_writes is not None:
             yield count_metric("lost_writes", labels, topic.lost_writes, measure_of("lost_writes").label)
+    for labels, topic in topics:
+        if topic.latency_max is not None:
+            is_open = bool(topic.waiting)
+            text = written("latency_p99", topic.latency_max, is_open)
+            yield Metric(SLOWEST, labels, topic.latency_max, text, "slowest request", is_open, is_notable=False)
 
 
 def _group_metrics(labels: Labels, group: GroupRecord, figures: ServiceFigures) -> Iterator[Metric]:
@@ -147,6 +161,8 @@ def _group_metrics(labels: Labels, group: GroupRecord, figures: ServiceFigures) 
     missed = group.count_records(GroupIncidentKind.LATE_START)
     yield count_metric("duplicates", labels, in_time, "duplicates", hides_zero=False)
     yield count_metric("duplicates_in_healing", labels, in_healing, "duplicates after the last step")
+    skipped = (records for records in figures.misread if (records.group, records.kind) == (group.name, NEVER_READ))
+    yield count_metric(NEVER_READ, labels, sum(records.count for records in skipped), "skipped records")
     yield count_metric("before_start", labels, missed, "records before its start")
     yield count_metric("rebalances", labels, group.history.rebalance_count, "rebalances", hides_zero=False)
 
