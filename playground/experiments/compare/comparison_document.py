@@ -30,7 +30,6 @@ from playground.text.document import (
 )
 from playground.text.html import tag
 from playground.text.svg import Svg
-from playground.text.values import join_with_and
 
 
 def comparison_document(
@@ -68,9 +67,9 @@ def comparison_sections(table: ComparisonTable, notes: Sequence[str] = (), *, is
     for sentence, repeat in table.failures():
         failures += [Paragraph(sentence), Command("repeat:", repeat, depth=1)]
     worst: list[Block] = []
-    if is_full or (table.verbose and len(table.seeds) > 1):
+    if is_full or table.verbose:
         for repeat, metrics in table.worst_runs().items():
-            worst += [Paragraph(f"the worst {join_with_and(metrics)}:"), Command("", repeat, depth=1)]
+            worst += [Paragraph(f"worst in {'; '.join(metrics)}:"), Command("", repeat, depth=1)]
 
     sections: dict[str, list[Block]] = {
         "Results": results,

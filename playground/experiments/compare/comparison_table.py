@@ -424,11 +424,16 @@ class ComparisonTable:
                 yield f"{MARKS[run.outcome][0]} {visible(sentence)}", repeat_of(run)
 
     def worst_runs(self) -> dict[str, list[str]]:
-        """By the command that repeats a run: the figures of the table in which it was its design's worst."""
+        """By the command that repeats a run: the metrics of the table in which it was its configuration's worst.
+
+        A metric that is the same with every seed has no worst run.
+        """
         figures: dict[str, list[str]] = {}
         for place, column in enumerate(self.columns):
             for row in self.rows:
-                if (worst := row.cells[place].worst) is not None and (repeat := repeat_of(column.runs[worst])):
+                cell = row.cells[place]
+                varies = len({reading.text for reading in cell.readings if reading}) > 1
+                if varies and cell.worst is not None and (repeat := repeat_of(column.runs[cell.worst])):
                     figures.setdefault(repeat, []).append(f"{self.name_of(row.service)} {row.title}")
         return figures
 

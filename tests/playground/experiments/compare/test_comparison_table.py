@@ -77,6 +77,12 @@ def test_clear_differences_come_before_those_that_may_be_chance():
     ]
 
 
+def test_a_metric_that_no_seed_changes_has_no_worst_run():
+    steady, varying = column("a", [500, 500]), column("b", [100, 300])
+    assert list(ComparisonTable([steady, varying]).worst_runs()) == [varying.runs[1].repeat]
+    assert not ComparisonTable([column("a", [500]), column("b", [100])]).worst_runs()
+
+
 def test_the_page_has_a_plot_for_each_figure_that_differs_and_a_heading_stays_text():
     table = ComparisonTable([column("<b>a", [5, 6]), column("b", [1, 2], lost={1: 1})])
     page = blocks_as_html(comparison_sections(table, is_full=True))
