@@ -90,16 +90,17 @@ def _brief_table(table: ComparisonTable) -> Table:
 
 def _full_table(table: ComparisonTable) -> Table:
     """Return the table with the rows that the terminal sums up in a sentence."""
-    grid = [("service", "metric", *(column.heading or "result" for column in table.columns))]
+    grid = [("metric", *(column.heading or "result" for column in table.columns))]
     if table.shows_verdicts:
-        grid.append(("", "verdict", *table.verdicts()))
+        grid.append(("verdict", *table.verdicts()))
     equal_rows = [row for row in table.equal_rows() if row.fault_metric or not row.is_zero]
     rows = [*table.rows, *equal_rows]
     services = list(dict.fromkeys(row.service for row in rows))
     rows.sort(key=lambda row: services.index(row.service))
-    grid += [(table.name_of(row.service), row.title, *table.cells(row)) for row in rows]
+    grid += [(f"{table.name_of(row.service)}: {row.title}", *table.cells(row)) for row in rows]
     for fault in table.faults:
-        grid += [(table.name_of(row.service), f"{fault.heading}: {row.title}", *table.cells(row)) for row in fault.rows]
+        for row in fault.rows:
+            grid.append((f"{table.name_of(row.service)}, {fault.heading}: {row.title}", *table.cells(row)))
     return Table(grid, layout.grid)
 
 

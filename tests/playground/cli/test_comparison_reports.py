@@ -157,7 +157,7 @@ show outage(raft) "*a* [e](f) <i>g</i> h|i"
     assert texts_in(tokens, "h1") == [f"Is {MARKUP} safe?"]
     paragraphs = " ".join(texts_in(tokens, "p"))
     assert all(text in paragraphs for text in (f"{MARKUP} is a comment", "_a_ (n1)", "__b__ (n2)"))
-    assert "*a* [e](f) <i>g</i> h|i" in texts_in(tokens, "td")
+    assert any(cell.endswith(": *a* [e](f) <i>g</i> h|i") for cell in texts_in(tokens, "td"))
 
 
 def test_the_name_of_a_topic_stays_text(run):
@@ -199,10 +199,10 @@ def test_the_table_has_the_values_of_the_json_report(run, seed):
     check_structure(tokens)
     designs = json.loads(ran.out)["designs"]
     cells = texts_in(tokens, "td")
-    first = list(pairwise(cells)).index((service, "requests succeeded")) + 2
+    first = cells.index(f"{service}: requests succeeded") + 1
     expected = [f"{int(design['figures'][service]['availability_during_faults']['median'])}%" for design in designs]
     assert cells[first : first + len(designs)] == expected
-    assert {"latency p50", "latency p99"} <= set(cells)
+    assert {f"{service}: latency p50", f"{service}: latency p99"} <= set(cells)
 
 
 @pytest.mark.slow
@@ -212,6 +212,6 @@ def test_a_comparison_in_production_names_the_real_system_except_in_json(run):
     assert "\n  etcd  " in report
     assert "etcd (nodes=3): unavailable" in report
     cells = texts_in(parsed(), "td")
-    assert ("etcd" in cells, "raft" in cells) == (True, False)
+    assert ("etcd: longest outage" in cells, any("raft" in cell for cell in cells)) == (True, False)
     designs = json.loads(run(script, "--seeds 1 --json -").out)["designs"]
     assert all("raft" in design["figures"] for design in designs)
