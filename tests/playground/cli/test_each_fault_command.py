@@ -12,7 +12,7 @@ from helpers.releases import playground
 from helpers.tiers import cases
 
 from algorithms.units import SECOND
-from playground.cli.handlers import compare
+from playground.experiments import experiment
 from playground.experiments.sweeps import batch
 from playground.language import write_step
 from playground.scripts.files.scenario import script_scenario
@@ -190,7 +190,7 @@ def press_ctrl_c(monkeypatch, after):
             raise KeyboardInterrupt
         return run_seed(*arguments, **options)
 
-    monkeypatch.setattr(compare, "run_seed", interrupted)
+    monkeypatch.setattr(experiment, "run_seed", interrupted)
     return printed
 
 
