@@ -162,7 +162,7 @@ show outage(raft) "*a* [e](f) <i>g</i> h|i"
 
 def test_the_name_of_a_topic_stays_text(run):
     steps = "topic create _t_ --partitions 1 --replicas 1\nwait 1s\nkill partition-leader(_t_/0)\nwait 2s"
-    run(f'set services=["broker"]\n{steps}\nshow partition-leader(_t_/0)', "--seeds 1")
+    run(f'set services=["broker"]\n{steps}\nshow partition-leader(_t_/0)', "--seeds 2")
     tokens = parsed()
     check_structure(tokens)
     assert "_t_" in " ".join(texts_in(tokens, "p", "td"))
@@ -176,7 +176,7 @@ def test_the_name_of_a_topic_stays_text(run):
         ("kill leader\nwait 1s", "--seeds 3..4"),
         ("set workload.raft.clients=[]\nwait 100ms", "--seeds 1 --compare nodes=1,3"),
         ("wait 100ms", """--seeds 1 --compare 'fault=none,"kill n1"'"""),
-        pytest.param("use production\nwait 1s", "--seeds 1 --set production_edition=4", marks=pytest.mark.slow),
+        pytest.param("use production\nwait 1s", "--seeds 2 --set production_edition=4", marks=pytest.mark.slow),
         pytest.param("use production\nwait 1s", "--seeds 1 --compare nodes=3,5", marks=pytest.mark.slow),
         pytest.param("set nodes=1", "--each-fault", marks=pytest.mark.slow),
     ],
