@@ -18,6 +18,7 @@ from playground.record.run_record import LIVENESS, STEPS, RunRecord, without_bac
 from playground.report.document import assumption_list, caveats, remarks
 from playground.report.headline import broken_checks, lasting_harm
 from playground.report.report import RunReport, report_of
+from playground.report.results import results_of
 from playground.report.sections import GROUPS, OVER_TIME, SUMMARY, part_section, result_sections
 from playground.report.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
 from playground.report.shown_blocks import shown_blocks
@@ -84,10 +85,11 @@ class Conclusion:
             yield from section.blocks if section.heading == SUMMARY else ()
         yield from (section for section in sections if section.heading != SUMMARY)
 
-        yield from (*remarks(report), *caveats(report))
+        yield from (*remarks(report), *caveats(report.result, verbose=True))
         # The systems' sections describe the servers after the final healing, which the picture does not show.
         yield bullets(map(visible, brief_lines(replace(self.result, sections=()), with_faults=False)))
-        yield from report.shown
+        shown = tuple(block for block in self.result.shown if not isinstance(block, WalkBlock))
+        yield from shown_blocks(replace(self.result, shown=shown), verbose=False)  # The screen has walks of its own.
         yield assumption_list(report.minor_assumptions, Tone.DIM)
 
 
@@ -106,11 +108,9 @@ def conclude(ending: Ending) -> Conclusion:
 
 def _report(result: RunRecord) -> RunReport:
     """Build the report with every step. The screen has no -v, but it can scroll."""
-    brief = report_of(result)
-    full = report_of(result, verbose=True)
-    without_walks = replace(result, shown=tuple(block for block in result.shown if not isinstance(block, WalkBlock)))
-    shown = list(shown_blocks(without_walks, verbose=False))  # The screen has walks of its own.
-    return brief._replace(results=full.results, caveats=full.caveats, shown=shown)
+    report = report_of(result)
+    overview = report.result.overview
+    return report._replace(results=results_of(overview, report.result, verbose=True)) if overview else report
 
 
 # ---------------------------------------------------------------- the run

@@ -1,6 +1,6 @@
 """A run's result in the forms that people and programs read.
 
-`report` builds one `RunReport`, which decides what is stated. Start there. These modules render it:
+`report` builds a `RunReport`, with the answer and the results. These modules present it; start with `document`:
 
     document        the report for people, with the tables and drawings of `sections`, in any format of playground/text
     json_report     the report for programs

@@ -12,13 +12,16 @@ from rich.console import Console
 from playground.cluster.commands.step_warnings import StepWarning
 from playground.cluster.event_log.lines import TIME_WIDTH
 from playground.cluster.event_log.notation import Notations
+from playground.io.escaping import visible
 from playground.io.release import VERSION
 from playground.record.run_record import RunRecord
-from playground.report.check_entries import EXPECTED, CheckEntry
+from playground.report import sentences
+from playground.report.check_entries import EXPECTED, CheckEntry, featured_checks
+from playground.report.headline import closing_words
 from playground.report.report import RunReport, report_of
 from playground.report.sections import breakdown_section, part_section, result_sections
-from playground.report.sentences import MAX_STEP_WARNINGS, size_line, verdict_line
 from playground.report.setup_lines import script_delays, setup_blocks, topic_lines, zone_line
+from playground.report.shown_blocks import shown_blocks
 from playground.text.console import print_document
 from playground.text.document import Block, Bullets, Code, Command, Document, Paragraph, Section, Tone, Wrap, bullets
 from playground.text.phrases import as_sentence
@@ -65,6 +68,7 @@ def run_document(
     and `repeat` the command that repeats the run.
     """
     result = report.result
+    verbose = report.verbose
     notations = Notations()  # It explains each notation once, below the first line that uses it.
     # Beside tables, a long line would stick out.
     wrap = Wrap.ALWAYS if result.overview and not result.overview.is_sparse else Wrap.ON_SCREEN
@@ -73,22 +77,30 @@ def run_document(
     checks = list(_checks(report, story, wrap, notations, is_full=is_full))
     question = result.setup.question if is_full and result.setup else ""
     blocks: list[Block] = [Paragraph("" if question in result.title else question, Tone.STRONG)]
-    blocks.append(Paragraph(report.unserved, Tone.WARNING, Wrap.ON_SCREEN))
+    blocks.append(Paragraph(sentences.unserved_line(result) if result.unserved else "", Tone.WARNING, Wrap.ON_SCREEN))
     blocks += [part_section(result.overview)] if result.overview else []
     blocks += [*headline, *checks] if result.outcome == "pass" else [*checks, *headline]
-    blocks += [Section("", [Paragraph(paragraph, Tone.DIM, hang=0)]) for paragraph in report.description]
+    if result.outcome == "pass" and result.account:  # Otherwise the scenario's description may be false.
+        story_parts = (
+            result.account.story.split("\n\n") if verbose else [sentences.story_in_brief(result.account.story)]
+        )
+        blocks += [Section("", [Paragraph(paragraph, Tone.DIM, hang=0)]) for paragraph in story_parts]
 
     if is_full and result.setup:
         blocks.append(Section("Setup", [*setup_blocks(result.setup), Paragraph(script_delays(result))]))
     blocks += result_sections(report, is_full=is_full)
 
-    details = [*remarks(report), *report.shown, _statistics(report, wall_seconds, wrap, notations)]
+    details = [
+        *remarks(report),
+        *shown_blocks(result, verbose=verbose),
+        _statistics(report, wall_seconds, wrap, notations),
+    ]
     blocks.append(Section("Details", details, is_spaced=False))
     blocks.append(_assumptions(report, is_full=is_full))
     if report.results is not None and not is_full:
         # Repeat the outcome, because the timeline may have scrolled the first lines away.
         mark, tone = MARKS[report.sign]
-        blocks.append(Paragraph(f"{mark} {report.verdict}", tone))
+        blocks.append(Paragraph(f"{mark} {closing_words(result, verbose)}", tone))
     blocks.append(Section("Reproduce", list(_commands(report, advice, repeat, is_full=is_full)), is_spaced=False))
     if is_full and report.results:
         blocks.append(breakdown_section(report.results))
@@ -106,7 +118,7 @@ def _title(report: RunReport) -> Paragraph:
     if result.interrupted:
         text += " (interrupted; checked up to that point)"
     mark, tone = MARKS[report.sign]
-    return Paragraph(text + report.title_note, tone, Wrap.ON_SCREEN, lead=f"{mark} {result.scenario}")
+    return Paragraph(text + sentences.caveat(result), tone, Wrap.ON_SCREEN, lead=f"{mark} {result.scenario}")
 
 
 def _headline(report: RunReport, *, with_cluster: bool) -> Iterator[Block]:
@@ -114,15 +126,17 @@ def _headline(report: RunReport, *, with_cluster: bool) -> Iterator[Block]:
     yield from (Paragraph(sentence, Tone.STRONG) for sentence in report.points)
     yield from (Paragraph(sentence, Tone.WARNING if report.is_degraded else Tone.PLAIN) for sentence in report.headline)
     yield assumption_list(report.decisive_assumptions)
-    yield from caveats(report, with_cluster=with_cluster)
+    yield from caveats(report.result, verbose=report.verbose, with_cluster=with_cluster)
 
 
-def caveats(report: RunReport, *, with_cluster: bool = True) -> Iterator[Block]:
+def caveats(result: RunRecord, *, verbose: bool, with_cluster: bool = True) -> Iterator[Block]:
     """Yield the warnings and the facts about the cluster that qualify the headline."""
-    yield _warnings(report.caveats)
-    if with_cluster and report.results is not None:
-        setup = report.result.setup
-        yield bullets((report.cluster, zone_line(setup), *topic_lines(setup)), Tone.DIM)
+    if result.overview is None:
+        return
+    yield _warnings([*sentences.idle_lines(result.overview), *sentences.step_warning_lines(result, verbose)])
+    if with_cluster:
+        cluster = result.cluster_line or result.short_timeouts
+        yield bullets((cluster, zone_line(result.setup), *topic_lines(result.setup)), Tone.DIM)
 
 
 def assumption_list(
@@ -157,13 +171,14 @@ def _checks(
 ) -> Iterator[Block]:
     """Yield the checks. Those that pass come first, so that a failure is next to the events that explain it."""
     if is_full or report.result.outcome != "pass" or report.results is None:
-        yield Paragraph(verdict_line(report.result, is_full or report.verbose), wrap=wrap)
-    yield _warnings(report.other_weaknesses, wrap, saves_lines=False)
+        yield Paragraph(sentences.verdict_line(report.result, is_full or report.verbose), wrap=wrap)
+    yield _warnings(sentences.design_lines(report.result, accepted=False), wrap, saves_lines=False)
 
     if report.verbose:
-        width = max((len(check.name) for check in report.passing_checks), default=0)
+        checks = [check for check in report.result.checks if check.verdict == "pass" and not check.is_expected_failure]
+        width = max((len(check.name) for check in checks), default=0)
         passing = []
-        for check in report.passing_checks:
+        for check in checks:
             mark, tone = MARKS[check.sign]
             lead = f"{mark} {check.name:<{width}}  "
             passing.append(Paragraph(check.printable, tone, Wrap.ON_SCREEN, lead, hang=len(lead)))
@@ -205,18 +220,25 @@ def _new_notations(lines: Sequence[str], notations: Notations) -> Iterator[Parag
 
 def remarks(report: RunReport) -> list[Block]:
     """Return the explanations that belong to no step."""
-    wrap = Wrap.ALWAYS if report.results else Wrap.ON_SCREEN
-    return [bullets(report.misread), _warnings(report.accepted_weaknesses, wrap, saves_lines=bool(report.results))]
+    accepted = sentences.design_lines(report.result, accepted=True)
+    if report.results is None:
+        return [_warnings(accepted, Wrap.ON_SCREEN, saves_lines=False)]
+    misread = sentences.why_lines(report.result, has_all_events=not report.results.events.omitted_faults)
+    return [bullets(misread), _warnings(accepted)]
 
 
 def _statistics(report: RunReport, wall_seconds: float, wrap: Wrap, notations: Notations) -> Bullets:
     """List the run's statistics: all with -v, and otherwise a few, with the checks that the scenario is about."""
-    lines = [*report.statistics, size_line(report.result, wall_seconds)] if report.verbose else report.statistics
+    result = report.result
+    if report.verbose:
+        lines = [*sentences.summary_lines(result), sentences.size_line(result, wall_seconds)]
+    else:
+        lines = sentences.brief_lines(result, with_faults=result.overview is None or result.has_random_faults)
     items = []
-    for line in lines:
+    for line in map(visible, lines):
         items += [Paragraph(line, wrap=Wrap.ON_SCREEN if report.verbose else wrap), *_new_notations([line], notations)]
     if not report.verbose:
-        items += [Paragraph(f"{MARKS[it.sign][0]} {it.name}: {it.printable}") for it in report.passing_checks]
+        items += [Paragraph(f"{MARKS[it.sign][0]} {it.name}: {it.printable}") for it in featured_checks(result)]
     return Bullets(items)
 
 
@@ -224,7 +246,10 @@ def _assumptions(report: RunReport, *, is_full: bool) -> Section:
     """List the assumptions that the opening omits. A full report also has all warnings, and names its limits."""
     blocks = [assumption_list(report.minor_assumptions, Tone.PLAIN if is_full else Tone.DIM)]
     if is_full:
-        warnings = [as_sentence(warning.text) for warning in report.step_warnings[MAX_STEP_WARNINGS:]]
+        warnings = [
+            as_sentence(warning.text)
+            for warning in sentences.step_warnings(report.result)[sentences.MAX_STEP_WARNINGS :]
+        ]
         origin = f"These results come from one simulated run (seed {report.result.seed}), not from a real cluster."
         blocks.append(bullets([*warnings, origin]))
     return Section("Other assumptions" if report.decisive_assumptions else "Assumptions", blocks, is_spaced=False)
@@ -233,8 +258,8 @@ def _assumptions(report: RunReport, *, is_full: bool) -> Section:
 def _commands(report: RunReport, advice: str, repeat: Block | None, *, is_full: bool) -> Iterator[Block]:
     """Yield the digest, and the commands that explain or repeat the run."""
     result = report.result
-    yield Command("To see the impact of each fault:", report.blame_command)
-    yield Command("next:", advice or report.next_command, Tone.STRONG)
+    yield Command("To see the impact of each fault:", sentences.blame_command(result))
+    yield Command("next:", advice or sentences.next_command(result), Tone.STRONG)
     version = f"Cluster playground {VERSION}, run " if is_full else ""
     yield Paragraph(f"{version}digest {result.digest}", Tone.DIM, Wrap.NEVER)
     yield repeat or Command("repeat:", result.repeat if result.typed else "", Tone.DIM)

@@ -12,8 +12,10 @@ from rich.text import Text
 
 from playground.io.escaping import visible
 from playground.record.overview import Overview
+from playground.record.run_record import RunRecord
 from playground.record.service_record import Metric, ServiceRecord, part_in
 from playground.record.words.labels import measure_of
+from playground.report.figure_table import run_rows
 from playground.report.group_plot import lag_plot
 from playground.report.holdings_plot import holdings_plot
 from playground.report.holdings_table import developments, holdings_tables, idle_notes, token_notes
@@ -33,7 +35,7 @@ from playground.report.report import RunReport
 from playground.report.results import Results
 from playground.report.strips import LONGEST_NAME, Strips
 from playground.report.timeline import Timeline
-from playground.text.document import Block, Drawing, Legend, Paragraph, Row, Section, Table, Tone, bullets
+from playground.text.document import Block, Drawing, Legend, Paragraph, Section, Table, Tone, bullets
 from playground.text.layout import abreast, grid, pairs, with_notes
 from playground.text.phrases import fitted
 
@@ -57,8 +59,8 @@ def result_sections(report: RunReport, *, is_full: bool = False) -> list[Section
         outage_section(results.outages, is_full=is_full),
         _group_section(results),
         event_section(results.events),
-        _distribution_section(report, results.overview),
-        _metrics_section(report.metrics_table),
+        _distribution_section(report.result, results.overview, verbose=report.verbose),
+        _metrics_section(results.overview, verbose=report.verbose),
         summary_section(report.summary_table(is_narrow=not (report.verbose or is_full))),
     ]
 
@@ -190,8 +192,17 @@ def event_section(events: Timeline) -> Section:
     return Section("Events", [table, Paragraph(events.left_out)])
 
 
-def _distribution_section(report: RunReport, overview: Overview) -> Section:
-    holdings = report.holdings
+def _distribution_section(result: RunRecord, overview: Overview, *, verbose: bool) -> Section:
+    """Return the distribution of data, unless a `show holdings` step prints it after the service's last move."""
+    services = dict(overview.figures)
+    for block in result.shown:
+        if block.service in services and not result.is_summed_up(block):
+            last_move_end = max((move.until for move in services[block.service].moves), default=0)
+            if block.at >= last_move_end:
+                del services[block.service]
+    histories = developments(services, only_changed=not verbose)
+    holdings = [history._replace(product=overview.products.get(history.service, "")) for history in histories]
+
     blocks: list[Block] = [*holdings_tables(holdings), bullets(idle_notes(holdings))]
     blocks.append(bullets(token_notes(holdings), Tone.DIM))
     if any(history.has_changed for history in holdings):
@@ -202,8 +213,9 @@ def _distribution_section(report: RunReport, overview: Overview) -> Section:
     return Section("Distribution", blocks)
 
 
-def _metrics_section(rows: Sequence[Row]) -> Section:
-    """Return the table without its empty rows. A single service has room for two rows abreast."""
+def _metrics_section(overview: Overview, *, verbose: bool) -> Section:
+    """With `verbose`, return all metrics that conditions can use. A single service has room for two rows abreast."""
+    rows = run_rows(overview, with_busiest=True) if verbose and overview.has_load else []
     rows = [row for row in rows if any(cell not in ("-", ("-",)) for cell in row[1:])]
     return Section("Metrics", [Table(rows, abreast if rows and len(rows[0]) == 2 else grid)])
 

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import CheckResult, in_total
+from playground.cluster.commands.step_warnings import StepWarning
 from playground.cluster.event_log.explanation import AT_START_UP
 from playground.cluster.recording import Intervention
 from playground.health.backlog import NEVER_READ, READ_TWICE
@@ -27,6 +28,7 @@ from playground.record.overview import Overview
 from playground.record.run_record import IDLE_CORE, LIVENESS, STEPS, RunRecord
 from playground.record.words.labels import value_of
 from playground.record.words.sentences import of_misread
+from playground.report.timeline import unused_nodes
 from playground.text.phrases import listed as few_listed
 from playground.text.values import join_with_and
 
@@ -180,9 +182,15 @@ def story_in_brief(story: str) -> str:
     return text
 
 
+def step_warnings(result: RunRecord) -> list[StepWarning]:
+    """Return the warnings about steps, except for those that the timeline has."""
+    in_timeline = unused_nodes(result)
+    return [warning for warning in result.shortfalls if not warning.is_assumption and warning not in in_timeline]
+
+
 def step_warning_lines(result: RunRecord, verbose: bool) -> list[str]:
     """A sentence for each step that has done less than it seems to."""
-    found = [warning for warning in result.shortfalls if not warning.is_assumption]
+    found = step_warnings(result)
     shown = found if verbose else found[:MAX_STEP_WARNINGS]
     more = len(found) - len(shown)
     lines = [visible(str(warning)) for warning in shown]
