@@ -30,7 +30,7 @@ from playground.record.fault_spans import FaultSpan
 from playground.record.run_record import RunRecord
 from playground.report.document import MARKS, run_document
 from playground.report.figure_table import sweep_rows
-from playground.report.latency_plot import fault_lanes
+from playground.report.plots import fault_lanes
 from playground.report.report import report_of
 from playground.report.sentences import check_lines, seconds, size_line, summary_lines, tally
 from playground.runner.run import Run, played

@@ -17,7 +17,7 @@ These modules provide its content:
     summary         the rows at the end, with a column for each service
     headline        the opening sentences, with the findings on each service and the outcomes of changes
     check_entries   the checks and steps that failed; `shown_blocks` has what the script prints
-    strips          the diagram of faults and outages over time; a page has `latency_plot` in its place
+    strips          the diagram of faults and outages over time; a page has `plots` in its place
     holdings_table  the distribution of data
     figure_table    the table of all metrics, for -v and for sweeps
     sentences       the remaining sentences

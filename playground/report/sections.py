@@ -5,6 +5,8 @@ A section that `is_full` has more rows and columns than a terminal has room for.
 
 from __future__ import annotations
 
+__lazy_modules__ = ["playground.report.plots"]  # Only a page needs them.
+
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 
@@ -16,11 +18,8 @@ from playground.record.run_record import RunRecord
 from playground.record.service_record import Metric, ServiceRecord, part_in
 from playground.record.words.labels import measure_of
 from playground.report.figure_table import run_rows
-from playground.report.group_plot import lag_plot
-from playground.report.holdings_plot import holdings_plot
 from playground.report.holdings_table import developments, holdings_tables, idle_notes, token_notes
 from playground.report.lanes import Ink, Panel, paint_lanes
-from playground.report.latency_plot import LatencyPlot
 from playground.report.outage_table import OUTAGE_LEGEND, OutageTable
 from playground.report.phase_table import (
     LATENCY_NOTE,
@@ -31,6 +30,7 @@ from playground.report.phase_table import (
     phase_legend,
     phase_table,
 )
+from playground.report.plots import LatencyPlot, holdings_plot, lag_plot
 from playground.report.report import RunReport
 from playground.report.results import Results
 from playground.report.strips import LONGEST_NAME, Strips
@@ -165,7 +165,7 @@ def _group_section(results: Results) -> Section:
             "Consumer lag is the number of readable records that a group has not read. The plot is shaded while some "
             "partition has no consumer reading it."
         )
-        blocks.append(Drawing(markup=partial(lag_plot, groups, overview.until), caption=caption))
+        blocks.append(Drawing(markup=lambda: lag_plot(groups, overview.until), caption=caption))
     return Section(GROUPS, blocks)
 
 
@@ -209,7 +209,7 @@ def _distribution_section(result: RunRecord, overview: Overview, *, verbose: boo
         blocks.append(Legend("An arrow leads from the count before the first move to the count at the end."))
     if moved := [history for history in developments(overview.figures, only_changed=False) if history.moves]:
         caption = "Each band is a node's share. It is counted when a move starts and ends, and lines join the counts."
-        blocks.append(Drawing(markup=partial(holdings_plot, moved, overview.until), caption=caption))
+        blocks.append(Drawing(markup=lambda: holdings_plot(moved, overview.until), caption=caption))
     return Section("Distribution", blocks)
 
 

@@ -14,7 +14,7 @@ from playground.health.gauges import Gauge
 from playground.meters.load import OverloadWatch
 from playground.record.measured.load import TICK
 from playground.report.headline import headline
-from playground.report.latency_plot import LatencyPlot
+from playground.report.plots import LatencyPlot
 from playground.runner.run import played
 
 SEEDS = pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3]))

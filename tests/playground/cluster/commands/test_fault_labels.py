@@ -9,7 +9,7 @@ from algorithms.units import MS, SECOND
 from playground.cluster.commands.descriptions import describe
 from playground.language import parse
 from playground.language.faults import DESCRIPTIONS
-from playground.report.latency_plot import LatencyPlot
+from playground.report.plots import LatencyPlot
 from playground.report.strips import STARTING, Strips
 from playground.runner.leaving_out import Rerun
 

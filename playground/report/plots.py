@@ -1,19 +1,24 @@
-"""Plots the latency of each request over time, for each service, under labelled bands for the faults.
+"""Plots a run over time for a page: the latency and the load, the lag of consumer groups, and the distribution of data.
 
-Below a service whose load is measured, a second plot has the requests that were asked and served in a second.
+All plots share one axis of time, and the page's styles colour them.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from math import ceil, log10
 
 from algorithms.units import MS, SECOND
+from playground.health.holdings import Held
 from playground.io.amounts import time_ticks
 from playground.record.experience import Experience
 from playground.record.fault_spans import FaultSpan
+from playground.record.incidents.group_record import GroupRecord
+from playground.record.measured.intervals import joined
 from playground.record.measured.load import LoadLog
 from playground.record.overview import Overview
+from playground.report.holdings_table import HoldingHistory
+from playground.report.lanes import LEAST_LAG_SCALE, columns_of
 from playground.report.strips import STARTING
 from playground.text.phrases import lasting
 from playground.text.svg import Svg, element, picture
@@ -48,7 +53,10 @@ def fault_lanes(faults: Sequence[FaultSpan], end: int) -> list[list[tuple[FaultS
 
 
 class LatencyPlot:
-    """All services share the axis of time, and a logarithmic scale from 1 ms up. The page's styles colour it."""
+    """The latency of each request on a logarithmic scale, for each service, under labelled bands for the faults.
+
+    Below a service whose load is measured, a second plot has the rates of sent and of successful requests.
+    """
 
     def __init__(self, overview: Overview) -> None:
         self._overview = overview
@@ -78,7 +86,7 @@ class LatencyPlot:
         return picture("The latency of each request over time", (LEFT + WIDTH + RIGHT, top + 30), *parts, class_="plot")
 
     def _x(self, at: int) -> float:
-        return LEFT + WIDTH * max(0, at) / max(1, self._overview.until)
+        return _x(at, self._overview.until)
 
     def _rise(self, took: int) -> float:
         return HEIGHT * log10(max(1, took / MS)) / self._decades
@@ -139,3 +147,105 @@ class LatencyPlot:
                 for window, value in zip(windows, values, strict=True)
             )
             yield element("path", d="M" + "L".join(steps), class_=f"rate-{kind}")
+
+
+# ---------------------------------------------------------------- consumer lag
+
+STEP = 2
+"""The pixels for which the plot has one value."""
+
+
+def lag_plot(records: Sequence[GroupRecord], end: int) -> Svg:
+    """Plot the lag of each group on one scale, with the axis of the latency plot up to the instant `end` (us)."""
+    time = range(end + 1)
+    peak = max(record.history.lag.peak(time) for record in records)
+    highest = 2 * ceil(max(LEAST_LAG_SCALE, peak) / 2)
+    parts: list[Svg] = []
+    top = 0
+    for record in records:
+        parts += _group(record, time, highest, top + TITLE)
+        top += TITLE + HEIGHT
+    for at, label in time_ticks(0, end, 12):
+        parts.append(element("text", label, x=_x(at, end), y=top + 24, text_anchor="middle"))
+    return picture("Consumer lag over time", (LEFT + WIDTH + RIGHT, top + 30), *parts, class_="plot")
+
+
+def _group(record: GroupRecord, time: range, highest: int, top: int) -> Iterator[Svg]:
+    bottom = top + HEIGHT
+    lag = record.history.lag
+    yield element("text", f"{record.name}: peak lag {lag.peak(time):,}", x=LEFT, y=top - 7, font_weight=700)
+    for paused in joined(range(pause.since, pause.until) for pause in record.pauses if pause.length):
+        width = max(STEP, _x(paused.stop, time[-1]) - _x(paused.start, time[-1]))
+        yield element("rect", x=_x(paused.start, time[-1]), y=top, width=width, height=HEIGHT, class_="unread")
+    for level in (0, highest // 2, highest):
+        y = bottom - HEIGHT * level / highest
+        yield element("line", x1=LEFT, x2=LEFT + WIDTH, y1=y, y2=y)
+        yield element("text", f"{level:,}", x=LEFT - 6, y=y + 4, text_anchor="end")
+
+    steps = []
+    for column in columns_of(time, WIDTH // STEP):
+        y = bottom - HEIGHT * lag.peak(column) / highest
+        steps.append(f"V{y:.0f}h{STEP}")
+    yield element("path", d=f"M{LEFT} {bottom}{''.join(steps)}V{bottom}", class_="lag")
+
+
+# ---------------------------------------------------------------- the distribution of data
+
+TALL = HEIGHT * 3 // 2
+LINE = 13
+"""These are pixels: a holding's plot, and the thinnest band that gets a label."""
+HUE_STEP = 137
+"""Degrees. The golden angle keeps any number of neighbours apart."""
+
+Sample = tuple[int, Mapping[str, int]]
+
+
+def holdings_plot(found: Sequence[HoldingHistory], end: int) -> Svg:
+    """It has the axis of the latency plot, up to the instant `end` (us). A node has one colour throughout."""
+    samples = [list(_samples(development, end)) for development in found]
+    names = dict.fromkeys(name for own in samples for _, counts in own for name in counts)
+    colours = {name: f"hsl({(200 + place * HUE_STEP) % 360} 60% 55% / .45)" for place, name in enumerate(names)}
+    parts: list[Svg] = []
+    top = 0
+    for development, own in zip(found, samples, strict=True):
+        parts.append(element("text", development.label, x=LEFT, y=top + TITLE - 7, font_weight=700))
+        parts += _bands(own, colours, top + TITLE, end)
+        top += TITLE + TALL
+    for at, label in time_ticks(0, end, 12):
+        parts.append(element("text", label, x=_x(at, end), y=top + 24, text_anchor="middle"))
+    return picture("Distribution over time", (LEFT + WIDTH + RIGHT, top + 30), *parts, class_="plot")
+
+
+def _samples(history: HoldingHistory, end: int) -> Iterator[Sample]:
+    """The counts at the beginning and the end of each move. Moves of one plan share their beginning."""
+    if history.after.kind is not Held.COPIES:  # Keys come and go without a move, so they were not counted then.
+        yield 0, history.moves[0].before.counts
+    latest = 0
+    for move in history.moves:
+        yield max(latest, move.since), move.before.counts
+        latest = max(latest, move.until)
+        yield latest, move.after.counts
+    yield end, history.after.counts
+
+
+def _bands(samples: Sequence[Sample], colours: Mapping[str, str], top: int, end: int) -> Iterator[Svg]:
+    scale = TALL / max(sum(counts.values()) for _, counts in samples)
+    xs = [_x(at, end) for at, _ in samples]
+    upper = [float(top)] * len(samples)
+    for name, colour in colours.items():
+        held = [counts.get(name, 0) for _, counts in samples]
+        if not any(held):
+            continue
+        lower = [y + count * scale for y, count in zip(upper, held, strict=True)]
+        corners = (*zip(xs, upper, strict=True), *zip(xs[::-1], lower[::-1], strict=True))
+        points = " ".join(f"{x:.0f},{y:.1f}" for x, y in corners)
+        yield element("polygon", element("title", f"{name}: {held[0]:,} to {held[-1]:,}"), points=points, fill=colour)
+        for place, x, anchor in ((0, xs[0] + 4, "start"), (-1, LEFT + WIDTH - 4, "end")):
+            if lower[place] - upper[place] >= LINE:
+                middle = (upper[place] + lower[place]) / 2
+                yield element("text", f"{name}: {held[place]:,}", x=x, y=middle + 4, text_anchor=anchor)
+        upper = lower
+
+
+def _x(at: int, end: int) -> float:
+    return LEFT + WIDTH * max(0, at) / max(1, end)
