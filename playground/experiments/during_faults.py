@@ -38,7 +38,7 @@ class FaultWindows(NamedTuple):
 
     active: Windows
     rebalances: Windows
-    """Those of them in which only a rebalance was running."""
+    """The active windows in which only a rebalance was running."""
 
     @classmethod
     def of(cls, overview: Overview) -> FaultWindows:

@@ -135,7 +135,7 @@ class Comparison:
 
         def take(results: list[SeedResult]) -> str:
             nonlocal previewed
-            results = list(map(self._judged, results))
+            results = list(map(self._with_verdict, results))
             for result in results:
                 experiment.keep(result)
             progress.count(results)
@@ -152,7 +152,7 @@ class Comparison:
         with hired(self._request.jobs, self._request.dask, progress.total) as workers:
             return follow(experiment.sweep(workers), workers, progress, take) != INTERRUPTED
 
-    def _judged(self, result: SeedResult) -> SeedResult:
+    def _with_verdict(self, result: SeedResult) -> SeedResult:
         """Return the result with the verdict that it has here."""
         return result
 

@@ -114,7 +114,7 @@ class EachFault(Comparison):
         self._cure = TriedCure(cure.settings, changed, cure.remark, trial._survey())
         return True
 
-    def _judged(self, result: SeedResult) -> SeedResult:
+    def _with_verdict(self, result: SeedResult) -> SeedResult:
         return with_harm_checked(result, self._faults[result.scenario], self._spec)
 
     def _survey(self) -> Survey:
