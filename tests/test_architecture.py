@@ -1,6 +1,6 @@
 """The architecture is as the pages say.
 
-What the walks name is called, in that order, and no package is forgotten by the first table or by the contracts.
+What the walks name is called, in that order, and no package is forgotten by the table or by the contracts.
 """
 
 from __future__ import annotations
@@ -97,8 +97,8 @@ def modules(folder: Path) -> set[str]:
     return {".".join(path.relative_to(ROOT).with_suffix("").parts) for path in found}
 
 
-def test_the_first_table_names_every_package() -> None:
-    rows = re.findall(r"^\| (?:\*\*core|further|extra).*", PAGE.partition("\n## ")[0], re.MULTILINE)
+def test_the_table_of_packages_names_every_package() -> None:
+    rows = re.findall(r"^\| (?:\*\*core|further|extra).*", PAGE, re.MULTILINE)
     named = {path.replace("/", ".") for row in rows for path in re.findall(r"`([\w/]+)`", row)}
     parents = ("playground", "playground/systems", "playground/teaching")
     packages = {path.parent for parent in ("", *parents) for path in (ROOT / parent).glob("*/__init__.py")}
