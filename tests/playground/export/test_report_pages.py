@@ -4,18 +4,21 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
+from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
-from helpers.measured import script
+from helpers.measured import SECOND, script
 
 from playground.cli.main import _main
 from playground.cluster.digest import Digest
 from playground.cluster.session import replay
 from playground.debugger.saved_runs.saving import origin_of
 from playground.debugger.sharing.sharing import as_line, read_line
+from playground.debugger.why.diagram import as_svg
 from playground.export import trace
 from playground.export.page import chapter
+from playground.report.sentences import seconds
 
 HOSTILE = """
 title = "<script>title</script>"
@@ -96,12 +99,16 @@ def test_a_long_run_is_traced_only_around_its_moment_and_the_page_says_so(
     running, result = script(TWO_KILLS + ending)
     whole = chapter(running, result).html
     monkeypatch.setattr(trace, "STRETCH", result.turns // 12)
+    draw = Mock(wraps=as_svg)
+    monkeypatch.setattr("playground.export.page.as_svg", draw)
     excerpt = chapter(running, result).html
 
     assert "are left out" not in whole
-    since, until = map(float, re.findall(r"only from ([\d.]+) s to\s+([\d.]+) s", excerpt)[0])
-    assert since < (4 if ending else 1) <= until
-    assert until - since < result.virtual_time / 2e6
+    graph = draw.call_args.args[0].graph
+    since, until = max(0, graph.since), graph.recording.until
+    assert f"only from {seconds(since)} to {seconds(until)}" in excerpt
+    assert since < (4 if ending else 1) * SECOND <= until
+    assert until - since < result.virtual_time / 2
     assert timeline_of(excerpt) == timeline_of(whole) != []
     assert as_line(running.recording, origin_of(running.recording, result, whole=False)) in excerpt
 

@@ -2,6 +2,7 @@
 
 import json
 import re
+from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
@@ -9,6 +10,7 @@ from helpers.measured import SECOND, figures_after, flowing, report, scenario_of
 
 from playground import BadInput, Failed, Ok, Unknown
 from playground.cluster.session import Session
+from playground.debugger.why.diagram import as_svg
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import differences
 from playground.experiments.experiment import Column, unjudged
@@ -100,12 +102,13 @@ def test_diff_shows_that_an_isolated_leader_with_acks_1_trades_the_outage_for_lo
 
 
 @pytest.mark.slow
-def test_the_page_of_a_failed_expectation_draws_its_service_at_the_outage():
+def test_the_page_of_a_failed_expectation_draws_its_service_at_the_outage(monkeypatch):
     text = "wait 1s\nkill leader\nwait 2s\npartition n1 n2 | n3 n4 n5\nwait 2s\nexpect outage(raft) < 1s"
-    html = chapter(*script(text, 'services=["ring", "raft"]')).html
-    assert "Timeline of raft" in html
-    since, until = map(float, re.search(r"From ([\d.]+) s to ([\d.]+) s, the frame", html).groups())
-    assert since <= 3.1 <= until + 0.1 < 4.5
+    draw = Mock(wraps=as_svg)
+    monkeypatch.setattr("playground.export.page.as_svg", draw)
+    assert "Timeline of raft" in chapter(*script(text, 'services=["ring", "raft"]')).html
+    (diagram,) = draw.call_args.args
+    assert diagram.since <= 3.1 * SECOND <= diagram.until + 0.1 * SECOND < 4.5 * SECOND
 
 
 @pytest.mark.slow
