@@ -175,7 +175,7 @@ class ServiceMeter:
 
         if type(seen) is not Turn:  # A fault, a crash or a boot.
             self._notify_load_meter(seen.at)
-            servers.disturb(seen.at, is_fault=type(seen) is Injected)
+            servers.disturb(seen)
             return self._abandon_if_stopped(seen)
 
         if seen.at >= servers.next_look:

@@ -153,7 +153,7 @@ def duration_text(period: Period) -> str:
     if period.pauses:
         return f"≤ {lasting(period.longest)}"
     if period.is_open:
-        return f"{AT_LEAST}{at_least(period.shortest)}"
+        return f"{AT_LEAST}{at_least(period.longest)}"
     if in_tenths(period.shortest) == in_tenths(period.longest):
         return lasting(period.longest)
     return f"{period.shortest / SECOND:,.1f}–{in_tenths(period.longest)}"

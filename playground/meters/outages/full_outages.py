@@ -8,7 +8,7 @@ nor if the very next request is served promptly, unless a client has waited for 
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 from playground.health.slow_threshold import CLIENT_IDLE_TIME, SLOW_THRESHOLD
 
@@ -19,10 +19,17 @@ class FullOutages:
     """Tell it of each request's beginning and end, in the order of time (us).
 
     If only some clients ask all the time, they are the `regulars`. It is then enough that all of these are affected:
-    the silence of a client that has carried a single command must not hide the outage.
+    the silence of a client that has carried a single command must not hide the outage. `length_of` measures
+    an outage from the time in which no request was served.
     """
 
-    def __init__(self, slow_threshold: int = SLOW_THRESHOLD, regulars: Collection[str] = ()) -> None:
+    def __init__(
+        self,
+        slow_threshold: int = SLOW_THRESHOLD,
+        regulars: Collection[str] = (),
+        length_of: Callable[[range], int] = len,
+    ) -> None:
+        self.length_of = length_of
         self.slow_threshold = slow_threshold
         self._regulars = regulars
         self._longest = 0
@@ -86,7 +93,7 @@ class FullOutages:
 
     def longest(self, now: int) -> int:
         """The length of the longest outage so far."""
-        return max(self._longest, len(self.unfinished(now)))
+        return max(self._longest, self.length_of(self.unfinished(now)))
 
     def _ask(self, client: str, at: int) -> None:
         if not self._unserved:
@@ -130,6 +137,6 @@ class FullOutages:
         outage = NO_OUTAGE
         if is_long and (has_waited or self._affects_all(at)):
             outage = range(self._since, at)
-            self._longest = max(self._longest, len(outage))
+            self._longest = max(self._longest, self.length_of(outage))
         self._unserved = {}
         return outage

@@ -1,7 +1,8 @@
 """Makes one list of intervals from the requests of some clients and from the servers' ability to serve.
 
 `shard_outages` and `gaps` find what requests have met. `down_shards` adds the shards that were down at the same time,
-and that nobody happened to ask. No configured fault and no cause has a part in this. Times are microseconds.
+and that nobody happened to ask. No cause has a part in this, and a fault only dates the start of an outage whose
+first request was already in flight. Times are microseconds.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ class Outages:
         self._context = context
         self._slow_threshold = context.slow_threshold
         self._down = down
-        self.full = FullOutages(context.slow_threshold, regulars)
+        self.full = FullOutages(context.slow_threshold, regulars, self._length_of_full_outage)
         self._shards = ShardOutages(context, self.full.users, down)
         self._gaps = Gaps(context)
         self._beyond = DownShards(context.slow_threshold)
@@ -54,6 +55,8 @@ class Outages:
         self._asked: dict[Part, None] = {}
         """The parts that were asked since the last success of any."""
         self._asking: dict[str, None] = {}
+        self._clients: dict[str, None] = {}
+        """All that have ever sent a request."""
         self._sent: dict[bool, None] = {}
         """Whether reads (True) and writes (False) were ever asked for."""
         self.forgotten: list[range] = []
@@ -69,6 +72,7 @@ class Outages:
             self._asking = {}
         self._asked |= dict.fromkeys(request.parts)
         self._asking[request.client] = None
+        self._clients[request.client] = None
         self._sent[request.is_read] = None
         self._shards.begin(request)
         if self._context.diagnoses.latest.out_of_reach and self.full.users(request.began) != self._beyond_for:
@@ -87,7 +91,7 @@ class Outages:
         for ended in (self._shards.ended, self._gaps.ended):
             if len(ended) > MOST_OUTAGES:
                 self._forget_shorter(ended)
-        return len(gap)
+        return self._length_of_full_outage(gap)
 
     def _serve(self, request: OpenRequest, at: int) -> None:
         for part in request.parts:
@@ -119,6 +123,11 @@ class Outages:
     def _gap(self, time: range, asked: int, served: Collection[Part] = ()) -> Gap:
         waits = {part: self._shards.waits_since(part, time.start) for part in self._asked}
         return self._gaps.gap(time, asked, sorted(self._asking), waits, served)
+
+    def _length_of_full_outage(self, time: range) -> int:
+        if not time:
+            return 0
+        return time.stop - self._context.onset((WHOLE, False), self._clients, time)
 
     def _forget_shorter(self, ended: list[Interval]) -> None:
         ended.sort(key=lambda interval: -interval.length)
@@ -183,7 +192,17 @@ class Outages:
             shards = self._context.diagnoses.shards_at(outage.since) if self._context.is_sharded else ()
             for shard in shards if outage.shard == WHOLE and shards else (outage.shard,):
                 spelled_out.append(replace(outage, shard=shard, shard_count=len(shards)))
-        return sorted((outage for own in by_part(spelled_out).values() for outage in self._merged(own)), key=_order)
+        merged = (outage for own in by_part(spelled_out).values() for outage in self._merged(own))
+        return sorted(self._from_onsets(merged), key=_order)
+
+    def _from_onsets(self, outages: Iterable[Interval]) -> Iterator[Interval]:
+        """Start each outage no earlier than its fault, and omit it if that leaves too little of it."""
+        for outage in outages:
+            onset = self._context.onset(outage.part, self._clients, range(outage.since, outage.until))
+            if onset == outage.since:
+                yield outage
+            elif outage.until - onset >= self._slow_threshold:
+                yield replace(outage, since=onset)
 
     def _merged(self, of_one_part: Sequence[Interval]) -> Iterator[Interval]:
         """Two that only touch stay apart, since a success lies between them."""

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from nodes.observation import Crashed, Injected, Observation
+from playground.cluster.commands.standing_faults import is_repair
 from playground.health.timeline import Timeline
 from playground.meters.load import LoadMeter
 from playground.meters.outages.down_shards import DownShards
 from playground.meters.outages.sampling import DiagnosisCache, ObstacleSampler
 from playground.meters.outages.unavailability import UnavailabilityTracker
-from playground.record.measured.diagnosis import ClientTimeout, Diagnoses, Diagnosis, ObstacleLog
+from playground.record.measured.diagnosis import MOST_DIAGNOSES, ClientTimeout, Diagnoses, Diagnosis, ObstacleLog
 from playground.record.measured.service_context import ServiceContext, TopicTraffic
 
 LOOK = 50_000
@@ -37,6 +39,7 @@ class ServerWatch:
             client: ClientTimeout(state.timeout_of(client), timeline.timeout(state.client_timeout, client))
             for client in timeline.servers.clients
         }
+        self._struck_at: list[int] = []
         self.context = ServiceContext(
             slow_threshold=timeline.slow_threshold,
             is_sharded=bool(state.shard_noun),
@@ -48,6 +51,7 @@ class ServerWatch:
             traffic=TopicTraffic(),
             split_votes=timeline.split_votes,
             has_routes=state.has_routes,
+            struck_at=self._struck_at,
         )
         self.down = DownShards(timeline.slow_threshold)
         self.unavailabilities = UnavailabilityTracker(timeline)
@@ -68,10 +72,14 @@ class ServerWatch:
         if now >= self._sampler.next_sample:
             self.context.obstacles.add(self._sampler.sample(diagnosis), now)
 
-    def disturb(self, now: int, is_fault: bool) -> None:
+    def disturb(self, seen: Observation) -> None:
         """A fault is about to strike, or a node has crashed or booted."""
-        if is_fault and (self._before_faults is None or self._before_faults[0] != now):
+        now = seen.at
+        if type(seen) is Injected and (self._before_faults is None or self._before_faults[0] != now):
             self._before_faults = now, self._cache.diagnosis()
+        if now not in self._struck_at[-1:] and _can_start_outage(seen):
+            self._struck_at.append(now)
+            del self._struck_at[:-MOST_DIAGNOSES]
         self._cache.forget()
         self._sampler.forget()
 
@@ -98,3 +106,7 @@ class ServerWatch:
         latest = self.context.diagnoses.latest
         self.down.follow(latest, now)
         self.unavailabilities.follow(latest.unavailabilities, now)
+
+
+def _can_start_outage(seen: Observation) -> bool:
+    return type(seen) is Crashed or (type(seen) is Injected and not is_repair(seen.fault))

@@ -22,7 +22,8 @@ def with_longest_outages(
 ) -> ServiceFigures:
     """Return `figures` with the service's longest full outage and each client's longest outage added."""
     now = log.until
-    longest_full = service_outages.full.longest(now)
+    full = service_outages.full
+    longest_full = full.longest(now)
     longest_by_client = {}
     for client, outages in sorted(client_outages.items()):
         longest_by_client[client] = longest_of(outages.all(now), log)
@@ -32,8 +33,7 @@ def with_longest_outages(
         at_least.append("longest_outage")
     if any(outage.is_open for outage in log.counted):
         at_least.append("total_outage")
-    # `unfinished` returns the time range of the ongoing full outage, so `len` is that outage's duration.
-    if longest_full and longest_full == len(service_outages.full.unfinished(now)):
+    if longest_full and longest_full == full.length_of(full.unfinished(now)):
         at_least.append("longest_full_outage")
 
     return replace(

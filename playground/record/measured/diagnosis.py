@@ -117,6 +117,11 @@ class Diagnoses:
         places = range(max(0, bisect_right(self._times, at) - 1), len(self._all))
         return next((self._all[place].shards for place in places if self._all[place].shards), ())
 
+    def at(self, at: int) -> Diagnosis:
+        """Return the diagnosis that held after all events of this instant."""
+        place = bisect_right(self._times, at)
+        return self._all[place - 1] if place else Diagnosis()
+
     def between(self, since: int, until: int) -> Iterator[tuple[range, Diagnosis]]:
         """Each part of this time with its diagnosis, in order."""
         place = bisect_right(self._times, since)

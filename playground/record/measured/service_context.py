@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple, Protocol
 
-from playground.health.slow_threshold import LONG_WAIT_FACTOR
+from playground.health.slow_threshold import LONG, LONG_WAIT_FACTOR
 from playground.health.state import WHOLE
 from playground.record.measured.diagnosis import ClientTimeout, Diagnoses, Diagnosis, ObstacleLog
 from playground.record.measured.intervals import Part
@@ -72,6 +73,8 @@ class ServiceContext(NamedTuple):
     """When the votes of an election were split."""
     has_routes: bool = False
     """Whether the `obstacles` have those of each shard, beside those of the whole service."""
+    struck_at: Sequence[int] = ()
+    """When faults were injected and nodes crashed, in order. Many of those have no effect on this service."""
 
     def is_down(self, part: Part) -> bool:
         """Whether the servers cannot serve the part now."""
@@ -81,6 +84,35 @@ class ServiceContext(NamedTuple):
         """Whether they could not at some time from `since` on, or else just before the instant `until`."""
         seen = self.diagnoses.between(until - 1 if since is None else since, until)
         return any(diagnosis.of_servers(*part) for _, diagnosis in seen)
+
+    def onset(self, part: Part, clients: Collection[str], time: range) -> int:
+        """Return when the outage started in which these clients went unserved for this time.
+
+        Its first request may have been in flight when a fault struck. The outage then starts with that fault.
+        """
+        first = bisect_right(self.struck_at, time.start)
+        last = bisect_left(self.struck_at, min(time.stop, time.start + LONG * self.slow_threshold))
+        onset = time.start
+        for at in self.struck_at[first:last]:
+            if self._is_blocked(part, clients, at - 1):
+                break
+            if self._is_blocked(part, clients, at):
+                return at
+            was_in_flight = at - time.start < self.slow_threshold
+            if was_in_flight and onset == time.start and self._has_had_effect(at):
+                onset = at
+        return onset
+
+    def _is_blocked(self, part: Part, clients: Collection[str], at: int) -> bool:
+        diagnosis = self.diagnoses.at(at)
+        return bool(diagnosis.of_servers(*part) or diagnosis.of_clients(clients, *part))
+
+    def _has_had_effect(self, at: int) -> bool:
+        """Return whether the servers' state changed with a fault, or requests met a new obstacle soon after it."""
+        if self.diagnoses.at(at - 1) is not self.diagnoses.at(at):
+            return True
+        _, *changes = self.obstacles.between(at - 1, at + LONG * self.slow_threshold)
+        return any(any(obstacles.values()) for _, obstacles in changes)
 
     def time_down(self, parts: Sequence[Part], time: range, clients: Callable[[], Collection[str]]) -> int:
         """How long they could serve none of these parts, less the time for which the waiting `clients` were cut off.

@@ -278,7 +278,7 @@ def _time_of(period: Period, verb: str) -> str:
     if period.lasts:
         return f"from {since}, and {verb} still unavailable at the end"
     if period.is_open:
-        return f"for at least {at_least(period.shortest)}, starting at {since}"
+        return f"for at least {at_least(period.longest)}, starting at {since}"
     if in_tenths(period.shortest) == in_tenths(period.longest):
         return f"for {lasting(period.longest)}, starting at {since}"
     return f"for {period.shortest / SECOND:,.1f} to {in_tenths(period.longest)}, starting at {since}"

@@ -153,7 +153,7 @@ def _time(period: Period, with_start: bool) -> str:
         return f" from {instant(period.since)} to the end of the run"
     since = f", starting at {instant(period.since)}" if with_start else ""
     if period.is_open:
-        return f" for at least {at_least(period.shortest)}{since}"
+        return f" for at least {at_least(period.longest)}{since}"
     if in_tenths(period.shortest) == in_tenths(period.longest):
         return f" for {lasting(period.longest)}{since}"
     return f" for {period.shortest / SECOND:,.1f} to {in_tenths(period.longest)}{since}"

@@ -158,7 +158,7 @@ def test_each_cause_is_told_for_its_own_time(phases, why):
     [
         ({}, "unavailable for 2 s"),
         ({"is_open": True, "lasts": True}, "unavailable from 1.0 s to the end of the run"),
-        ({"is_open": True, "shortest": 1_975 * MS}, "unavailable for at least 1.9 s"),
+        ({"is_open": True, "shortest": SECOND, "longest": 1_975 * MS}, "unavailable for at least 1.9 s"),
         (
             {"shards": ("a", "b"), "shard_count": 6, "shortest": SECOND},
             "2 of 6 ranges are unavailable for 1.0 to 2.0 s",

@@ -1,0 +1,53 @@
+"""When an outage starts, whose it is, and which shards it covers. Hand-built histories are in ms; 100 is slow."""
+
+import pytest
+from helpers.measured import MS, SECOND, script
+from helpers.outage_histories import during, servers, witness_of
+
+RAFT = 'services=["raft"]'
+BROKER = 'services=["broker"]'
+
+
+def outages_of(result, service):
+    return result.overview.incidents[service].outages
+
+
+# ---------------------------------------------------------------- the start
+
+
+@pytest.mark.parametrize(
+    ("looks", "struck_at", "onset"),
+    [
+        pytest.param({1_040: servers("a")}, [1_040], 1_040, id="a fault takes the shard down"),
+        pytest.param({1_250: servers("a")}, [1_250], 1_250, id="the request was slow already"),
+        pytest.param({1_040: servers("a")}, [1_020, 1_040], 1_040, id="an earlier fault has no effect"),
+        pytest.param({900: servers("a"), 1_040: servers("ab")}, [900, 1_040], 1_000, id="it was down before"),
+        pytest.param({1_040: servers("a")}, [], 1_000, id="no fault"),
+        pytest.param({}, [1_040], 1_000, id="a fault without effect"),
+    ],
+)
+def test_a_request_in_flight_does_not_start_an_outage_before_its_fault(looks, struck_at, onset):
+    context = witness_of(looks, struck_at=[at * MS for at in struck_at])
+    assert context.onset(("a", False), ["c1"], during(1_000, 2_000)) == onset * MS
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("setting", "fault"),
+    [(RAFT, "kill n1 n2 n3"), (RAFT, "slow * -- * 5s"), (BROKER, "kill n1 n2"), ('services=["ring"]', "pause all")],
+)
+def test_an_outage_is_as_old_as_its_fault_if_requests_are_always_in_flight(setting, fault):
+    """A response that is already on its way still arrives, a few milliseconds after the fault."""
+    _, result = script(f"at 1s {fault}\nwait 600ms", setting, "workload.kind=closed", "workload.think=0ms")
+    (figures,) = result.figures.values()
+    assert 590 * MS <= figures.longest_outage <= 600 * MS
+    assert figures.outage.since >= SECOND
+    assert figures.longest_full_outage <= 600 * MS
+
+
+@pytest.mark.slow
+def test_the_outage_after_a_second_broker_dies_is_as_old_as_that_kill():
+    steps = "at 990ms pause n1\nat 1.59s load 3\nat 3.09s cut n1 -- n5\nat 3.39s kill n1\nat 3.99s kill n4\nwait 600ms"
+    _, result = script(f"use screen-with-capacity\n{steps}")
+    ongoing = [outage.period for outage in outages_of(result, "broker") if outage.period.lasts]
+    assert max(period.longest for period in ongoing) == 600 * MS
