@@ -182,7 +182,7 @@ class Measurement:
         if recorder is None:  # None of its requests has ended yet.
             recorder = HistoryRecorder(self.meter.slow_threshold)
         history = recorder.history(topics.log_of(shards, log) if shards else log, overdue)
-        return history.with_outages(log.of_clients[client], log)
+        return history.with_outages(log.of_clients[client], log.as_seen_by(client))
 
     # ------------------------------------------------------------ what the checkers add
 

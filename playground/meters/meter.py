@@ -530,6 +530,7 @@ class ServiceMeter:
             forgotten=self.outages.forgotten,
             failures=tuple(self._tally.failures.all),
             last_failed=self._tally.last_failed,
+            sent_by={client: own.sent for client, own in self.client_outages.items()},
         )
 
     def final_log(self, now: int, since: int = 0, *, with_clients: bool = True) -> OutageLog:

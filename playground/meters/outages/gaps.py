@@ -9,16 +9,18 @@ link, so it must be longer to count. Where a request is slow from 100 ms on, the
 - In a sharded service, 300 ms, or a second if there was only one request.
 - If clients ask all servers in turn, as those of etcd and Cassandra do, a bad server fails only its share. The gap must
   then last a second. If a server is missing, it must also cover ten requests or last as long as the clients' timeout.
+
+While the servers are up and only clients that are cut off are waiting, a gap is the outage of those clients alone.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
 from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG, LONG_WAIT_FACTOR, VERY_LONG
 from playground.health.state import WHOLE
-from playground.record.measured.intervals import Interval, Part
+from playground.record.measured.intervals import Interval, Part, gaps_in
 from playground.record.measured.requests import OpenRequest
 from playground.record.measured.service_context import MANY, SEVERAL, ServiceContext
 
@@ -40,6 +42,8 @@ class Gap:
     """When the last of its own requests has ended. Later ones may queue behind those."""
     witnessed: tuple[str, ...] = ()
     """As in `Interval`."""
+    stray_times: Sequence[range] = ()
+    """Its parts that say nothing about the service, because only clients that were cut off were waiting."""
     is_among_late: bool = False
     lateness: int = 0
     """Of the requests between its end and `drained_at`: how many more were late than prompt."""
@@ -158,9 +162,11 @@ class Gaps:
         return not gap.is_certain and len(gap.time) < VERY_LONG * self._slow_threshold
 
     def outages_in(self, gap: Gap, is_open: bool) -> Iterator[Interval]:
-        if len(gap.time) >= max(gap.shortest, self._least_by_answers(gap) * self._slow_threshold):
-            for part in gap.parts:
-                yield Interval(*part, gap.time.start, gap.time.stop, is_open, witnessed=gap.witnessed)
+        shortest = max(gap.shortest, self._least_by_answers(gap) * self._slow_threshold)
+        for time in gaps_in(gap.time, gap.stray_times):
+            is_time_open = is_open and time.stop == gap.time.stop
+            for part in gap.parts if len(time) >= shortest else ():
+                yield Interval(*part, time.start, time.stop, is_time_open, witnessed=gap.witnessed)
 
     def _least_by_answers(self, gap: Gap) -> int:
         """In units of the slow threshold."""

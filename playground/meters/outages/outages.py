@@ -19,7 +19,17 @@ from playground.meters.outages.full_outages import FullOutages
 from playground.meters.outages.gaps import Gap, Gaps
 from playground.meters.outages.shard_outages import ShardOutages
 from playground.record.measured.diagnosis import Diagnosis
-from playground.record.measured.intervals import Interval, Part, by_part, covered, extents, joined, times_of, within
+from playground.record.measured.intervals import (
+    Interval,
+    Part,
+    by_part,
+    covered,
+    extents,
+    gaps_in,
+    joined,
+    times_of,
+    within,
+)
 from playground.record.measured.requests import End, OpenRequest
 from playground.record.measured.service_context import ServiceContext
 
@@ -47,14 +57,17 @@ class Outages:
         self._slow_threshold = context.slow_threshold
         self._down = down
         self.full = FullOutages(context.slow_threshold, regulars, self._length_of_full_outage)
-        self._shards = ShardOutages(context, self.full.users, down)
+        self._possible_clients = () if down is None else regulars or tuple(context.timeouts)
+        """The clients that might send a request. While one of them is in reach, the service is not cut off."""
+        self._shards = ShardOutages(context, self.full.users, down, self._possible_clients)
         self._gaps = Gaps(context)
         self._beyond = DownShards(context.slow_threshold)
         """The shards whose quorum none of the clients could reach."""
         self._beyond_for: Collection[str] = ()
         self._asked: dict[Part, None] = {}
         """The parts that were asked since the last success of any."""
-        self._asking: dict[str, None] = {}
+        self._asking: dict[str, int] = {}
+        """By client: when it first asked since then."""
         self._clients: dict[str, None] = {}
         """All that have ever sent a request."""
         self._sent: dict[bool, None] = {}
@@ -71,7 +84,7 @@ class Outages:
             self._asked = {}
             self._asking = {}
         self._asked |= dict.fromkeys(request.parts)
-        self._asking[request.client] = None
+        self._asking.setdefault(request.client, request.began)
         self._clients[request.client] = None
         self._sent[request.is_read] = None
         self._shards.begin(request)
@@ -91,7 +104,7 @@ class Outages:
         for ended in (self._shards.ended, self._gaps.ended):
             if len(ended) > MOST_OUTAGES:
                 self._forget_shorter(ended)
-        return self._length_of_full_outage(gap)
+        return self._length_of_full_outage(gap) if gap else 0
 
     def _serve(self, request: OpenRequest, at: int) -> None:
         for part in request.parts:
@@ -122,12 +135,20 @@ class Outages:
 
     def _gap(self, time: range, asked: int, served: Collection[Part] = ()) -> Gap:
         waits = {part: self._shards.waits_since(part, time.start) for part in self._asked}
-        return self._gaps.gap(time, asked, sorted(self._asking), waits, served)
+        gap = self._gaps.gap(time, asked, sorted(self._asking), waits, served)
+        gap.stray_times = self._stray_times(time)
+        return gap
+
+    def _stray_times(self, time: range) -> list[range]:
+        if not self._possible_clients:
+            return []
+        return self._context.stray_times(self._asking, self._possible_clients, time)
 
     def _length_of_full_outage(self, time: range) -> int:
         if not time:
             return 0
-        return time.stop - self._context.onset((WHOLE, False), self._clients, time)
+        from_onset = range(self._context.onset((WHOLE, False), self._clients, time), time.stop)
+        return max(map(len, gaps_in(from_onset, self._stray_times(time))), default=0)
 
     def _forget_shorter(self, ended: list[Interval]) -> None:
         ended.sort(key=lambda interval: -interval.length)

@@ -58,16 +58,21 @@ class ShardOutages:
     """Tell it of each request's beginning and end, in the order of time (us).
 
     `users` gives the clients that use the service at an instant. Without `down`, an outage lasts only as long as the
-    requests show.
+    requests show. The `possible_clients` might use the service, although they may be idle.
     """
 
     def __init__(
-        self, context: ServiceContext, users: Callable[[int], Collection[str]], down: DownShards | None
+        self,
+        context: ServiceContext,
+        users: Callable[[int], Collection[str]],
+        down: DownShards | None,
+        possible_clients: Collection[str],
     ) -> None:
         self._context = context
         self._slow_threshold = context.slow_threshold
         self._users = users
         self._down = down
+        self._possible_clients = possible_clients
         self._unserved: dict[Part, _Unserved] = {}
         self.ended: list[Interval] = []
         self._unconfirmed: deque[Interval] = deque(maxlen=MOST_UNCONFIRMED)
@@ -90,7 +95,8 @@ class ShardOutages:
         latest = self._context.diagnoses.latest
         if client not in latest.unreached or latest.of_servers(*part):
             return False
-        return bool(latest.of_clients([client], *part)) and not latest.of_clients(self._users(now), *part)
+        everyone = (*self._users(now), *self._possible_clients)
+        return bool(latest.of_clients([client], *part)) and not latest.of_clients(everyone, *part)
 
     def _down_since(self, part: Part, now: int) -> int:
         """Without shards, the first request of either kind has met the outage, so only that one looks back."""

@@ -26,7 +26,7 @@ def with_longest_outages(
     longest_full = full.longest(now)
     longest_by_client = {}
     for client, outages in sorted(client_outages.items()):
-        longest_by_client[client] = longest_of(outages.all(now), log)
+        longest_by_client[client] = longest_of(outages.all(now), log.as_seen_by(client))
 
     at_least = list(figures.at_least)
     if figures.outage and figures.outage.is_open:

@@ -42,7 +42,9 @@ def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
     found += (replace(period, is_asked=False) for period in _periods(log.unasked, log, since, until, ()))
     found.sort(key=lambda period: (period.since // log.context.slow_threshold, period.until))
     for client, own in log.of_clients.items():
-        found += (replace(period, client=client) for period in _periods(own, log, since, until, [client]))
+        found += (
+            replace(period, client=client) for period in _periods(own, log.as_seen_by(client), since, until, [client])
+        )
     return found
 
 
@@ -60,7 +62,7 @@ def groups_in(log: OutageLog, key: GroupKey) -> Iterator[IntervalGroup]:
     for period, phases in _groups(log.unasked, log, whole, (), key):
         yield IntervalGroup(replace(period, is_asked=False), phases)
     for client, own in log.of_clients.items():
-        for period, phases in _groups(own, log, whole, [client], key):
+        for period, phases in _groups(own, log.as_seen_by(client), whole, [client], key):
             yield IntervalGroup(replace(period, client=client), phases)
 
 

@@ -8,7 +8,7 @@ from playground.health.causes import Cause, Reason, common_cause, rule_of
 from playground.health.slow_threshold import CLIENT_IDLE_TIME, HOPS, LONG, VERY_LONG
 from playground.health.state import WHOLE
 from playground.record.figures import CausePhase
-from playground.record.measured.intervals import Interval, joined, times_of
+from playground.record.measured.intervals import Interval, gaps_in, joined, times_of
 from playground.record.measured.service_context import ServiceContext
 from playground.record.measured.summary import OutageLog
 
@@ -24,7 +24,7 @@ def request_cause(log: OutageLog, client: str, since: int, until: int) -> Cause 
     # An outage starts with its first request, a moment after its cause. That moment says nothing about other requests.
     margin = LONG * log.context.slow_threshold
     down = [range(time.start - margin, time.stop) for time in (*log.wholly_down(since, until), *times_of(own_outages))]
-    phase = waiting_phase(log.context, clients, WHOLE, _gaps(range(since, until), down))
+    phase = waiting_phase(log.context, clients, WHOLE, gaps_in(range(since, until), down))
     return phase.cause if phase else None
 
 
@@ -47,7 +47,7 @@ def with_obstacles(
     shortest_gap = LONG * context.slow_threshold if phases else 0
     wait = min(outage.length, VERY_LONG * context.slow_threshold)
     explained = [range(phase.since, phase.until) for phase in phases]
-    gaps = _gaps(range(outage.since, outage.until), explained)
+    gaps = gaps_in(range(outage.since, outage.until), explained)
 
     found = list(phases)
     while gaps:
@@ -63,7 +63,7 @@ def with_obstacles(
         if samples:
             phase = _longest_phase(samples)
             found.append(phase)
-            gaps += _gaps(gap, [range(phase.since, phase.until)])
+            gaps += gaps_in(gap, [range(phase.since, phase.until)])
             shortest_gap = LONG * context.slow_threshold
     return sorted(found, key=lambda phase: phase.since)
 
@@ -136,14 +136,3 @@ def _longest_phase(samples: Sequence[CausePhase]) -> CausePhase:
     longest = max(times, key=len)
     cause = common_cause(phase.cause for phase in alike if phase.since in longest)
     return CausePhase(cause, longest.start, longest.stop)
-
-
-def _gaps(time: range, taken: Iterable[range]) -> list[range]:
-    """Return the parts of `time` that lie outside all the `taken` times."""
-    gaps = []
-    start = time.start
-    for other in joined(taken):
-        gaps.append(range(start, min(other.start, time.stop)))
-        start = max(start, other.stop)
-    gaps.append(range(start, time.stop))
-    return [gap for gap in gaps if gap]

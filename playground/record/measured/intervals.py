@@ -97,6 +97,19 @@ def joined(times: Iterable[range], pause: int = 0) -> list[range]:
     return found
 
 
+def gaps_in(time: range, taken: Sequence[range]) -> list[range]:
+    """Return the parts of `time` that lie outside all the `taken` times."""
+    if not taken:
+        return [time] if time else []
+    gaps = []
+    start = time.start
+    for other in joined(taken):
+        gaps.append(range(start, min(other.start, time.stop)))
+        start = max(start, other.stop)
+    gaps.append(range(start, time.stop))
+    return [gap for gap in gaps if gap]
+
+
 def covered(since: int, until: int, intervals: Iterable[Interval]) -> int:
     """How much of this time lies in any of the intervals."""
     overlapping = (interval for interval in intervals if interval.meets(since, until))

@@ -133,6 +133,27 @@ class ServiceContext(NamedTuple):
         seen = self.diagnoses.between(time.start, time.stop)
         return SEVERAL * sum(len(own) for own, diagnosis in seen if diagnosis.of_clients(clients, shard)) > len(time)
 
+    def stray_times(self, waiting: Mapping[str, int], others: Collection[str], time: range) -> list[range]:
+        """Return the parts of this time in which only clients that were cut off waited for a service that was up.
+
+        `waiting` has the instant from which each client has waited. One of the `others` must have been in reach. A
+        client that was cut off needs a while to find its way back, so it stays a stray until the end of the `time`.
+        """
+        strays: set[str] = set()
+        found = []
+        for own, diagnosis in self.diagnoses.between(time.start, time.stop):
+            if not strays and not diagnosis.unreached:
+                continue
+            cut_off = {client for client in diagnosis.unreached if diagnosis.of_clients([client], WHOLE)}
+            if not cut_off.issuperset(others):
+                strays |= {client for client in cut_off if waiting.get(client, own.stop) < own.stop}
+            if not strays or diagnosis.of_servers(WHOLE, False) or diagnosis.of_servers(WHOLE, True):
+                continue
+            until = min((since for client, since in waiting.items() if client not in strays), default=own.stop)
+            if own.start < until:
+                found.append(range(own.start, min(until, own.stop)))
+        return found
+
     def was_out_of_reach(self, part: Part, client: str, time: range) -> bool:
         """Whether the part's quorum was on another side than the client for most of this time."""
         shard, is_read = part

@@ -40,6 +40,12 @@ class OutageLog(NamedTuple):
     """From when to when requests were under way that have failed."""
     last_failed: int = 0
     """When the newest of those began."""
+    sent_by: Mapping[str, Collection[bool]] = {}
+    """By client: the part of `sent` that it has sent itself."""
+
+    def as_seen_by(self, client: str) -> OutageLog:
+        """Return the log for judging one client's own outages. It is the only client, with its kinds of request."""
+        return self._replace(clients=[client], sent=self.sent_by.get(client, self.sent))
 
     @property
     def kinds(self) -> int:
@@ -70,8 +76,10 @@ def summary(log: OutageLog, since: int, until: int, ends: Counter[End], slow: in
     outage = longest_of(intervals, log)
     longest = outage.length if outage else 0
     times = log.times(max(since, log.ready_at), until)
-    apart = {client: longest_of(within(own, since, until), log) for client, own in log.of_clients.items()}
-    cut_off = {client: own for client, own in apart.items() if own}
+    cut_off = {}
+    for client, own in log.of_clients.items():
+        if longest_own := longest_of(within(own, since, until), log.as_seen_by(client)):
+            cut_off[client] = longest_own
     peak = peak_of(within(intervals, outage.since, outage.until), log) if outage else None
     availability = 100 * served / requests if requests else None
     longest_outage = longest if requests else None

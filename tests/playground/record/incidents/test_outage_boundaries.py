@@ -4,6 +4,8 @@ import pytest
 from helpers.measured import MS, SECOND, script
 from helpers.outage_histories import during, servers, witness_of
 
+from playground.health.causes import Reason
+
 RAFT = 'services=["raft"]'
 BROKER = 'services=["broker"]'
 
@@ -51,3 +53,42 @@ def test_the_outage_after_a_second_broker_dies_is_as_old_as_that_kill():
     _, result = script(f"use screen-with-capacity\n{steps}")
     ongoing = [outage.period for outage in outages_of(result, "broker") if outage.period.lasts]
     assert max(period.longest for period in ongoing) == 600 * MS
+
+
+# ---------------------------------------------------------------- whose outage it is
+
+NO_TRAFFIC = "workload.until=1ms"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_an_idle_majority_is_unavailable_only_until_it_has_a_leader(seed):
+    steps = (
+        "put x 1\npartition leader app2 | rest\nwait 10ms\nput x 2 on app2\nwait 600ms\nput x 3 on app1\nget x on app1"
+    )
+    _, result = script(steps, RAFT, NO_TRAFFIC, seed=seed)
+    figures = result.figures["raft"]
+    (partition,) = result.overview.faults
+    leaderless_for = result.leaders[-1].at - partition.since
+    assert max(figures.longest_outage, figures.longest_full_outage) <= leaderless_for + 50 * MS
+    (own,) = (outage for outage in outages_of(result, "raft") if outage.period.client == "app2")
+    assert not own.period.only, "app2 has sent only writes, so nothing suggests that its reads would be served."
+    assert own.period.longest >= 2 * SECOND  # The client's timeout.
+    assert {phase.cause.reason for phase in own.period.phases} == {Reason.CLIENT_CUT_OFF}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("service", "request_line"), [("raft", "put x 1"), ("ring", "put x 1"), ("broker", "produce orders k v")]
+)
+def test_an_isolated_client_does_not_make_an_idle_service_unavailable(service, request_line):
+    steps = f"wait 1s\n{request_line} on app1\nwait 2s\nisolate app2\n{request_line} on app2\n{request_line} on app1"
+    _, result = script(steps, f'services=["{service}"]', NO_TRAFFIC)
+    assert result.figures[service].longest_outage == 0
+    assert {outage.period.client for outage in outages_of(result, service)} == {"app2"}
+
+
+@pytest.mark.slow
+def test_a_service_that_none_of_its_clients_can_reach_is_unavailable():
+    _, result = script("at 1s isolate app1 app2\nwait 2s", RAFT)
+    assert result.figures["raft"].longest_outage == pytest.approx(2 * SECOND, abs=100 * MS)
