@@ -134,6 +134,11 @@ class Cause(Record, frozen=True):
     unavailable: tuple[Missing, ...] = ()
     """For a slow replica: the replicas that would otherwise form a quorum without it."""
 
+    @property
+    def nodes(self) -> set[str]:
+        """The nodes that are `missing`."""
+        return {absentee.node for absentee in self.missing}
+
     def is_like(self, other: Cause) -> bool:
         """Whether both have one reason, and miss the same nodes in the same way."""
         return self.includes(other) and other.includes(self)

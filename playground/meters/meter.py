@@ -531,6 +531,7 @@ class ServiceMeter:
             failures=tuple(self._tally.failures.all),
             last_failed=self._tally.last_failed,
             sent_by={client: own.sent for client, own in self.client_outages.items()},
+            first_request_at=self._first_request_at or 0,
         )
 
     def final_log(self, now: int, since: int = 0, *, with_clients: bool = True) -> OutageLog:

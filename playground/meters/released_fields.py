@@ -1,7 +1,7 @@
 """Fills the fields of `ServiceFigures` that only users' programs read, from JSON or from Python.
 
-They give causes as clauses, and single out a few outages. Reports and the screen read `periods` instead. This adapter
-finds no cause of its own: it words the records of `explain`.
+They give causes as clauses, and single out a few outages. Reports and the screen read the incidents instead. This
+adapter finds no cause of its own: it words the records of `explain`.
 """
 
 from __future__ import annotations

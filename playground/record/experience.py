@@ -6,8 +6,6 @@ Times are microseconds.
 
 from __future__ import annotations
 
-from bisect import bisect_left
-from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
@@ -22,8 +20,8 @@ from playground.record.figures import ServiceFigures
 from playground.record.measured.history import RequestHistory
 from playground.record.measured.intervals import Interval, covered
 from playground.record.measured.load import LoadLog
-from playground.record.measured.requests import Kind, Request
-from playground.record.measured.summary import OutageLog, summary
+from playground.record.measured.requests import Request
+from playground.record.measured.summary import OutageLog
 
 
 class Experience(NamedTuple):
@@ -66,38 +64,6 @@ class Experience(NamedTuple):
         """By client: the outages that it did not share with the service. Only clients that had any are listed."""
         return self.log.of_clients
 
-    def summary(self, since: int, until: int, counted_in: range | None = None) -> ServiceFigures:
-        """Return the figures of a window of time, with the causes of its outages.
-
-        Requests and stale reads can be `counted_in` another window.
-        """
-        # Imported late, so that the screen starts without these modules.
-        from playground.record.explain.lateness import with_slow_shards
-        from playground.record.explain.periods import periods_in
-
-        if counted_in is None:
-            counted_in = range(since, until)
-        requests = self._requests_in(counted_in.start, counted_in.stop)
-        ends = Counter(request.end for request in requests)
-        slow = sum(request.is_served and request.is_troubled(self.slow_threshold) for request in requests)
-        errors = Counter(request.error for request in requests if request.error and not request.is_served)
-        plain_waits = [request.took for request in requests if request.kind is Kind.PLAIN]
-
-        stale_reads = None
-        if self.has_read:
-            stale_reads = bisect_left(self.stale_at, counted_in.stop) - bisect_left(self.stale_at, counted_in.start)
-
-        figures = summary(self.log, since, until, ends, slow)
-        periods = periods_in(self.log, since, until)
-        return replace(
-            figures,
-            periods=tuple(with_slow_shards(period, self.requests, self.log) for period in periods),
-            longest_wait=max(plain_waits, default=None),
-            error=max(errors, key=errors.__getitem__, default=""),
-            stale_reads=stale_reads,
-            title=self.figures.title,
-        )
-
     def of_topic(self, topic: str) -> Experience | None:
         """Return only the requests and outages of one topic; None if the service has had no such topic."""
         from playground.record.explain.periods import gravest_periods  # The screen starts without this module.
@@ -109,21 +75,6 @@ class Experience(NamedTuple):
         log = topics.log_of(shards, self.log)
         figures = replace(topics.figures_of(log, requests), periods=gravest_periods(log))
         return Experience(figures, requests, log, (), self.slow_threshold, has_read=False)
-
-    def _requests_in(self, since: int, until: int) -> list[Request]:
-        """Return the requests that ended or became slow in this window.
-
-        A slow request is not placed by its end, because it may time out much later, after another fault.
-        """
-        first = bisect_left(self.requests, since - self.slow_threshold, key=lambda request: request.began)
-        last = bisect_left(self.requests, until, key=lambda request: request.began)
-
-        inside = []
-        for request in self.requests[first:last]:
-            counts_at = min(request.ended, request.began + self.slow_threshold)
-            if since <= counts_at < until:
-                inside.append(request)
-        return inside
 
     def times_behind(self) -> list[Unread]:
         """Return the periods in which a consumer group lagged for long, unless an outage of its shard explains it."""

@@ -68,7 +68,7 @@ class CausePhase(Record, frozen=True):
 
 
 class Period(Record, frozen=True):
-    """The outages of shards that went down together and for one reason. One sentence tells them.
+    """The outages of the shards that one fault has taken down. An `Incident` adds the faults and the requests.
 
     The first began at `since`, and the last ended at `until`. Each lasted from the `shortest` to the `longest` time.
     """
@@ -86,7 +86,7 @@ class Period(Record, frozen=True):
     lasts: bool = False
     """Whether it went on at the last step. One that is only open may have ended after the clients gave up."""
     is_earlier: bool = False
-    """Whether it began before the window that is summed up."""
+    """Always False. It remains a field of JSON reports."""
     phases: tuple[CausePhase, ...] = ()
     client: str = ""
     """The one that was not served, if others were."""
@@ -95,7 +95,7 @@ class Period(Record, frozen=True):
     pauses: int = 0
     """If it stands for a series of outages with late answers between them: how many those were."""
     slow_shards: int = 0
-    """How many further shards kept its client waiting."""
+    """Always 0. It remains a field of JSON reports."""
     has_all_asked: bool = False
     """Whether it has only some shards, but clients asked for no other, so that nothing was served."""
 
@@ -281,7 +281,7 @@ class ServiceFigures(Record, frozen=True):
     peak: Outage | None = None
     """The time of the longest outage, with the most shards that were down at once."""
     periods: tuple[Period, ...] = ()
-    """What was down, with the causes. A long run keeps only the gravest."""
+    """The `by_cause` periods of the incidents that are outages. A long run keeps only the gravest."""
     further_stoppages: tuple[Unavailability, ...] = ()
     """The long ones among `stayed_down` and `came_back` that no outage covers, such as those of commits."""
     title: str = ""

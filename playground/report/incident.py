@@ -24,7 +24,7 @@ from playground.record.explain.step_load import StepLoad, load_in
 from playground.record.fault_spans import FaultSpan
 from playground.record.figures import ServiceFigures
 from playground.record.incidents.group_record import GroupIncident, GroupIncidentKind
-from playground.record.incidents.ranking import Impact, Weight, total_impact
+from playground.record.incidents.ranking import Impact, total_impact
 from playground.record.incidents.record import Incident, Incidents, Trigger
 from playground.record.measured.intervals import Interval
 from playground.record.measured.requests import Kind, Request
@@ -123,15 +123,6 @@ class Step(NamedTuple):
     def impact(self) -> Impact:
         """The impact on all services. Its `severity` ranks the steps."""
         return total_impact(reaction.impact for reaction in self.reactions.values())
-
-    @property
-    def harm(self) -> tuple[bool, int, int]:
-        """Whether data was lost or an outage lasts, the time of the degraded service, and the affected requests."""
-        impact = self.impact
-        outages = (period for reaction in self.reactions.values() for period in reaction.figures.periods)
-        is_lasting = impact.weight is Weight.LOSS or any(period.lasts for period in outages)
-        time = impact.downtime + impact.client_downtime + impact.overloaded_for + impact.lag
-        return is_lasting, time, impact.errors + impact.delayed
 
 
 def steps_of(

@@ -18,7 +18,7 @@ from playground.record.measured.service_context import MANY
 from playground.record.overview import Overview
 from playground.record.words.impact import topics_of
 from playground.record.words.labels import AT_LEAST
-from playground.record.words.outages import NO_CAUSE, NOTICEABLE, instant, main_phases, of_divided_period
+from playground.record.words.outages import NO_CAUSE, NOTICEABLE, instant, main_phases, of_period
 from playground.record.words.sentences import format_unavailability
 from playground.report.request_notes import error_counts, error_sentence
 from playground.text.phrases import at_least, capitalized, in_tenths, lasting, listed
@@ -31,6 +31,7 @@ MOST_CAUSES = 2
 MOST_FAULTS = 3
 MOST_PARTITIONS = 3
 """The most faults, and the most partitions, that a row names."""
+MOST_TOTAL_OUTAGES = 3
 LONGEST_FAULT = 30
 LONGEST_PARTITION = 90
 OUTAGE_LEGEND = (
@@ -61,7 +62,7 @@ class OutageTable(NamedTuple):
 
     rows: Sequence[OutageRow] = ()
     notes: Sequence[str] = ()
-    """The incidents that have no row, and the errors of the failed requests."""
+    """The total outages, the incidents that have no row, and the errors of the failed requests."""
     has_one_service: bool = True
 
     def grid(self) -> list[tuple[str, ...]]:
@@ -102,6 +103,8 @@ def outage_table(overview: Overview, *, verbose: bool) -> OutageTable:
         omitted = worst_first(incidents)[quota:]
         rows += [_row(incident, overview, verbose=verbose) for incident in incidents if incident not in omitted]
         place = "" if has_one_service else f" in {overview.title_of(service)}"
+        if totals := overview.incidents[service].total_outages:
+            notes.append(f"Total outage{place}: {_times(totals)}.")
         if omitted:
             failed = counted(sum(len(incident.failed) for incident in omitted), "failed request")
             notes.append(f"Not shown without -v: {counted(len(omitted), 'smaller incident')}{place}, with {failed}.")
@@ -110,6 +113,18 @@ def outage_table(overview: Overview, *, verbose: bool) -> OutageTable:
             errors = join_with_and(error_counts(failures, _servers(service, overview)))
             notes.append(f"Failed requests{place}: {errors}.")
     return OutageTable(rows, notes, has_one_service)
+
+
+def _times(totals: Sequence[Period]) -> str:
+    """Format the times of the longest total outages, and count the others."""
+    longest = sorted(totals, key=lambda period: period.longest)[-MOST_TOTAL_OUTAGES:]
+    times = []
+    for total in sorted(longest, key=lambda period: period.since):
+        until = "the end" if total.lasts else instant(total.until)
+        times.append(f"from {instant(total.since)} to {until}")
+    if len(totals) > len(longest):
+        times.append(f"during {counted(len(totals) - len(longest), 'shorter outage')}")
+    return join_with_and(times)
 
 
 def _servers(service: str, overview: Overview) -> Sequence[str]:
@@ -290,7 +305,7 @@ def incident_sentences(incident: Incident, overview: Overview) -> Iterator[str]:
     if incident.work is not None:
         yield capitalized(format_unavailability(incident.work, figures))
     elif incident.is_outage:
-        sentence = of_divided_period(period, incident.by_cause, figures.shard_noun)
+        sentence = of_period(period, figures.shard_noun, incident.by_cause)
         yield sentence if period.client else capitalized(sentence)  # A client's name keeps its spelling.
     else:
         subject = f"Some requests from {period.client}" if period.client else "Some requests"

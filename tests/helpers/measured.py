@@ -1,11 +1,13 @@
 """Runs and meters for the tests of the figures."""
 
 import pickle
+from collections import Counter
 from functools import cache
 from io import StringIO
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from msgspec.structs import replace
 from rich.console import Console
 
 from algorithms.kv import Get
@@ -18,6 +20,7 @@ from playground.health.timeline import Timeline
 from playground.meters.meter import ServiceMeter
 from playground.meters.outages.sampling import diagnose
 from playground.model.spec import service_of
+from playground.record.measured.summary import summary
 from playground.report.document import print_report
 from playground.runner.run import Run
 from playground.scripts.files.scenario import load, read_scenario
@@ -55,6 +58,16 @@ def figures_after(scenario, seed=None):
         if run.script.next_at() is None:
             break
     return run.figures()
+
+
+def figures_between(experience, since, until):
+    """The counts and outages of a window of time. A request counts when it ends, or else when it becomes slow."""
+    threshold = experience.slow_threshold
+    requests = [it for it in experience.requests if since <= min(it.ended, it.began + threshold) < until]
+    slow = sum(request.is_served and request.is_troubled(threshold) for request in requests)
+    figures = summary(experience.log, since, until, Counter(request.end for request in requests), slow)
+    stale_reads = sum(since <= at < until for at in experience.stale_at) if experience.has_read else None
+    return replace(figures, stale_reads=stale_reads)
 
 
 def report(result, verbose=False):

@@ -6,6 +6,7 @@ Each function yields what it finds untrue, except for `agreement_with_reruns`.
 from collections import Counter
 
 from playground.health.state import WHOLE
+from playground.record.explain.periods import MOST_PERIODS
 from playground.record.measured.intervals import covered
 from playground.record.measured.requests import Kind
 from playground.report.cost_cells import Present, Weight, cell_of
@@ -67,6 +68,10 @@ def disagreeing_views(result):
             "JSON": sum(incident["failed"] for incident in facts["incidents"] if incident["service"] == service),
         }
         yield from ((service, view) for view, total in totals.items() if total != figures.failed)
+
+        recorded = {period for outage in result.overview.incidents[service].outages for period in outage.by_cause}
+        if not {*figures.periods} <= recorded or len(figures.periods) < min(len(recorded), MOST_PERIODS):
+            yield service, "periods"
 
         outages = [outage for outage in result.overview.incidents[service].outages if not outage.period.client]
         longest = max((outage.period.longest for outage in outages if outage.period.is_asked), default=0)

@@ -109,9 +109,9 @@ def wrongly_blamed(run):
 
 
 def _has_same_cause(run, service, phase):
-    periods = run.experiences(service)[service].summary(phase.since, phase.until).periods
-    alike = (each for period in periods for each in period.phases if each.cause.is_like(phase.cause))
-    return any(each.length > phase.length / 2 for each in alike)
+    periods = run.experiences(service)[service].figures.periods
+    alike = (other for period in periods for other in period.phases if other.cause.is_like(phase.cause))
+    return any(min(other.until, phase.until) - max(other.since, phase.since) > phase.length / 2 for other in alike)
 
 
 def _nodes_of(given):

@@ -7,7 +7,9 @@ first request was already in flight. Times are microseconds.
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from itertools import zip_longest
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -170,7 +172,10 @@ class Outages:
         """`all` outages, and what was down although no request met it."""
         met = self._for_each_shard(self._met(now, since))
         down = self._down.intervals(now, since) if self._down is not None else ()
-        alongside, unasked = self._unmet([interval for interval in down if interval.is_read in self.sent], met)
+        down = [interval for interval in down if interval.is_read in self.sent]
+        if down and self._context.is_sharded:
+            met = list(self._widened(met, down))
+        alongside, unasked = self._unmet(down, met)
         return Measured(sorted((*met, *alongside), key=_order), sorted(unasked, key=_order))
 
     def is_provisional(self, now: int) -> bool:
@@ -240,6 +245,30 @@ class Outages:
                 current = replace(current, until=interval.until, is_open=interval.is_open)
             current = replace(current, witnessed=witnessed)
         yield current
+
+    def _widened(self, met: Sequence[Interval], down: Sequence[Interval]) -> Iterator[Interval]:
+        """Extend each shard's outage to the time for which it was `down` while requests met the outages of others.
+
+        A shard that nobody asks is otherwise known to be down only while no request at all is served.
+        """
+        times = joined(times_of(met))
+        starts = [time.start for time in times]
+        down_by_part = by_part(down)
+        for part, own in by_part(met).items():
+            earliest = 0
+            for outage, following in zip_longest(own, own[1:]):
+                host = times[bisect_right(starts, outage.since) - 1]
+                latest = min(host.stop, following.since) if following else host.stop
+                for time in times_of(it for it in down_by_part.get(part, ()) if it.meets(outage.since, outage.until)):
+                    since = max(time.start, host.start, earliest)
+                    until = min(time.stop, latest)
+                    if outage.since - since >= self._slow_threshold:
+                        outage = replace(outage, since=since)
+                    if until - outage.until >= self._slow_threshold:
+                        is_open = until == host.stop and any(it.is_open and it.until == until for it in met)
+                        outage = replace(outage, until=until, is_open=is_open)
+                earliest = outage.until
+                yield outage
 
     def _unmet(self, down: Sequence[Interval], met: Sequence[Interval]) -> tuple[list[Interval], list[Interval]]:
         """The times `down` of parts that nobody has asked: those during an outage, and those outside of any.

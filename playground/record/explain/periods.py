@@ -1,27 +1,29 @@
-"""Groups the intervals that began together and for one reason into periods. Times are microseconds of true time."""
+"""Groups the intervals that one fault has taken down into periods. Times are microseconds of true time.
+
+This is the only grouping of intervals. Each group becomes one `Incident`, which adds the faults and the requests, and
+the metrics list the same groups. It needs only the instants at which faults struck, because reading the commands
+would slow down a sweep of random faults.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from itertools import pairwise
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from playground.health.causes import OVERLOADED, Missing, Reason
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG, LONG_WAIT_FACTOR
+from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG
 from playground.record.explain.causes import all_phases_of, common_phases, main_cause, phases_of
-from playground.record.explain.lateness import series_in, series_phases, with_pauses
+from playground.record.explain.lateness import series_in, series_phases
 from playground.record.figures import CausePhase, Period
-from playground.record.measured.intervals import NEARLY_ALL, Interval, Part, by_part
+from playground.record.measured.intervals import NEARLY_ALL, Interval, Part, by_part, joined, times_of
 from playground.record.measured.service_context import ServiceContext
 from playground.record.measured.summary import OutageLog, kind_of, named
 
 MOST_PERIODS = 20
 """So many stay in the figures of a whole run, which sweeps keep."""
-
-
-GroupKey = Callable[[Interval, Sequence[CausePhase]], Hashable]
-"""Maps an interval and its causes to a value. Only intervals with equal values can be in one group."""
 
 
 class IntervalGroup(NamedTuple):
@@ -31,39 +33,31 @@ class IntervalGroup(NamedTuple):
     phases: Mapping[Interval, Sequence[CausePhase]]
 
 
-def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
-    """What was down in this window, in order. A period has its own times, and the causes that held in the window.
-
-    The last of those causes keeps its own end, which may lie beyond the window.
-
-    Requests are in flight when a fault strikes, so an outage may begin just before the window to which it belongs.
-    """
-    found = list(_periods(log.outages, log, since, until, log.clients))
-    found += (replace(period, is_asked=False) for period in _periods(log.unasked, log, since, until, ()))
-    found.sort(key=lambda period: (period.since // log.context.slow_threshold, period.until))
+def groups_in(log: OutageLog) -> list[IntervalGroup]:
+    """Group everything that was down for the service or for single clients, in the order of the starts."""
+    asked = [part for interval in log.outages for part in _apart_from_startup(interval, log)]
+    found = list(_groups(sorted(asked, key=lambda interval: interval.since), log))
+    for period, phases in _groups(log.unasked, log._replace(clients=())):
+        found.append(IntervalGroup(replace(period, is_asked=False), phases))
     for client, own in log.of_clients.items():
-        found += (
-            replace(period, client=client) for period in _periods(own, log.as_seen_by(client), since, until, [client])
-        )
-    return found
+        for period, phases in _groups(own, log.as_seen_by(client)):
+            found.append(IntervalGroup(replace(period, client=client), phases))
+    return sorted(found, key=lambda group: group.period.since)
+
+
+def gravest_periods(log: OutageLog) -> tuple[Period, ...]:
+    """Return the periods of a whole run, divided by cause: all that last to its end, and the longest of the others."""
+    periods = [period for group in groups_in(log) for period in split_by_reason(group)]
+    gravest = sorted(periods, key=lambda period: (period.lasts, period.longest), reverse=True)[:MOST_PERIODS]
+    return tuple(period for period in periods if period.lasts or period in gravest)
 
 
 def lasting_shards(log: OutageLog) -> frozenset[str]:
     """The shards of the periods that last at the end of the log, without those that only one client misses."""
-    asked = (outage for outage in log.outages if _lasts(outage, log, log.clients))
-    unasked = (outage for outage in log.unasked if _lasts(outage, log, ()))
+    without_clients = log._replace(clients=())
+    asked = (outage for outage in log.outages if _lasts(outage, log))
+    unasked = (outage for outage in log.unasked if _lasts(outage, without_clients))
     return frozenset(outage.shard for outage in (*asked, *unasked) if not outage.is_presumed)
-
-
-def groups_in(log: OutageLog, key: GroupKey) -> Iterator[IntervalGroup]:
-    """Yield everything that was down in the whole log, in groups that went down together and have the same `key`."""
-    whole = range(log.until + LONG_WAIT_FACTOR * log.context.slow_threshold)
-    yield from _groups(log.outages, log, whole, log.clients, key)
-    for period, phases in _groups(log.unasked, log, whole, (), key):
-        yield IntervalGroup(replace(period, is_asked=False), phases)
-    for client, own in log.of_clients.items():
-        for period, phases in _groups(own, log.as_seen_by(client), whole, [client], key):
-            yield IntervalGroup(replace(period, client=client), phases)
 
 
 def split_by_reason(group: IntervalGroup) -> list[Period]:
@@ -74,10 +68,12 @@ def split_by_reason(group: IntervalGroup) -> list[Period]:
     if len(by_reason) == 1 or group.period.pauses:
         return [group.period]
 
+    whole = group.period
     periods = []
     for intervals in by_reason.values():
         phases = _with_steady_overloads(common_phases([group.phases[interval] for interval in intervals]))
-        periods.append(replace(_period_of(intervals), phases=tuple(phases)))
+        part = replace(_period_of(intervals), phases=tuple(phases))
+        periods.append(replace(part, only=whole.only, lasts=whole.lasts, client=whole.client, is_asked=whole.is_asked))
     return periods
 
 
@@ -86,51 +82,64 @@ def _main_reason(interval: Interval, phases: Sequence[CausePhase]) -> Reason | N
     return main.reason if main else None
 
 
-def _periods(
-    intervals: Sequence[Interval], log: OutageLog, since: int, until: int, clients: Collection[str]
-) -> Iterator[Period]:
-    return (group.period for group in _groups(intervals, log, range(since, until), clients, _main_reason))
+def _apart_from_startup(interval: Interval, log: OutageLog) -> list[Interval]:
+    """Split an outage of the cluster's start where a fault prolongs it, so that the fault gets only its part."""
+    context = log.context
+    if not context.struck_at or not log.is_at_start(interval.since):
+        return [interval]
+    first_fault = context.struck_at[0]
+    phases = phases_of(interval, context, log.clients)
+    starts = (max(phase.since, first_fault) for phase in phases if phase.cause.missing and phase.until > first_fault)
+    at = next(starts, None)
+    if at is None or at - interval.since < context.slow_threshold:
+        return [interval]
+    halves = (replace(interval, until=at, is_open=False), replace(interval, since=at))
+    return [half for half in halves if half.length >= context.slow_threshold]
 
 
-def _groups(
-    intervals: Sequence[Interval], log: OutageLog, window: range, clients: Collection[str], key: GroupKey
-) -> Iterator[IntervalGroup]:
-    since = window.start
-    until = window.stop
+def _groups(intervals: Sequence[Interval], log: OutageLog) -> Iterator[IntervalGroup]:
+    """Group the intervals that the clients of the `log` have met."""
     intervals = [interval for interval in intervals if not interval.is_presumed]  # A sentence names only what was seen.
     late: set[Interval] = set()
-    for series in series_in(intervals, log, window, clients):
+    for series in series_in(intervals, log):
         late.update(series)
-        onset = _onset(series[0], log.context, clients)
-        if onset < until:
-            of_series = series_phases(series, log, window, clients)
-            period = replace(_period_of(series), is_earlier=onset < since, phases=of_series)
-            own_phases = {interval: _within(of_series, interval.since, interval.until) for interval in series}
-            yield IntervalGroup(with_pauses(period, series), own_phases)
+        of_series = series_phases(series, log)
+        period = replace(_period_of(series), phases=of_series, pauses=len(joined(times_of(series))))
+        yield IntervalGroup(period, {interval: _during(interval, of_series) for interval in series})
 
-    near = (interval for interval in intervals if interval.meets(since, until) and interval not in late)
-    onsets = {interval: _onset(interval, log.context, clients) for interval in near}
-    inside = [interval for interval, onset in onsets.items() if onset < until]
-    phases = {interval: _within(all_phases_of(interval, log.context, clients), since, log.until) for interval in inside}
-    parts = by_part(inside)
-    alike: dict[tuple[str, bool, bool, Hashable], list[Interval]] = {}
-    for interval in inside:
+    others = [interval for interval in intervals if interval not in late]
+    phases = {interval: all_phases_of(interval, log.context, log.clients) for interval in others}
+    parts = by_part(others)
+    alike: dict[tuple[str, bool, Hashable], list[Interval]] = {}
+    for interval in others:
         twin = _twin(interval, parts, log.context.slow_threshold)
         only = kind_of(interval.is_read) if log.kinds > 1 and twin is None else ""
         model = twin if twin and interval.is_read else interval  # The reads of a shard are told with its writes.
-        is_earlier = onsets[model] < since
-        likeness = None if is_earlier else key(model, _within(phases[model], since, until))
-        lasts = _lasts(interval, log, clients)
-        alike.setdefault((only, is_earlier, lasts, likeness), []).append(interval)
+        faults = _fault_times(model, phases[model], log.context)
+        alike.setdefault((only, _lasts(interval, log), faults), []).append(interval)
 
-    for (only, is_earlier, lasts, _), own in alike.items():
-        groups = [own] if is_earlier else [part for group in _simultaneous(own) for part in _by_length(group)]
-        for group in groups:
+    for (only, lasts, _), own in alike.items():
+        for group in (part for together in _simultaneous(own) for part in _by_length(together)):
             own_phases = {interval: phases[interval] for interval in group}
             common = _with_steady_overloads(common_phases(list(own_phases.values())))
-            begun = _begun_before(common, until)
-            period = replace(_period_of(group), only=only, lasts=lasts, is_earlier=is_earlier, phases=begun)
-            yield IntervalGroup(period, own_phases)
+            yield IntervalGroup(replace(_period_of(group), only=only, lasts=lasts, phases=tuple(common)), own_phases)
+
+
+def _fault_times(interval: Interval, phases: Sequence[CausePhase], context: ServiceContext) -> tuple[int, int]:
+    """Return when the fault struck after which a shard went down, and when the one did that kept it down for longest.
+
+    Shards share a period only if both times are the same, so that a new fault starts a new period.
+    """
+    opening = context.last_fault(interval.since)
+    decisive = opening
+    if phases and 2 * (phases[0].since - interval.since) < interval.length:  # Its start may have no known cause.
+        decisive = context.last_fault(phases[0].since)
+    for earlier, later in pairwise(phases):
+        is_in_first_half = 2 * (later.since - interval.since) < interval.length
+        has_new_nodes = not later.cause.nodes <= earlier.cause.nodes
+        if is_in_first_half and has_new_nodes and not later.cause.keeps_up(earlier.cause):
+            decisive = context.last_fault(later.since)
+    return opening, decisive
 
 
 def _with_steady_overloads(phases: Sequence[CausePhase]) -> list[CausePhase]:
@@ -159,15 +168,6 @@ def _overloaded_in_both(earlier: CausePhase, later: CausePhase) -> tuple[Missing
     )
 
 
-def _begun_before(phases: Sequence[CausePhase], until: int) -> tuple[CausePhase, ...]:
-    """The last of these does not end just because a later fault takes further nodes away."""
-    begun = [phase for phase in phases if phase.since < until]
-    for later in phases[len(begun) :]:
-        if begun and later.since == begun[-1].until and later.cause.keeps_up(begun[-1].cause):
-            begun[-1] = replace(begun[-1], until=later.until)
-    return tuple(begun)
-
-
 def _period_of(group: Sequence[Interval]) -> Period:
     shard_count = max(interval.shard_count for interval in group)
     shards = named(sorted({interval.shard for interval in group}), shard_count)
@@ -184,23 +184,14 @@ def _period_of(group: Sequence[Interval]) -> Period:
     )
 
 
-def _lasts(interval: Interval, log: OutageLog, clients: Collection[str]) -> bool:
+def _lasts(interval: Interval, log: OutageLog) -> bool:
     """Whether it goes on at the last step. Once its cause is gone, that takes a request that waits or fails anew."""
     if not interval.is_open or log.until - interval.until > CLIENT_IDLE_TIME:
         return False
-    phases = phases_of(replace(interval, until=log.until), log.context, clients)
+    phases = phases_of(replace(interval, until=log.until), log.context, log.clients)
     if not phases or log.until in (interval.until, phases[-1].until):
         return True
     return log.last_failed >= phases[-1].until
-
-
-def _onset(interval: Interval, context: ServiceContext, clients: Collection[str]) -> int:
-    """When it became an outage. Its first request may have been slow already when the cause came."""
-    beginning = replace(interval, until=min(interval.until, interval.since + LONG_WAIT_FACTOR * context.slow_threshold))
-    phases = phases_of(beginning, context, clients)
-    own = [phase for phase in phases if phase.cause.reason is Reason.CLIENT_CUT_OFF]
-    first = own or phases
-    return first[0].since if first else interval.since + context.slow_threshold - 1
 
 
 def _twin(interval: Interval, parts: Mapping[Part, Sequence[Interval]], slow_threshold: int) -> Interval | None:
@@ -213,8 +204,8 @@ def _twin(interval: Interval, parts: Mapping[Part, Sequence[Interval]], slow_thr
     return None
 
 
-def _within(phases: Sequence[CausePhase], since: int, until: int) -> list[CausePhase]:
-    cut = (CausePhase(phase.cause, max(since, phase.since), min(until, phase.until)) for phase in phases)
+def _during(interval: Interval, phases: Sequence[CausePhase]) -> list[CausePhase]:
+    cut = (CausePhase(it.cause, max(interval.since, it.since), min(interval.until, it.until)) for it in phases)
     return [phase for phase in cut if phase.length > 0]
 
 
@@ -238,10 +229,3 @@ def _by_length(intervals: Sequence[Interval]) -> list[list[Interval]]:
     long = [interval for interval in intervals if interval.length > limit]
     short = [interval for interval in intervals if interval.length <= limit]
     return [short, long] if long else [short]
-
-
-def gravest_periods(log: OutageLog) -> tuple[Period, ...]:
-    """The periods of a whole run, in order: all that last to its end, and the longest of the others."""
-    periods = periods_in(log, 0, log.until)
-    gravest = sorted(periods, key=lambda period: (period.lasts, period.longest), reverse=True)[:MOST_PERIODS]
-    return tuple(period for period in periods if period.lasts or period in gravest)

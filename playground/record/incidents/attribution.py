@@ -22,12 +22,19 @@ class Attribution(NamedTuple):
 
     needed_for: Counter[FaultSpan]
     length: int
+    opening: tuple[FaultSpan, ...] = ()
+    """For each of its intervals: the last fault that it needed at its start. The oldest comes first."""
 
     @property
     def faults(self) -> tuple[FaultSpan, ...]:
-        """The `decisive` fault and those that were needed for a good part of the time, oldest first."""
+        """The `decisive` fault and those that were needed for a good part of the time, oldest first.
+
+        The fault that started the outage is listed too, however briefly it mattered, if all of those came later.
+        """
         decisive = self.decisive
         needed = [it for it, time in self.needed_for.items() if time >= LEAST_SHARE * self.length or it is decisive]
+        if self.opening and all(fault.since > self.opening[0].since for fault in needed):
+            needed.append(self.opening[0])
         return oldest_first(needed)
 
     @property
@@ -44,7 +51,8 @@ def combined(attributions: Sequence[Attribution]) -> Attribution:
     needed_for: Counter[FaultSpan] = Counter()
     for attribution in attributions:
         needed_for.update(attribution.needed_for)
-    return Attribution(needed_for, sum(attribution.length for attribution in attributions))
+    opening = oldest_first({fault for attribution in attributions for fault in attribution.opening})
+    return Attribution(needed_for, sum(attribution.length for attribution in attributions), opening)
 
 
 def attribute(phases: Sequence[CausePhase], since: int, until: int, index: FaultIndex) -> Attribution:
@@ -60,12 +68,8 @@ def attribute(phases: Sequence[CausePhase], since: int, until: int, index: Fault
     for (_, faults), start, end in zip(changes, starts, [*starts[1:], until], strict=False):
         for fault in faults:
             needed_for[fault] += max(0, end - start)
-    return Attribution(needed_for, until - since)
-
-
-def first_fault_at(phases: Sequence[CausePhase], index: FaultIndex) -> int | None:
-    """Return the instant from which these causes depend on a fault; None if they never do."""
-    return next((at for at, _ in _changes(phases, index)), None)
+    opening = changes[0][1][-1:] if changes else ()
+    return Attribution(needed_for, until - since, opening)
 
 
 def _changes(phases: Sequence[CausePhase], index: FaultIndex) -> Iterator[tuple[int, tuple[FaultSpan, ...]]]:

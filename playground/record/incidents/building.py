@@ -12,24 +12,22 @@ from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 from playground.health.causes import Cause, Reason
 from playground.health.slow_threshold import LONG, LONG_WAIT_FACTOR
 from playground.health.state import WHOLE
 from playground.health.unavailability import Unavailability
 from playground.record.experience import Experience
-from playground.record.explain.causes import phases_of
 from playground.record.explain.periods import IntervalGroup, groups_in, split_by_reason
 from playground.record.fault_spans import FaultSpan
 from playground.record.figures import CausePhase, Period
-from playground.record.incidents.attribution import Attribution, attribute, combined, first_fault_at
+from playground.record.incidents.attribution import Attribution, attribute, combined
 from playground.record.incidents.degradations import adjoining_outage, degradations_of
 from playground.record.incidents.fault_index import FaultIndex, oldest_first
 from playground.record.incidents.group_building import group_records
 from playground.record.incidents.record import Incident, IncidentKind, Incidents, StaleRead, Trigger
 from playground.record.measured.intervals import Interval
 from playground.record.measured.requests import Request
+from playground.record.measured.summary import OutageLog
 
 _SIDE_EFFECTS = (Reason.BEHIND_STUCK_WRITE, Reason.LEADER_UNKNOWN, Reason.RECONNECTING, Reason.TCP_BACKOFF)
 """The reasons that name no node, and that hold only during or just after another outage."""
@@ -60,10 +58,7 @@ class _Builder:
 
     def build(self) -> Incidents:
         experience = self._experience
-        intervals = [part for interval in experience.log.outages for part in self._apart_from_startup(interval)]
-        log = experience.log._replace(outages=sorted(intervals, key=lambda interval: interval.since))
-        outages = [self._outage(group) for group in groups_in(log, self._decisive_fault)]
-        outages.sort(key=lambda outage: outage.period.since)
+        outages = [self._outage(group) for group in groups_in(experience.log)]
         primary = [outage for outage in outages if outage.faults and not _is_side_effect(outage)]
         outages = [_as_side_effect(outage, primary) if _is_side_effect(outage) else outage for outage in outages]
 
@@ -76,22 +71,9 @@ class _Builder:
         incidents = [incident._replace(is_startup=self._is_startup(incident)) for incident in incidents]
         # Requests to different shards are sent at slightly different times, which must not decide the order.
         incidents.sort(key=lambda incident: (incident.period.since // self._threshold, incident.period.until))
+        total_outages = list(_total_outages(outages, experience.log))
         stale_reads = [StaleRead(at, self._index.behind_stale_read(at)) for at in experience.stale_at]
-        return Incidents(incidents, stale_reads, group_records(experience, self._index))
-
-    def _apart_from_startup(self, interval: Interval) -> list[Interval]:
-        """Split an outage of the cluster's start where a fault prolongs it, so that the fault gets only its part."""
-        if not self._is_at_start(interval.since):
-            return [interval]
-        log = self._experience.log
-        at = first_fault_at(phases_of(interval, log.context, log.clients), self._index)
-        if at is None or at - interval.since < self._threshold:
-            return [interval]
-        halves = (replace(interval, until=at, is_open=False), replace(interval, since=at))
-        return [half for half in halves if half.length >= self._threshold]
-
-    def _decisive_fault(self, interval: Interval, phases: Sequence[CausePhase]) -> Hashable:
-        return attribute(phases, interval.since, interval.until, self._index).decisive
+        return Incidents(incidents, stale_reads, group_records(experience, self._index), total_outages)
 
     def _outage(self, group: IntervalGroup) -> Incident:
         attributions = []
@@ -136,7 +118,7 @@ class _Builder:
         decisive = attribution.decisive
         if decisive is None:
             trigger = self._index.preceding(period.since + self._threshold)
-            if trigger is None and not self._is_at_start(period.since):
+            if trigger is None and not self._experience.log.is_at_start(period.since):
                 # The outage's first request may have been slow already when the action came.
                 trigger = self._index.preceding(min(period.until, period.since + LONG_WAIT_FACTOR * self._threshold))
             return (), trigger
@@ -144,12 +126,29 @@ class _Builder:
 
     def _is_startup(self, incident: Incident) -> bool:
         is_candidate = incident.trigger is None and (incident.is_outage or incident.is_minor)
-        return is_candidate and self._is_at_start(incident.period.since)
+        return is_candidate and self._experience.log.is_at_start(incident.period.since)
 
-    def _is_at_start(self, at: int) -> bool:
-        requests = self._experience.requests
-        first_request = requests[0].began if requests else 0
-        return at <= max(first_request + self._threshold, self._experience.log.ready_at)
+
+def _total_outages(outages: Sequence[Incident], log: OutageLog) -> Iterator[Period]:
+    """Yield the long times in which all shards were down for all requests, unless one outage shows that by itself."""
+    of_service = [outage for outage in outages if not outage.period.client]
+    if len(of_service) < 2:
+        return
+    intervals = [interval for outage in of_service for interval in outage.intervals]
+    for time in log._replace(outages=intervals).wholly_down(0, log.until):
+        parts = [it.period for it in of_service if it.period.since < time.stop and time.start < it.period.until]
+        if len(time) < LONG * log.context.slow_threshold or any(not it.shards and not it.only for it in parts):
+            continue
+        is_open = not any(interval.until == time.stop and not interval.is_open for interval in intervals)
+        yield Period(
+            since=time.start,
+            until=time.stop,
+            shortest=len(time),
+            longest=len(time),
+            shard_count=max(part.shard_count for part in parts),
+            is_open=is_open,
+            lasts=is_open and all(part.lasts for part in parts if part.until >= time.stop),
+        )
 
 
 def _without_latecomers(attribution: Attribution, work: Unavailability) -> Attribution:

@@ -112,6 +112,8 @@ class Incidents(NamedTuple):
     stale_reads: Sequence[StaleRead] = ()
     groups: Sequence[GroupRecord] = ()
     """The consumer groups. Their incidents concern records and partitions, and have no requests."""
+    total_outages: Sequence[Period] = ()
+    """The times in which several partial outages together left nothing available. Their impact is that of those."""
 
     @property
     def of_groups(self) -> list[GroupIncident]:

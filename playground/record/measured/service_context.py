@@ -94,18 +94,22 @@ class ServiceContext(NamedTuple):
         last = bisect_left(self.struck_at, min(time.stop, time.start + LONG * self.slow_threshold))
         onset = time.start
         for at in self.struck_at[first:last]:
-            if self._is_blocked(part, clients, at - 1):
+            if self._was_blocked(part, clients, range(time.start, at)):
                 break
-            if self._is_blocked(part, clients, at):
+            if self._was_blocked(part, clients, range(at, at + 1)):
                 return at
             was_in_flight = at - time.start < self.slow_threshold
             if was_in_flight and onset == time.start and self._has_had_effect(at):
                 onset = at
         return onset
 
-    def _is_blocked(self, part: Part, clients: Collection[str], at: int) -> bool:
-        diagnosis = self.diagnoses.at(at)
-        return bool(diagnosis.of_servers(*part) or diagnosis.of_clients(clients, *part))
+    def last_fault(self, at: int) -> int:
+        """Return when the last fault up to this instant struck that had an effect; -1 if there was none."""
+        earlier = self.struck_at[: bisect_right(self.struck_at, at)]
+        return next(filter(self._has_had_effect, reversed(earlier)), -1)
+
+    def _was_blocked(self, part: Part, clients: Collection[str], time: range) -> bool:
+        return any(seen.of_servers(*part) or seen.of_clients(clients, *part) for seen in self._during(time))
 
     def _has_had_effect(self, at: int) -> bool:
         """Return whether the servers' state changed with a fault, or requests met a new obstacle soon after it."""

@@ -42,6 +42,11 @@ class OutageLog(NamedTuple):
     """When the newest of those began."""
     sent_by: Mapping[str, Collection[bool]] = {}
     """By client: the part of `sent` that it has sent itself."""
+    first_request_at: int = 0
+
+    def is_at_start(self, at: int) -> bool:
+        """Return whether an incident that starts at this instant belongs to the cluster's start."""
+        return at <= max(self.first_request_at + self.context.slow_threshold, self.ready_at)
 
     def as_seen_by(self, client: str) -> OutageLog:
         """Return the log for judging one client's own outages. It is the only client, with its kinds of request."""

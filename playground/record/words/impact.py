@@ -9,7 +9,6 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 
 from algorithms.machine import counted
-from algorithms.units import SECOND
 from playground.io.escaping import visible
 from playground.record.figures import WHOLLY, Period, ServiceFigures
 from playground.record.incidents.degradations import LONGEST_PAUSE
@@ -22,7 +21,7 @@ from playground.record.measured.service_context import MANY
 from playground.record.overview import Overview
 from playground.record.request_stats import fail_differently
 from playground.record.words.labels import AT_LEAST, percent_text, value_of
-from playground.record.words.outages import instant
+from playground.record.words.outages import instant, time_of_ended
 from playground.record.words.sentences import what_stopped
 from playground.text.phrases import at_least, capitalized, in_tenths, lasting, listed, with_capital_article
 from playground.text.values import join_with_and
@@ -48,6 +47,8 @@ class ServiceImpact:
         outages = worst_first([incident for incident in self._incidents if incident.is_outage])
         self._of_service = [outage for outage in outages if not outage.period.client]
         self._of_clients = [outage for outage in outages if outage.period.client]
+        totals = self._record.total_outages if self._of_service else ()
+        self._total_outage = max(totals, key=lambda period: period.longest, default=None)
 
     @property
     def impact(self) -> Impact:
@@ -72,6 +73,8 @@ class ServiceImpact:
     @property
     def states_what_lasts(self) -> bool:
         """Whether the `text` names all that is still down at the end."""
+        if self._total_outage is not None and self._total_outage.lasts:
+            return True
         ongoing = [outage for outage in (*self._of_service, *self._of_clients) if outage.period.lasts]
         return bool(ongoing) and ongoing == self._of_service[:1]
 
@@ -107,7 +110,7 @@ class ServiceImpact:
     def _outage_clauses(self) -> list[str]:
         clauses = []
         if self._of_service:
-            clauses.append(self._worst_outage())
+            clauses += self._service_outages()
             longest = max(outage.period.longest for outage in self._of_service)
             of_clients = [outage for outage in self._of_clients if outage.period.longest > longest]
         else:
@@ -126,8 +129,34 @@ class ServiceImpact:
         # After a sentence on an overload, "no outage" would sound like good news.
         return [] if self._figures.overloads else [f"{self.title} had no outage"]
 
+    def _service_outages(self) -> list[str]:
+        """Describe the worst outage and the longest total outage. That comes first if it covers most of the worst."""
+        worst = self._of_service[0].period
+        total = self._total_outage
+        if total is None:
+            return [self._worst_outage()]
+
+        shared = range(max(worst.since, total.since), min(worst.until, total.until))
+        if 2 * len(shared) < worst.longest or worst.lasts != total.lasts:
+            everything = "Both reads and writes"
+            if total.shard_count > 1:
+                everything = f"All {counted(total.shard_count, self._figures.shard_noun)}"
+            return [self._worst_outage(), f"{everything} were unavailable {_time_of(total, 'were')}"]
+
+        clauses = [f"{self.title} was unavailable {_time_of(total, 'was')}"]
+        parts = [outage.period for outage in self._overlapping(total)]
+        longest = max(parts, key=lambda part: part.longest)
+        if longest.longest > MIN_TOTAL_RATIO * total.longest:
+            subject, verb = self._subject(longest)
+            clauses.append(f"{subject} {verb} unavailable {_time_of(longest, verb)}")
+        clauses[-1] += self._all_outages(longest, len(parts))
+        return clauses
+
+    def _overlapping(self, period: Period) -> list[Incident]:
+        return [it for it in self._of_service if it.period.since < period.until and period.since < it.period.until]
+
     def _worst_outage(self) -> str:
-        worst, *others = self._of_service
+        worst = self._of_service[0]
         period = worst.period
         subject, verb = self._subject(period)
         if period.pauses:
@@ -136,22 +165,25 @@ class ServiceImpact:
         else:
             clause = f"{subject} {verb} unavailable {_time_of(period, verb)}"
 
-        alongside = [it for it in others if it.period.since < period.until and period.since < it.period.until]
+        alongside = self._overlapping(period)
         further = {interval.shard for outage in alongside for interval in outage.intervals}
         further -= {interval.shard for interval in worst.intervals}
         if further:
             longest = max(it.length for outage in alongside for it in outage.intervals if it.shard in further)
             more = counted(len(further), f"more {self._figures.shard_noun}")
             clause += f"; {more} {'was' if len(further) == 1 else 'were'} unavailable for up to {lasting(longest)}"
+        return f"{clause}{self._all_outages(period, len(alongside) if further else 1)}"
+
+    def _all_outages(self, longest: Period, named: int) -> str:
+        """Format the total of all outages as a parenthesis; empty if the `named` ones, or the `longest`, say enough."""
         times = joined(range(outage.period.since, outage.period.until) for outage in self._of_service)
         total = sum(map(len, times))
-        has_unnamed = len(others) > (len(alongside) if further else 0)
-        if has_unnamed and total > MIN_TOTAL_RATIO * (period.until - period.since):
-            outages = f"{len(times):,} outages, " if len(times) > 1 else ""
-            is_open = any(outage.period.is_open for outage in self._of_service)
-            length = f"{AT_LEAST}{at_least(total)}" if is_open else lasting(total)
-            clause += f" ({outages}{length} in total)"
-        return clause
+        if len(self._of_service) <= named or total <= MIN_TOTAL_RATIO * (longest.until - longest.since):
+            return ""
+        outages = f"{len(times):,} outages, " if len(times) > 1 else ""
+        is_open = any(outage.period.is_open for outage in self._of_service)
+        length = f"{AT_LEAST}{at_least(total)}" if is_open else lasting(total)
+        return f" ({outages}{length} in total)"
 
     def _subject(self, period: Period) -> tuple[str, str]:
         """Name what was unavailable, as in "Writes to 4 of Kafka's 6 partitions", and return its verb too."""
@@ -274,14 +306,9 @@ def _rates_by_client(failed: Sequence[Request], sent: Sequence[Request]) -> str:
 
 
 def _time_of(period: Period, verb: str) -> str:
-    since = instant(period.since)
     if period.lasts:
-        return f"from {since}, and {verb} still unavailable at the end"
-    if period.is_open:
-        return f"for at least {at_least(period.longest)}, starting at {since}"
-    if in_tenths(period.shortest) == in_tenths(period.longest):
-        return f"for {lasting(period.longest)}, starting at {since}"
-    return f"for {period.shortest / SECOND:,.1f} to {in_tenths(period.longest)}, starting at {since}"
+        return f"from {instant(period.since)}, and {verb} still unavailable at the end"
+    return time_of_ended(period)
 
 
 def _longest(period: Period) -> str:

@@ -8,7 +8,6 @@ from itertools import islice
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.health.cause_words import in_words
-from playground.health.causes import Cause
 from playground.health.slow_threshold import SLOW_THRESHOLD
 from playground.io.escaping import visible
 from playground.record.explain.causes import LEAST_SHARE, main_cause
@@ -16,7 +15,6 @@ from playground.record.figures import CausePhase, Outage, Period
 from playground.text.phrases import MOST_NAMES, at_least, in_tenths, lasting, listed
 
 NO_CAUSE = "no server-side cause was found"
-SAME_CAUSE = ", for the same reason"
 MOST_CAUSES = 3
 NOTICEABLE = 300_000
 """Two instants that are closer than this are told as one (us)."""
@@ -51,41 +49,17 @@ def _requests_to(only: str, shards: str) -> str:
     return f"{only} {'from' if only == 'reads' else 'to'} {shards}"
 
 
-def of_period(
-    period: Period,
-    noun: str,
-    window: range | None = None,
-    known: Sequence[Cause] = (),
-    above: Cause | None = None,
-    *,
-    has_label: bool = False,
-) -> str:
-    """The period as a sentence that begins in lower case.
-
-    In the `window` of a step, a beginning with that step goes without saying, and so do the causes that are `known`.
-    `above` is the only cause of the sentence before. If the sentence `has_label`, such as `raft:`, its cause starts a
-    new sentence instead of following a second colon.
-    """
+def of_period(period: Period, noun: str, parts: Sequence[Period] = ()) -> str:
+    """Format a period to follow a label. If its `parts` were down for different reasons, give the main one of each."""
     if period.pauses:
         return _of_series(period, noun)
-    what = _subject(period, noun)
-    with_start = window is None or not -SLOW_THRESHOLD < period.since - window.start < NOTICEABLE
     remark = "" if period.is_asked else " (no traffic at the time)"
     if period.has_all_asked and not period.client:
         remark = " (the others have no traffic)"
-    if period.slow_shards:
-        remark = f", and are slow on {period.slow_shards:,} more"
-    window = window or range(period.since, period.until)
-    time = range(window.start if period.is_earlier else period.since, min(window.stop, period.until))
-    return f"{what}{_time(period, with_start)}{remark}{_why(period, time, known, above, has_label)}"
-
-
-def of_divided_period(period: Period, parts: Sequence[Period], noun: str) -> str:
-    """Format a period to follow a label. If its `parts` were down for different reasons, give the main one of each."""
+    text = f"{_subject(period, noun)} {_time(period)}{remark}"
     if len(parts) < 2:
-        return of_period(period, noun, has_label=True)
-    remark = "" if period.is_asked else " (no traffic at the time)"
-    text = f"{_subject(period, noun)}{_time(period, with_start=True)}{remark}"
+        return f"{text}{_why(period)}"
+
     for part in parts:
         place = f"on {counted(len(part.shards) or part.shard_count, noun)}"
         phase = max(main_phases(part), key=lambda phase: phase.length, default=None)
@@ -105,8 +79,6 @@ def _of_series(period: Period, noun: str) -> str:
     if period.shards:
         answers += f" from {_shards_of(period, noun)}"
     end = "the end of the run" if period.is_open else instant(period.until)
-    if period.is_earlier:
-        return f"{answers} remain delayed until {end}."
     pauses = f"{period.pauses:,} pauses of up to {lasting(period.longest)}"
     cause = main_cause(period.phases, length=0)
     ending = cause_ending(in_words(cause), "") if cause else f"; {NO_CAUSE}"
@@ -131,39 +103,38 @@ def _subject(period: Period, noun: str) -> str:
 
 
 def _what_is_unavailable(period: Period, noun: str) -> str:
-    still = "still " if period.is_earlier else ""
     shards = _shards_of(period, noun)
     requests = _requests_to(period.only or "requests", shards) if shards else period.only or "requests"
     if period.only:
-        return f"{requests} are {still}unavailable"
+        return f"{requests} are unavailable"
     if shards:
-        return f"{shards} {'is' if len(period.shards) == 1 else 'are'} {still}unavailable"
+        return f"{shards} {'is' if len(period.shards) == 1 else 'are'} unavailable"
     if period.shard_count > 1:
-        return f"all {counted(period.shard_count, noun)} are {still}unavailable"
-    return f"{still}unavailable"
+        return f"all {counted(period.shard_count, noun)} are unavailable"
+    return "unavailable"
 
 
-def _time(period: Period, with_start: bool) -> str:
-    if period.is_earlier:
-        has_several_shards = period.shard_count > 1 and len(period.shards) != 1 and not period.client
-        until = instant(period.until)
-        recovery = f" (the last recovers at {until})" if has_several_shards else f" until {until}"
-        return " when the run ends" if period.lasts else recovery
+def _time(period: Period) -> str:
     if period.lasts:
-        return f" from {instant(period.since)} to the end of the run"
-    since = f", starting at {instant(period.since)}" if with_start else ""
+        return f"from {instant(period.since)} to the end of the run"
+    return time_of_ended(period)
+
+
+def time_of_ended(period: Period) -> str:
+    """Format the length and the start of an outage that does not last to the end of the run."""
+    start = f"starting at {instant(period.since)}"
     if period.is_open:
-        return f" for at least {at_least(period.longest)}{since}"
+        return f"for at least {at_least(period.longest)}, {start}"
     if in_tenths(period.shortest) == in_tenths(period.longest):
-        return f" for {lasting(period.longest)}{since}"
-    return f" for {period.shortest / SECOND:,.1f} to {in_tenths(period.longest)}{since}"
+        return f"for {lasting(period.longest)}, {start}"
+    return f"for {period.shortest / SECOND:,.1f} to {in_tenths(period.longest)}, {start}"
 
 
 def main_phases(period: Period) -> list[CausePhase]:
     """The few causes that have held for long, in order. The first stays too if it names the nodes that began it."""
     total = sum(phase.length for phase in period.phases)
     named = (phase for phase in period.phases if phase.cause.missing and phase.length >= SLOW_THRESHOLD)
-    trigger = [] if period.is_earlier else list(islice(named, 1))
+    trigger = list(islice(named, 1))
     longest_first = sorted(period.phases, key=lambda phase: -phase.length)
     long = [phase for phase in longest_first if phase.length >= min(LEAST_SHARE * total, SECOND)]
     kept = list(dict.fromkeys([*trigger, *(long or longest_first[:1])]))[:MOST_CAUSES]
@@ -172,14 +143,6 @@ def main_phases(period: Period) -> list[CausePhase]:
         is_resumed = bool(found) and found[-1].cause.is_like(phase.cause) and phase.since - found[-1].until < NOTICEABLE
         found.append(CausePhase(phase.cause, found.pop().since, phase.until) if is_resumed else phase)
     return found
-
-
-def told_phases(period: Period, known: Sequence[Cause]) -> list[CausePhase]:
-    """The `main_phases`, but of an outage that has begun earlier only the new ones."""
-    phases = main_phases(period)
-    if not period.is_earlier:
-        return phases
-    return [phase for phase in phases if phase.length >= NOTICEABLE and not any(map(phase.cause.is_like, known))]
 
 
 def cause_ending(cause: str, interval: str, *, is_next: bool = False) -> str:
@@ -192,13 +155,13 @@ def cause_ending(cause: str, interval: str, *, is_next: bool = False) -> str:
     return f": {visible(cause)}"
 
 
-def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | None, has_label: bool) -> str:
+def _why(period: Period) -> str:
     """The end of the sentence: each cause with its own time, unless one has held nearly throughout."""
-    phases = told_phases(period, known)
+    phases = main_phases(period)
     if not phases:
-        return "." if period.is_earlier else f"; {NO_CAUSE}."
+        return f"; {NO_CAUSE}."
     text = ""
-    reached = time.start
+    reached = period.since
     for phase in phases:
         when = []
         if phase.since - reached >= NOTICEABLE:
@@ -206,14 +169,12 @@ def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | Non
         if phase != phases[-1] or period.until - phase.until >= NOTICEABLE:
             when.append(f"until {instant(phase.until)}")
         interval = " ".join(when)
-        if above is not None and not text and phase.cause.is_like(above):
-            text = f". {interval.capitalize()}, the cause is the same as above" if interval else SAME_CAUSE
-        elif has_label and not interval and not text:
+        if not interval and not text:
             text = f". Cause: {visible(in_words(phase.cause))}"
         else:
             text += cause_ending(in_words(phase.cause), interval, is_next=bool(text))
         reached = phase.until
     last = period.phases[-1].until
-    if time.stop - last >= max(NOTICEABLE, len(time) // 2):
+    if period.until - last >= max(NOTICEABLE, (period.until - period.since) // 2):
         text += f". After {instant(last)}, {NO_CAUSE}"
     return f"{text}."

@@ -9,7 +9,6 @@ from itertools import pairwise
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.health.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
-from playground.health.causes import Cause
 from playground.health.phases import LEAST_SHARE, SHORTEST, Phase
 from playground.health.unavailability import Unavailability, Work
 from playground.io.escaping import brief, visible
@@ -17,7 +16,7 @@ from playground.record.figures import Outage, Period, ServiceFigures
 from playground.record.measured.service_context import MANY
 from playground.record.words.labels import written
 from playground.record.words.load import of_load
-from playground.record.words.outages import NOTICEABLE, SAME_CAUSE, cause_ending, instant, of_divided_period
+from playground.record.words.outages import NOTICEABLE, cause_ending, instant, of_period
 from playground.text.phrases import lasting, listed
 
 LONGEST_ERROR = 100
@@ -65,7 +64,7 @@ def of_requests(service: str, figures: ServiceFigures, outages: RecordedOutages 
         is_minor = bool(period.client) or (not period.lasts and period.longest < NOTICEABLE)
         if told[period.client, period.is_asked] < (1 if is_minor else MOST_OUTAGES):
             told[period.client, period.is_asked] += 1
-            yield f"{service}: {of_divided_period(period, outages[period], figures.shard_noun)}"
+            yield f"{service}: {of_period(period, figures.shard_noun, outages[period])}"
     if figures.shows_load and figures.overloads:
         yield from of_load(service, figures)
         return
@@ -102,8 +101,8 @@ def of_unavailability(service: str, unavailability: Unavailability, figures: Ser
     return f"{service}: {format_unavailability(unavailability, figures)}"
 
 
-def format_unavailability(unavailability: Unavailability, figures: ServiceFigures, known: Sequence[Cause] = ()) -> str:
-    """What the servers could not do, when, and why. The sentence before has given the causes that are `known`."""
+def format_unavailability(unavailability: Unavailability, figures: ServiceFigures) -> str:
+    """What the servers could not do, when, and why."""
     what = f"no {what_stopped(unavailability, figures.shard_noun)}"
     if unavailability.work is Work.COMMITS:
         what = f'the group "{visible(unavailability.group)}" cannot commit or rebalance'
@@ -116,9 +115,8 @@ def format_unavailability(unavailability: Unavailability, figures: ServiceFigure
     when = f"for {lasting(unavailability.length)}, starting at {instant(unavailability.since)}"
     if unavailability in figures.stayed_down:
         when = f"from {instant(unavailability.since)} to the end of the run"
-    is_known = unavailability.why is not None and any(map(unavailability.why.is_like, known))
     phase = Phase(unavailability.cause, unavailability.cause_since, unavailability.cause_until or unavailability.until)
-    why = SAME_CAUSE if is_known else _timed(phase, unavailability.since, unavailability.until)
+    why = _timed(phase, unavailability.since, unavailability.until)
     return f"{what} {when}{why}."
 
 

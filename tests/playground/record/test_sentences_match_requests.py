@@ -3,10 +3,7 @@
 import pytest
 from helpers.measured import MS, SECOND, SHARDS, script, toml
 from helpers.outage_histories import (
-    N1_DOWN,
-    NO_MAJORITY,
     Ask,
-    during,
     healthy,
     interval,
     log_of,
@@ -17,12 +14,10 @@ from helpers.outage_histories import (
 from helpers.true_reports import served_while_down
 
 from playground.experiments.compare.differences import _check_cell
-from playground.health.causes import Cause, Missing, Reason
+from playground.health.causes import Cause, Reason
 from playground.health.state import WHOLE
-from playground.record.explain.lateness import with_slow_shards
-from playground.record.explain.periods import periods_in
+from playground.record.explain.periods import groups_in
 from playground.record.measured.history import Quality, RequestHistory
-from playground.record.measured.requests import End, Request
 from playground.record.words.outages import of_period
 from playground.record.words.sentences import held_back_words
 
@@ -30,8 +25,8 @@ STRICT_RING = ('services=["ring"]', "ring.sloppy_quorum=false")
 BROKER = 'services=["broker"]'
 
 
-def periods(log, until=10_000):
-    return periods_in(log, 0, until * MS)
+def periods(log):
+    return [group.period for group in groups_in(log)]
 
 
 def diagnosis_at(result, at):
@@ -85,7 +80,7 @@ def test_once_the_servers_are_back_an_outage_lasts_only_if_a_request_waits_or_fa
 def test_each_range_of_a_split_ring_lacks_its_quorum_on_exactly_one_side():
     _, result = script("partition n1 n2 app1 | n3 n4 n5 app2\nwait 1500ms", *STRICT_RING)
     one, other = result.figures["ring"].periods
-    assert (one.client, other.client) == ("app1", "app2")
+    assert {one.client, other.client} == {"app1", "app2"}
     assert len(one.shards) + len(other.shards) == len({*one.shards, *other.shards}) == one.shard_count
     assert {phase.cause.reason for phase in (*one.phases, *other.phases)} == {Reason.NO_QUORUM}
     assert list(served_while_down(result)) == []
@@ -111,31 +106,7 @@ def test_late_answers_do_not_hide_that_none_comes_any_more():
     assert [each.lasts for each in found] == [False, True]
 
 
-def test_a_clients_outage_without_a_cause_counts_the_other_shards_that_keep_it_waiting():
-    log = log_of(of_clients={"c1": [interval("a", 0, 2_000)]})
-    waits = [("c1", "a", 2_000), ("c1", "b", 500), ("c1", "c", 5), ("c2", "z", 500)]
-    requests = [Request(client, 0, took * MS, End.OK, shards=(shard,)) for client, shard, took in waits]
-    (period,) = periods(log)
-    assert "for 2 s, starting at 0.0 s, and are slow on 1 more;" in of_period(
-        with_slow_shards(period, requests, log), "range"
-    )
-
-
 # ---------------------------------------------------------------- causes
-
-
-def test_a_cause_ends_when_its_node_is_back_whatever_steps_lie_between():
-    worse = Cause(Reason.NO_MAJORITY, (*N1_DOWN, Missing("n2", "down")))
-    looks = {0: servers("a", NO_MAJORITY), 1_000: servers("a", worse), 2_000: servers("a")}
-    (period,) = periods(log_of(interval("a", 0, 4_000), looks=looks), until=1_000)
-    assert "for 4 s. Until 2.0 s, n1 is down" in of_period(period, "range", during(0, 1_000))
-
-
-def test_too_few_replicas_stay_a_cause_when_a_later_fault_gives_a_graver_one():
-    graver = Cause(Reason.NO_CONTROLLER, (*N1_DOWN, Missing("n2", "down")))
-    looks = {0: servers("a", Cause(Reason.TOO_FEW_IN_SYNC, N1_DOWN)), 1_000: servers("a", graver)}
-    (period,) = periods(log_of(interval("a", 0, 2_000), looks=looks), until=1_000)
-    assert period.phases[-1].until == 2_000 * MS
 
 
 @pytest.mark.slow

@@ -5,7 +5,7 @@ import re
 
 import pytest
 from helpers.drawn_scripts import drawn_script, with_idle_fault
-from helpers.measured import MS, SECOND, flowing, report, scenario_of, script
+from helpers.measured import MS, SECOND, figures_between, flowing, report, scenario_of, script
 from helpers.tiers import cases
 from helpers.true_reports import served_while_down, untold_outages, watch_for_stale_diagnoses, wrongly_blamed
 from msgspec.structs import replace
@@ -75,7 +75,7 @@ def test_without_the_faults_that_a_cause_names_half_of_its_outage_goes(seed):
 
 
 def test_an_outage_without_a_sentence_is_caught(monkeypatch):
-    monkeypatch.setattr(outage_table, "of_divided_period", lambda *_: "all is well.")
+    monkeypatch.setattr(outage_table, "of_period", lambda *_: "all is well.")
     assert {name for name, _ in untold_outages(script(TWO_FAULTS)[1])} == {"raft", "broker"}
 
 
@@ -131,7 +131,7 @@ def test_the_wait_of_a_client_that_is_cut_off_does_not_begin_an_outage_of_the_se
 def test_the_windows_of_a_run_add_up_to_its_figures():
     _, result = script(TWO_FAULTS)
     for name, experience in result.overview.experiences.items():
-        windows = [experience.summary(at * SECOND, (at + 2) * SECOND) for at in (0, 2, 4)]
+        windows = [figures_between(experience, at * SECOND, (at + 2) * SECOND) for at in (0, 2, 4)]
         for figure in ("requests", "served", "slow", "failed", "waiting", "total_outage"):
             assert sum(getattr(each, figure) for each in windows) == getattr(result.figures[name], figure)
 
@@ -200,7 +200,7 @@ def test_a_cause_that_came_later_than_the_outage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nwait 2s", RAFT)
     (period,) = result.figures["raft"].periods
     begun_before = replace(period, since=SECOND // 2)
-    assert "from 0.5 s to the end of the run. From 1.0 s, " in of_period(begun_before, "", range(SECOND, 3 * SECOND))
+    assert "from 0.5 s to the end of the run. From 1.0 s, " in of_period(begun_before, "")
 
 
 def test_a_client_that_misses_the_last_server_is_said_to_be_cut_off_from_that_one():

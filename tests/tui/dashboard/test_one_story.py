@@ -4,7 +4,7 @@ from contextlib import closing
 
 import pytest
 from helpers.drawn_scripts import drawn_script
-from helpers.measured import report, scenario_of
+from helpers.measured import figures_between, report, scenario_of
 from helpers.tiers import cases
 
 from algorithms.units import SECOND
@@ -68,7 +68,7 @@ def assert_same_in_what_if(run, overview):
     again.pass_fault(since)
     for name, effect in again.after(run.now - since).items():
         experience = overview.experiences[name]
-        assert counted(effect.figures) == counted(experience.summary(since, run.now + 1))
+        assert counted(effect.figures) == counted(figures_between(experience, since, run.now + 1))
         assert effect.history == experience.history
 
 

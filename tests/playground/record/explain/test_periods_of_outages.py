@@ -1,4 +1,4 @@
-"""Which intervals make one period, and to which window that belongs. Times are in ms; 100 is slow."""
+"""Which intervals make one period. Times are in ms; 100 is slow."""
 
 import pytest
 from helpers.measured import MS
@@ -10,12 +10,13 @@ from helpers.outage_histories import (
     servers,
 )
 
-from playground.record.explain.periods import MOST_PERIODS, gravest_periods, periods_in
-from playground.record.figures import CausePhase
+from playground.record.explain.periods import MOST_PERIODS, gravest_periods, groups_in
 
 
-def periods(*intervals, window=(0, 10_000), **fields):
-    return periods_in(log_of(*intervals, **fields), window[0] * MS, window[1] * MS)
+def periods(*intervals, struck_at=(), **fields):
+    log = log_of(*intervals, **fields)
+    context = log.context._replace(struck_at=[at * MS for at in struck_at])
+    return [group.period for group in groups_in(log._replace(context=context))]
 
 
 @pytest.mark.parametrize(
@@ -36,11 +37,24 @@ def test_shards_share_a_period_if_they_overlap_begin_within_a_second_and_last_ab
     assert ["".join(each.shards) for each in found] == (["ab"] if are_one else ["a", "b"])
 
 
-@pytest.mark.parametrize(("since", "shards"), [(0, ["a", "b"]), (1, ["ab"])])
-def test_shards_with_different_reasons_are_apart_only_in_the_window_in_which_they_go_down(since, shards):
-    looks = {0: servers(down_for_writes={"a": ELECTION, "b": NO_MAJORITY})}
-    found = periods(interval("a", 0, 500), interval("b", 0, 500), looks=looks, window=(since, 900))
-    assert ["".join(each.shards) for each in found] == shards
+@pytest.mark.parametrize(
+    ("struck_at", "shards"),
+    [
+        pytest.param([1_000], ["ab"], id="one fault"),
+        pytest.param([1_000, 1_300], ["a", "b"], id="a new fault"),
+        pytest.param([1_000, 1_200], ["ab"], id="a fault without effect"),
+    ],
+)
+def test_a_new_fault_starts_a_new_period(struck_at, shards):
+    looks = {1_000: servers("a"), 1_300: servers("ab")}
+    found = periods(interval("a", 1_000, 3_000), interval("b", 1_300, 3_000), looks=looks, struck_at=struck_at)
+    assert ["".join(period.shards) for period in found] == shards
+
+
+def test_a_shard_that_a_later_fault_keeps_down_has_its_own_period():
+    looks = {1_000: servers("ab"), 1_200: servers(down_for_writes={"a": ELECTION, "b": NO_MAJORITY})}
+    found = periods(interval("a", 1_000, 2_000), interval("b", 1_000, 3_000), looks=looks, struck_at=[1_000, 1_200])
+    assert [period.shards for period in found] == [("a",), ("b",)]
 
 
 @pytest.mark.parametrize(
@@ -56,7 +70,7 @@ def test_shards_with_different_reasons_are_apart_only_in_the_window_in_which_the
 )
 def test_reads_and_writes_share_a_period_if_they_are_down_for_nearly_the_same_time(writes, reads, are_one):
     found = periods(interval("a", 0, writes), interval("a", 0, reads, is_read=True), sent=[False, True])
-    assert [each.only for each in found] == ([""] if are_one else ["reads", "writes"])
+    assert [each.only for each in found] == ([""] if are_one else ["writes", "reads"])
 
 
 def test_reads_go_with_their_writes_even_if_they_have_another_reason():
@@ -75,32 +89,6 @@ def test_no_kind_is_named_if_clients_send_only_one():
 )
 def test_a_period_lasts_if_it_was_open_in_the_last_second(until, is_open, lasts):
     assert [each.lasts for each in periods(interval("a", 0, until, is_open=is_open))] == [lasts]
-
-
-@pytest.mark.parametrize(
-    ("looks", "onset"),
-    [
-        ({300: servers("a")}, 300),
-        ({0: servers("a"), 300: servers(isolated=["c1"])}, 300),
-        ({500: servers("a")}, 99),
-    ],
-)
-def test_an_outage_belongs_to_the_window_of_its_early_cause_or_else_to_that_in_which_it_became_slow(looks, onset):
-    windows = (0, onset), (onset, onset + 1), (onset + 1, 900), (900, 1_000)
-    found = [periods(interval("a", 0, 900), looks=looks, window=each) for each in windows]
-    assert [[each.is_earlier for each in own] for own in found] == [[], [False], [True], []]
-
-
-@pytest.mark.parametrize("window", [(200, 600), (300, 500)])
-def test_a_period_has_only_the_causes_of_its_window_and_the_last_keeps_its_end(window):
-    looks = {0: servers("a"), 200: servers("a", NO_MAJORITY), 600: servers("a")}
-    (period,) = periods(interval("a", 0, 900), looks=looks, window=window)
-    assert period.phases == (CausePhase(NO_MAJORITY, window[0] * MS, 600 * MS),)
-
-
-def test_a_cause_that_comes_after_the_window_does_not_part_its_shards():
-    found = periods(interval("a", 0, 900), interval("b", 0, 900), looks={600: servers("a")}, window=(0, 600))
-    assert [each.shards for each in found] == [("a", "b")]
 
 
 def test_unasked_shards_and_single_clients_have_periods_of_their_own():

@@ -1,8 +1,10 @@
 """When an outage starts, whose it is, and which shards it covers. Hand-built histories are in ms; 100 is slow."""
 
 import pytest
+from helpers.drawn_scripts import overlapping_script
 from helpers.measured import MS, SECOND, script
 from helpers.outage_histories import during, servers, witness_of
+from helpers.tiers import cases
 
 from playground.health.causes import Reason
 
@@ -24,6 +26,7 @@ def outages_of(result, service):
         pytest.param({1_250: servers("a")}, [1_250], 1_250, id="the request was slow already"),
         pytest.param({1_040: servers("a")}, [1_020, 1_040], 1_040, id="an earlier fault has no effect"),
         pytest.param({900: servers("a"), 1_040: servers("ab")}, [900, 1_040], 1_000, id="it was down before"),
+        pytest.param({900: servers("a"), 1_020: servers(), 1_040: servers("a")}, [1_040], 1_000, id="it came back"),
         pytest.param({1_040: servers("a")}, [], 1_000, id="no fault"),
         pytest.param({}, [1_040], 1_000, id="a fault without effect"),
     ],
@@ -92,3 +95,41 @@ def test_an_isolated_client_does_not_make_an_idle_service_unavailable(service, r
 def test_a_service_that_none_of_its_clients_can_reach_is_unavailable():
     _, result = script("at 1s isolate app1 app2\nwait 2s", RAFT)
     assert result.figures["raft"].longest_outage == pytest.approx(2 * SECOND, abs=100 * MS)
+
+
+# ---------------------------------------------------------------- which shards share an outage
+
+
+@pytest.mark.slow
+def test_partitions_that_go_down_with_a_second_broker_have_only_its_fault_and_its_time():
+    """With 2 replicas and a minimum ISR of 2, a partition is down exactly while one of its brokers is."""
+    topic = ("topic.clicks.replicas=2", "topic.clicks.min_isr=2", "topic.clicks.traffic=10")
+    _, result = script("at 2s pause n1 for 2300ms\nat 2900ms isolate n5 for 2400ms\nwait 3s", BROKER, *topic)
+    _, isolation = result.overview.faults
+    later = [it for it in outages_of(result, "broker") if any(own.since >= isolation.since for own in it.intervals)]
+    assert later
+    assert all(outage.period.since >= isolation.since for outage in later)
+    assert (isolation,) in {outage.faults for outage in later}
+
+
+@pytest.mark.slow
+def test_partial_outages_that_leave_no_range_available_are_a_total_outage():
+    """One of four nodes is no quorum for any range. It remains alone from the kill until the pause ends."""
+    steps = "at 2s remove node n3\nat 4100ms shut down n1 for 9300ms\nat 6100ms pause n4 for 8400ms"
+    _, result = script(f"use production\n{steps}\nat 7400ms kill n5 for 9s\nwait 3s", 'services=["ring"]')
+    _, _, pause, kill = result.overview.faults
+    (total,) = result.overview.incidents["ring"].total_outages
+    assert kill.since <= total.since < kill.since + 100 * MS
+    assert total.until == pytest.approx(pause.until, abs=100 * MS)
+    starts = {outage.period.since // (100 * MS) for outage in outages_of(result, "ring")}
+    assert starts <= {pause.since // (100 * MS), kill.since // (100 * MS)}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", cases(slow=[1, 14, 27, 415, 416], long=range(200, 240)))
+def test_no_outage_is_older_than_its_first_fault_and_no_request_is_served_in_a_total_one(seed):
+    _, result = script(overlapping_script(seed), seed=seed)
+    for service, record in result.overview.incidents.items():
+        assert [it for it in record.outages if it.faults and it.period.since < it.faults[0].since] == []
+        served_at = [request.ended for request in result.overview.experiences[service].requests if request.is_served]
+        assert [at for total in record.total_outages for at in served_at if total.since < at < total.until] == []

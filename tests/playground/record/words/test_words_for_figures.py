@@ -165,20 +165,11 @@ def test_each_cause_is_told_for_its_own_time(phases, why):
         ),
         ({"shards": ("a",), "shard_count": 6, "only": "writes"}, "writes to 1 of 6 ranges are unavailable for 2 s"),
         ({"client": "c1"}, "unavailable to c1 for 2 s"),
-        ({"is_earlier": True}, "still unavailable until 3.0 s"),
     ],
 )
-def test_under_its_step_an_outage_is_told_with_its_extent_and_its_length(fields, told):
+def test_an_outage_is_told_with_its_extent_and_its_length(fields, told):
     period = replace(PERIOD, phases=(phase("A"),), **fields)
-    assert of_period(period, "range", range(SECOND, 9 * SECOND)) == f"{told}: A."
-
-
-def test_an_outage_that_goes_on_repeats_no_cause():
-    period = replace(PERIOD, phases=(phase("A"),), is_earlier=True, lasts=True)
-    assert (
-        of_period(period, "", range(SECOND, 3 * SECOND), known=[phase("A").cause])
-        == "still unavailable when the run ends."
-    )
+    assert of_period(period, "range").startswith(told)
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,7 @@
 """Each example gives the answer that its comment states, which is the textbook's."""
 
 import pytest
+from helpers.measured import figures_between
 from helpers.tiers import cases
 from msgspec.structs import replace
 
@@ -88,7 +89,7 @@ def test_a_dead_member_is_replaced_without_an_outage_only_after_its_removal(seed
     assert ["unhealthy cluster" in each.reason for each in result.not_done] == [True]
     # The member that dies may be the leader, which costs an election before anything is replaced.
     first_change = result.overview.faults[1].since
-    assert not result.overview.experiences["raft"].summary(first_change, result.overview.until).longest_outage
+    assert not figures_between(result.overview.experiences["raft"], first_change, result.overview.until).longest_outage
 
 
 def test_only_five_voters_survive_two_crashes(seed):
