@@ -27,6 +27,8 @@ CLAUSES = {
     Reason.MEMBERS_DIFFER: "{so}no voter can reach a quorum of the {subject} in its configuration",
     Reason.ELECTION: "no leader has been elected yet",
     Reason.LEADER_LOST: "the leader {missing} and no new leader has been elected yet",
+    Reason.LEADER_DEPOSED: "the follower {names} has deposed the leader {subject} with a higher term, because "
+    "pre-vote is off, and no new leader has been elected yet",
     Reason.NO_QUORUM: "{so}requests cannot reach the required {needed} of {replicas}",
     Reason.TOO_FEW_NODES: "{so}requests cannot reach the required {nodes}",
     Reason.NO_COORDINATOR: "{so}no node is accepting requests",
@@ -88,6 +90,7 @@ def in_words(cause: Cause | None) -> str:
         so=f"{missing}, so " if missing else "",
         leaders="leaders" if len(cause.missing) > 1 else "leader",
         awaited=", and ".join(_states(cause.missing, ", which")),
+        names=listed(sorted(cause.nodes)),
         names_are=they([absentee.node for absentee in cause.missing], "is", "are"),
         new_replicas=_new_replicas(cause.missing),
         on_links=_on_links(cause.missing),

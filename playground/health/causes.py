@@ -30,6 +30,8 @@ class Reason(StrEnum):
     ELECTION = "election"
     LEADER_LOST = "leader-lost"
     """An election, while the last leader is missing."""
+    LEADER_DEPOSED = "leader-deposed"
+    """An election, because a follower's higher term has made the working leader, the `subject`, step down."""
     NO_QUORUM = "no-quorum"
     """Of one key's replicas."""
     TOO_FEW_NODES = "too-few-nodes"
@@ -104,6 +106,7 @@ DEGRADED = "degraded"
 """The node is a bottleneck, or its links to the `Missing.peers` are."""
 REMOVED = "no longer a voter"
 NEW_REPLICA = "a new replica"
+HIGHER_TERM = "in a higher term"
 
 
 class Missing(Record, frozen=True, order=True):

@@ -20,7 +20,7 @@ from typing import Any, ClassVar, NamedTuple
 from msgspec.structs import replace
 
 from playground.health.cause_words import in_words
-from playground.health.causes import NO_SPACE, REMOVED, Cause, Missing, Reason, missing_among
+from playground.health.causes import HIGHER_TERM, NO_SPACE, REMOVED, Cause, Missing, Reason, missing_among
 from playground.health.servers import Servers
 from playground.health.state import WHOLE, Leader, ServiceState
 from playground.health.unavailability import MissingResource, Unavailability, Work
@@ -325,6 +325,8 @@ class ElectionState(ServiceState):
             return {WHOLE: Cause(Reason.LEADER_LOST, missing, timeout=timeout)}
         if old_leader and old_leader not in self.voters:
             return {WHOLE: Cause(Reason.LEADER_LOST, (Missing(old_leader, REMOVED),), timeout=timeout)}
+        if old_leader and self.disruptor:
+            return {WHOLE: Cause(Reason.LEADER_DEPOSED, (Missing(self.disruptor, HIGHER_TERM),), subject=old_leader)}
         return {WHOLE: Cause(Reason.ELECTION, timeout=timeout)}
 
     @property

@@ -57,6 +57,8 @@ class Past(Protocol):
     """The latest recorded value of `ServiceState.memory`; None at first."""
     behind: tuple[str, ...]
     """The value of `ServiceState.behind` at the latest sample."""
+    disruptor: str
+    """The value of `ServiceState.disruptor` when the leaders last could have changed."""
 
     @property
     def elections(self) -> int:
@@ -261,6 +263,11 @@ class ServiceState:
     @property
     def why_leaderless(self) -> str:
         """What prevents an election, as a clause; empty if nothing does."""
+        return ""
+
+    @property
+    def disruptor(self) -> str:
+        """The follower whose needlessly raised term will depose the leader, or has just done so; empty if none."""
         return ""
 
     def has_split_vote(self, candidate: str, term: int) -> bool:

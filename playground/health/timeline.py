@@ -70,6 +70,8 @@ class Timeline:
         """The latest `ServiceState.memory`. In a service without leaders, the narrator may keep a value here."""
         self.behind: tuple[str, ...] = ()
         """Who was behind at the latest sample."""
+        self.disruptor = ""
+        """The latest `ServiceState.disruptor`. Once an election has started, the terms no longer show who it was."""
         self.healths: list[tuple[int, Health]] = []
         """The instants at which the health changed, each with the health from then on."""
         self.episodes: deque[tuple[int, int | None]] = deque(maxlen=MAX_EPISODES)
@@ -188,6 +190,7 @@ class Timeline:
         lost_at = now if self._disturbed_at is None else self._disturbed_at
         self._disturbed_at = None
         self.memory = state.memory
+        self.disruptor = state.disruptor
         self._follow_leaders(state, now)
         self.seat.give(state.leader, now if state.leader else lost_at)
         if not state.leader:

@@ -58,7 +58,7 @@ def all_phases_of(interval: Interval, context: ServiceContext, clients: Collecti
 
 
 def _with_split_votes(phase: CausePhase, context: ServiceContext) -> CausePhase:
-    if phase.cause.reason not in (Reason.ELECTION, Reason.LEADER_LOST):
+    if phase.cause.reason not in (Reason.ELECTION, Reason.LEADER_LOST, Reason.LEADER_DEPOSED):
         return phase
     count = sum(phase.since <= at < phase.until for at in context.split_votes)
     return replace(phase, cause=replace(phase.cause, split_votes=count))

@@ -7,7 +7,7 @@ from typing import Any
 from algorithms.raft.log import has_majority
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State
-from playground.health.elections import ASKING, ElectionState, Voter
+from playground.health.elections import ASKING, ElectionState, Voter, quorum_margin
 from playground.health.state import Heading, Member
 from playground.systems.raft.wiped import was_removed_since_wipe
 from playground.systems.replicated.lookup import log_state
@@ -24,6 +24,10 @@ def backers(state: State) -> tuple[str, ...]:
     needed = max(len(half) // 2 + 1 for half in halves)
     own = {state.name: True} if state.role == "candidate" and sum(state.votes.values()) + 1 < needed else {}
     return tuple(name for name, vote in (own | state.votes).items() if vote and any(name in half for half in halves))
+
+
+def _has_pre_vote(settings: Any) -> bool:
+    return getattr(settings, "pre_vote", True)  # A user's Raft has other settings, so nothing is blamed on this one.
 
 
 class RaftState(ElectionState):
@@ -55,8 +59,10 @@ class RaftState(ElectionState):
 
     @classmethod
     def mark(cls, machine: RaftMachine) -> object:
-        """A change of members can take the quorum from a leader."""
+        """A change of members can take the quorum from a leader, and a campaign without pre-vote can depose it."""
         state = machine.state
+        if state.role == "candidate" and not _has_pre_vote(state.settings):
+            return state.current_term
         return state.leading is not None and (state.current_term, state.log.configuration)
 
     @classmethod
@@ -89,6 +95,40 @@ class RaftState(ElectionState):
             stored=state.log.last_index,
             choice=state.voted_for,
         )
+
+    @property
+    def disruptor(self) -> str:
+        """Without pre-vote, a follower that loses contact raises its term and deposes the leader (dissertation 9.6)."""
+        if _has_pre_vote(self.settings):
+            return ""
+        if self.leader:
+            term = self.everyone[self.leader].term
+            ahead = (name for name, server in self.everyone.items() if server.term > term)
+            return next(filter(self._would_lose_pre_vote, ahead), "")
+
+        suspect = self.timeline.disruptor
+        if not suspect or self.timeline.seat.last not in self.eligible:
+            return ""
+        term = self.timeline.elected[-1].term
+        ahead = (name for name, server in self.everyone.items() if name != suspect and server.term > term)
+        return suspect if any(self.servers.hears(name, suspect) for name in ahead) else ""
+
+    def _would_lose_pre_vote(self, candidate: str) -> bool:
+        """Return whether too few of the voters that a candidate reaches have also lost contact with the leader."""
+        leading = self._state_of(self.leader).leading
+        if leading is None or leading.transfer is not None:  # A leadership transfer skips the pre-vote anyway.
+            return False
+        supporters = [name for name in self.reached(candidate) if name == candidate or not self._hears_leader(name)]
+        return quorum_margin(self.everyone[candidate].to_win, supporters) < 0
+
+    def _hears_leader(self, name: str) -> bool:
+        silence = self.world.node(name).clock.read(self.world.now) - self._state_of(name).heard_at
+        return name == self.leader or silence < self.settings.election_timeout_shortest
+
+    def _state_of(self, name: str) -> State:
+        machine = self.world.machine(name, self.service)
+        assert isinstance(machine, RaftMachine), f"{name} is a member, so it runs a server."
+        return machine.state
 
     @property
     def wiped(self) -> list[str]:
