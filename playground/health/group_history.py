@@ -124,6 +124,20 @@ class CommitStall(NamedTuple):
     is_open: bool
 
 
+class FatalError(NamedTuple):
+    """A time in which a member was not consuming, because it had received an error that it does not retry."""
+
+    member: str
+    error: str
+    """The error's name, such as UNRELEASED_INSTANCE_ID."""
+    meaning: str
+    is_rejection: bool
+    """Whether the group's coordinator has rejected the member. Other errors concern its topics."""
+    since: int
+    until: int | None = None
+    """When it subscribed again; None if it has not."""
+
+
 class GroupHistory(NamedTuple):
     """What has happened to one consumer group, in order."""
 
@@ -142,6 +156,7 @@ class GroupHistory(NamedTuple):
     """The longest time that a member's application takes for one record."""
     lag: LagHistory = LagHistory()
     anomalies: Sequence[DeliveryAnomaly] = ()
+    fatal_errors: Sequence[FatalError] = ()
 
     def pauses(self, now: int) -> list[Pause]:
         """Return the pauses of all lanes, in the order of their starts."""

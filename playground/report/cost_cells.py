@@ -337,6 +337,10 @@ def _of_group(incidents: Sequence[GroupIncident]) -> Iterator[Fact]:
     if skipped := records[GroupIncidentKind.SKIPPED]:
         yield Fact(Weight.LOSS, (f"{counted(skipped, 'record')} skipped", f"{skipped:,} skipped"), skipped)
 
+    if stopped := sorted({member for it in by_kind[GroupIncidentKind.STOPPED_MEMBER] for member in it.members}):
+        who = stopped[0] if len(stopped) == 1 else counted(len(stopped), "consumer")
+        yield Fact(Weight.ERRORS, (f"{who} stopped after a fatal error", f"{who} stopped"), len(stopped))
+
     pauses = [pause for incident in incidents for pause in incident.pauses]
     unread_for = max(unread_times(pauses).values(), default=0)
     waits = [incident.wait for incident in incidents if incident.wait is not None]

@@ -171,6 +171,7 @@ def _group_incident(incident: GroupIncident, overview: Overview) -> dict[str, An
         "trigger": overview.faults.index(incident.trigger.fault) if incident.trigger else None,
         "unread": dict(unread_times(incident.pauses)),
         "member_events": [{"at": it.at, "member": it.member, "change": it.change} for it in incident.member_events],
+        "members": list(incident.members),
         "records": incident.records,
         "cause": incident.wait.cause if incident.wait else incident.cause,
     }

@@ -109,6 +109,8 @@ class Consumer:
         """The commands that end the current subscription, and wait for `prepare_to_leave`, with their request ids."""
         self._is_closing = False
         """Whether the member has released its partitions in order to leave."""
+        self.fatal_error = Error.NONE
+        """For display: the error that has stopped the consumer, until the next `Consume` command."""
 
     # ------------------------------------------------------------ state and transactions
 
@@ -311,6 +313,7 @@ class Consumer:
             self._stop("another consume command replaced this one")
 
         self._is_on = True
+        self.fatal_error = Error.NONE
         self._topics = command.topics
         self._delivery.auto_store = not isinstance(command, ConsumeWithoutAutoStore)
         self._waiting = (request_id, command)
@@ -349,6 +352,7 @@ class Consumer:
 
         # Reset the state last, because the final commit needs the positions and the member id.
         self._is_on = False
+        self.fatal_error = error
         self._is_closing = False
         self._fetcher.positions = {}
         self._membership.forget()

@@ -80,7 +80,7 @@ class _GroupBuilder:
             trigger = self._triggers.of_wait(wait, pauses if kind is GroupIncidentKind.LAG else ())
             incidents.append(GroupIncident(group, kind, wait.since, wait.until, wait.is_open, trigger, wait=wait))
 
-        incidents += [*self._anomalies(incidents), *self._stalled_commits()]
+        incidents += [*self._anomalies(incidents), *self._stalled_commits(), *self._stopped_members()]
         incidents.sort(key=lambda incident: incident.since)
         long_waits = [wait for wait in self._experience.unread if wait.group == group and wait.length >= LONG_UNREAD]
         return GroupRecord(self._history, incidents, long_waits, self._now)
@@ -136,6 +136,20 @@ class _GroupBuilder:
                 pauses=own_pauses,
                 member_events=own_events,
                 partition_count=sum(lane[0].since < episode.stop + EPISODE_BREAK for lane in lanes),
+            )
+
+    def _stopped_members(self) -> Iterator[GroupIncident]:
+        for fatal in self._history.fatal_errors:
+            yield GroupIncident(
+                group=self._history.group,
+                kind=GroupIncidentKind.STOPPED_MEMBER,
+                since=fatal.since,
+                until=self._now if fatal.until is None else fatal.until,
+                lasts=fatal.until is None,
+                trigger=self._triggers.of_fatal_error(fatal),
+                members=(fatal.member,),
+                cause=fatal.error,
+                fatal_error=fatal,
             )
 
     # ------------------------------------------------------------ skipped and repeated records

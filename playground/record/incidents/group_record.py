@@ -8,7 +8,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from playground.health.backlog import Unread
-from playground.health.group_history import GroupHistory, MemberEvent, Pause
+from playground.health.group_history import FatalError, GroupHistory, MemberEvent, Pause
 from playground.record.fault_spans import Trigger
 from playground.record.incidents.ranking import COMMIT_DISCOUNT, Impact
 
@@ -24,6 +24,8 @@ class GroupIncidentKind(StrEnum):
     LAG = "lag"
     HELD_BACK = "records not visible"
     STALLED_COMMITS = "stalled commits"
+    STOPPED_MEMBER = "stopped member"
+    """A member stopped consuming after a fatal error, such as a rejection by its coordinator."""
     DUPLICATES = "duplicates"
     SKIPPED = "skipped records"
     LATE_START = "records before its start"
@@ -47,10 +49,11 @@ class GroupIncident(NamedTuple):
     wait: Unread | None = None
     """For a lag, or records that were not visible: its causes."""
     members: Sequence[str] = ()
-    """The members whose commits were stalled."""
+    """The members whose commits were stalled, or the one that stopped."""
     records: int = 0
     cause: str = ""
-    """Why the `records` were skipped or repeated, as a clause."""
+    """Why the `records` were skipped or repeated, as a clause, or the name of the `fatal_error`."""
+    fatal_error: FatalError | None = None
 
     @property
     def length(self) -> int:
@@ -80,6 +83,8 @@ class GroupIncident(NamedTuple):
                 return Impact(duplicates=self.records)
             case GroupIncidentKind.SKIPPED:
                 return Impact(lost_writes=self.records)
+            case GroupIncidentKind.STOPPED_MEMBER:
+                return Impact(stopped_members=1)
             case GroupIncidentKind.LATE_START | GroupIncidentKind.REPLAY:
                 return Impact()
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from playground.health.backlog import Unread
-from playground.health.group_history import Change, CommitStall, GroupHistory, LaneState, MemberEvent, Pause
+from playground.health.group_history import Change, CommitStall, FatalError, GroupHistory, LaneState, MemberEvent, Pause
 from playground.health.slow_threshold import LONG
 from playground.record.fault_spans import Trigger
 from playground.record.incidents.fault_index import FaultIndex
@@ -101,6 +101,14 @@ class GroupTriggers:
         if wait.why is not None and (faults := self._index.behind(wait.why, wait.why_at)):
             return self._index.trigger_of(faults[-1], wait.since, self._margin)
         return self._index.slowing("", onset) or self._index.preceding(onset)
+
+    def of_fatal_error(self, fatal: FatalError) -> Trigger | None:
+        """Return the action that started a member which never got to join, or else the last action before its error."""
+        start = self._index.last_start_of(fatal.member, fatal.since)
+        joins = (it for it in self._history.member_events if it.member == fatal.member and it.change is Change.JOINED)
+        if start is not None and not any(start.at <= join.at <= fatal.since for join in joins):
+            return start
+        return self._index.preceding(fatal.since)
 
     def of_stall(self, stall: CommitStall) -> Trigger | None:
         """Return the trigger of a member's stalled commits."""

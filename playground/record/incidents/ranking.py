@@ -49,6 +49,8 @@ class Impact(NamedTuple):
     """The time for which consumers were behind, and for which the average partition had no reader."""
     duplicates: int = 0
     """The number of records that consumers received again."""
+    stopped_members: int = 0
+    """The number of times that a consumer stopped after a fatal error."""
 
     @property
     def weight(self) -> Weight:
@@ -57,7 +59,7 @@ class Impact(NamedTuple):
             return Weight.LOSS
         if self._effective_downtime:
             return Weight.OUTAGE
-        if self.errors or self.client_downtime or self.overloaded_for:
+        if self.errors or self.client_downtime or self.overloaded_for or self.stopped_members:
             return Weight.ERRORS
         return Weight.DELAY if self.delayed or self.lag or self.duplicates else Weight.NOTHING
 
@@ -71,6 +73,7 @@ class Impact(NamedTuple):
             self._effective_downtime,
             self.errors,
             degraded_for,
+            self.stopped_members,
             self.lag,
             self.delayed,
             self.duplicates,

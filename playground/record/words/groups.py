@@ -9,7 +9,7 @@ from itertools import accumulate
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.health.backlog import LONG_UNREAD
-from playground.health.group_history import Change, GroupHistory, LaneState, MemberEvent, Pause
+from playground.health.group_history import Change, FatalError, GroupHistory, LaneState, MemberEvent, Pause
 from playground.io.escaping import visible
 from playground.record.incidents.group_building import EPISODE_BREAK
 from playground.record.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord, unread_times
@@ -180,6 +180,9 @@ def _clause(incident: GroupIncident) -> str:
     if incident.wait is not None:
         is_lag = incident.kind is GroupIncidentKind.LAG
         return behind_words(incident.wait) if is_lag else f"A{held_back_words(incident.wait)[1:]}"
+    if (fatal := incident.fatal_error) is not None:
+        what = f"is rejected by {group}, and stops" if fatal.is_rejection else f"leaves {group}, and stops"
+        return f"{fatal.member} {what} consuming ({fatal.error}: {fatal.meaning})"
     if incident.kind is GroupIncidentKind.STALLED_COMMITS:
         time = "until the end of the run" if incident.lasts else f"for {lasting(incident.length)}"
         return f"In {group}, the offset commits of {listed(incident.members)} stall {time}"
@@ -198,6 +201,8 @@ def _clause(incident: GroupIncident) -> str:
 def group_headline(record: GroupRecord) -> Iterator[tuple[str, str]]:
     """Yield the kind and the sentence of each finding on a group: its worst interruption, its commits and so on."""
     group = group_title(record.name)
+    for sentence in _stopped_members(record):
+        yield "stopped member", sentence
     for sentence in _late_partitions(record):
         yield "late partitions", sentence
     interruption = "" if _is_dwarfed_by_lag(record) else _worst_interruption(record)
@@ -230,6 +235,25 @@ def group_headline(record: GroupRecord) -> Iterator[tuple[str, str]]:
     if replayed := record.count_records(GroupIncidentKind.REPLAY):
         records = counted(replayed, "record")
         yield "replay", with_capital_article(f"{group} was rewound by {records}, which do not count as duplicates.")
+
+
+def _stopped_members(record: GroupRecord) -> Iterator[str]:
+    """Yield a sentence for each fatal error that members have received."""
+    by_error: dict[str, list[FatalError]] = {}
+    for incident in record.incidents:
+        if incident.fatal_error is not None:
+            by_error.setdefault(incident.fatal_error.error, []).append(incident.fatal_error)
+
+    group = group_title(record.name)
+    for error, own in by_error.items():
+        members = sorted({fatal.member for fatal in own})
+        what = f"{listed(members, 3)} left {group}"
+        if own[0].is_rejection:
+            what = f"{they(members, 'was', 'were', 3)} rejected by {group}"
+        when = f"{'first ' if len(own) > 1 else ''}at {instant(own[0].since)}"
+        ends = [fatal.until for fatal in own if fatal.until is not None]
+        until = f" until {instant(max(ends))}" if len(ends) == len(own) else ""
+        yield f"{what} ({error}) {when}, and stopped consuming{until}."
 
 
 def _worst_interruption(record: GroupRecord) -> str:

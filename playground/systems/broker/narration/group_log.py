@@ -9,6 +9,7 @@ from typing import NamedTuple
 from algorithms.broker import rules
 from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.discovery import GROUP, partition_of
+from algorithms.broker.errors import Error
 from algorithms.broker.groups.group import REBALANCING, Group
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
@@ -18,6 +19,7 @@ from playground.health.group_history import (
     MOST_ENTRIES,
     Change,
     Coordinator,
+    FatalError,
     GroupHistory,
     MemberEvent,
     Rebalance,
@@ -26,6 +28,8 @@ from playground.systems.broker.narration.commit_log import CommitLog
 from playground.systems.broker.narration.lane_log import UnreadTimes
 
 _MISSED_REBALANCE = (rules.NOT_JOINED.id, rules.NOT_REVOKED.id)
+_OF_TOPICS = (Error.OFFSET_OUT_OF_RANGE, Error.UNKNOWN_TOPIC_OR_PARTITION)
+"""The fatal errors that do not come from a group's coordinator."""
 
 
 class _Member(NamedTuple):
@@ -69,8 +73,20 @@ class GroupLog:
         self._members: dict[str, _Member] = {}
         """By member id, or by instance id for a static member."""
         self._member_events: deque[MemberEvent] = deque(maxlen=MOST_ENTRIES)
+        self._stopped: dict[str, FatalError] = {}
+        """By client that is not consuming because of an error."""
+        self._past_errors: deque[FatalError] = deque(maxlen=MOST_ENTRIES)
 
     # ------------------------------------------------------------ the clients
+
+    def follow_errors(self, client: str, consumer: Consumer, now: int) -> None:
+        """Record that an error has stopped a member, or that it has subscribed again since."""
+        error = consumer.fatal_error
+        if client in self._stopped:
+            if consumer.group:
+                self._past_errors.append(self._stopped.pop(client)._replace(until=now))
+        elif error is not Error.NONE:
+            self._stopped[client] = FatalError(client, error.name, error.value, error not in _OF_TOPICS, now)
 
     def follow_start(self, client: str, consumer: Consumer | None, now: int) -> None:
         """Read a member of a forming group. `consumer` is None if the client is down or paused."""
@@ -185,4 +201,5 @@ class GroupLog:
             formed_at=self.formed_at,
             rebalance_count=self.rebalance_count,
             process_time=self.process_time,
+            fatal_errors=(*self._past_errors, *self._stopped.values()),
         )

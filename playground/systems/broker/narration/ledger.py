@@ -229,10 +229,14 @@ class BrokerLedger:
     def _track_idle_time(self, turn: Turn) -> None:
         """Start or end a client's idle period, in which a rebalance has taken all the partitions that it had."""
         machine = client_of(self._world, turn.node, self._service)
-        if machine is None or not (turn.node in self._group_of or machine.consumer.group):
+        if machine is None:
             return
         consumer = machine.consumer
         client = turn.node
+        if client in self._log_of:
+            self._log_of[client].follow_errors(client, consumer, turn.at)
+        if not (client in self._group_of or consumer.group):
+            return
         group = consumer.group
         if group and (client not in self._log_of or self._log_of[client].group != group):
             # Only the workload's consumers subscribe without a command, and they do so at the cluster's start.
