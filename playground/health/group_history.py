@@ -39,6 +39,14 @@ class Rebalance(NamedTuple):
     """None if it has not ended."""
 
 
+class RebalanceWait(NamedTuple):
+    """A time in which a rebalance could not continue without a request from this member."""
+
+    member: str
+    since: int
+    until: int
+
+
 class LaneState(StrEnum):
     """Whether a partition is being read, and otherwise why not."""
 
@@ -157,6 +165,8 @@ class GroupHistory(NamedTuple):
     lag: LagHistory = LagHistory()
     anomalies: Sequence[DeliveryAnomaly] = ()
     fatal_errors: Sequence[FatalError] = ()
+    rebalance_waits: Sequence[RebalanceWait] = ()
+    """Only those of `LONG_UNREAD` or more."""
 
     def pauses(self, now: int) -> list[Pause]:
         """Return the pauses of all lanes, in the order of their starts."""

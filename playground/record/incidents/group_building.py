@@ -6,6 +6,7 @@ that have the same trigger are one interruption, so a join during another member
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from algorithms.units import MS, SECOND
@@ -18,7 +19,7 @@ from playground.health.backlog import (
     DeliveryAnomaly,
     Unread,
 )
-from playground.health.group_history import CommitStall, GroupHistory, MemberEvent, Pause
+from playground.health.group_history import CommitStall, GroupHistory, LaneState, MemberEvent, Pause
 from playground.record.experience import Experience
 from playground.record.fault_spans import Trigger
 from playground.record.incidents.fault_index import FaultIndex
@@ -136,7 +137,25 @@ class _GroupBuilder:
                 pauses=own_pauses,
                 member_events=own_events,
                 partition_count=sum(lane[0].since < episode.stop + EPISODE_BREAK for lane in lanes),
+                members=self._awaited(own_pauses),
             )
+
+    def _awaited(self, pauses: Sequence[Pause]) -> list[str]:
+        """Return the members for which a rebalance was waiting during most of the longest of these pauses.
+
+        The partitions of an absent member wait for its session to expire, whether or not a rebalance does too.
+        """
+        released = (pause for pause in pauses if pause.state is not LaneState.ABSENT)
+        longest = max(released, key=lambda pause: pause.length, default=None)
+        if longest is None or longest.length < LONG_UNREAD:
+            return []
+        waited: Counter[str] = Counter()
+        for wait in self._history.rebalance_waits:
+            waited[wait.member] += len(range(max(wait.since, longest.since), min(wait.until, longest.until)))
+        most = max(waited.values(), default=0)
+        if 2 * most < longest.length:
+            return []
+        return sorted(member for member, time in waited.items() if most - time < EPISODE_BREAK)
 
     def _stopped_members(self) -> Iterator[GroupIncident]:
         for fatal in self._history.fatal_errors:

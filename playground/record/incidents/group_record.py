@@ -49,7 +49,7 @@ class GroupIncident(NamedTuple):
     wait: Unread | None = None
     """For a lag, or records that were not visible: its causes."""
     members: Sequence[str] = ()
-    """The members whose commits were stalled, or the one that stopped."""
+    """The members whose commits were stalled, the one that stopped, or those that an interruption has waited for."""
     records: int = 0
     cause: str = ""
     """Why the `records` were skipped or repeated, as a clause, or the name of the `fatal_error`."""

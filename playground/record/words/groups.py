@@ -160,6 +160,8 @@ def _effects(incident: GroupIncident) -> Iterator[tuple[int, str]]:
             keeps = "is absent, and keeps its" if len(absent) == 1 else "are absent, and keep their"
             has_expired = any(event.change is Change.EXPIRED for event in incident.member_events)
             text += f" ({listed(absent)} {keeps} partitions{' until the session timeout' if has_expired else ''})"
+        if awaited := [member for member in incident.members if member not in absent]:
+            text += f", while the rebalance is waiting for {listed(awaited, 3)}"
         yield min(pause.since for pause in incident.pauses if pause.length), text
 
     read_before = {pause.partition for pause in incident.pauses if pause.member}
@@ -272,7 +274,10 @@ def _worst_interruption(record: GroupRecord) -> str:
     since = min(pause.since for pause in worst)
     others = f" (the worst of {len(times):,} interruptions)" if len(times) > 1 else ""
     phrases = ", and ".join([f"{longest_pauses}, starting at {instant(since)}", *shorter])
-    return f"In {group_title(record.name)}, {phrases}{others}."
+    longest = max(worst, key=lambda pause: pause.length)
+    awaited = next(incident.members for incident in with_pauses if longest in incident.pauses)
+    why = f" The rebalance was waiting for {listed(awaited, 3)}." if awaited else ""
+    return f"In {group_title(record.name)}, {phrases}{others}.{why}"
 
 
 def _is_dwarfed_by_lag(record: GroupRecord) -> bool:

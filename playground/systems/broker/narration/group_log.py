@@ -15,6 +15,7 @@ from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Note, TimerFired
 from nodes.observation import Turn
+from playground.health.backlog import LONG_UNREAD
 from playground.health.group_history import (
     MOST_ENTRIES,
     Change,
@@ -23,9 +24,11 @@ from playground.health.group_history import (
     GroupHistory,
     MemberEvent,
     Rebalance,
+    RebalanceWait,
 )
 from playground.systems.broker.narration.commit_log import CommitLog
 from playground.systems.broker.narration.lane_log import UnreadTimes
+from playground.systems.broker.state.groups import awaited_members
 
 _MISSED_REBALANCE = (rules.NOT_JOINED.id, rules.NOT_REVOKED.id)
 _OF_TOPICS = (Error.OFFSET_OUT_OF_RANGE, Error.UNKNOWN_TOPIC_OR_PARTITION)
@@ -66,6 +69,9 @@ class GroupLog:
         self._coordinators: deque[Coordinator] = deque(maxlen=MOST_ENTRIES)
         self._is_rebalancing = False
         self._rebalances: deque[Rebalance] = deque(maxlen=MOST_ENTRIES)
+        self._awaited_since: dict[str, int] = {}
+        """By client that the present rebalance is waiting for."""
+        self._rebalance_waits: deque[RebalanceWait] = deque(maxlen=MOST_ENTRIES)
         self._seen: tuple[str, int, int] | None = None
         """The group's state, generation and size at the last look. No member comes or goes while these stay."""
         self._record: Group | None = None
@@ -127,12 +133,15 @@ class GroupLog:
             self._seen = seen
             self._follow_members(group, turn)
             self._follow_rebalance(group, turn.at)
+        if self._is_rebalancing or self._awaited_since:
+            self._await({member.client for member in awaited_members(group)}, turn.at)
 
     def _follow_coordinator(self, broker: State, now: int) -> None:
         self._home = partition_of(broker, GROUP, self.group)
         record = broker.image.partitions.get(self._home) if self._home is not None else None
         leader = record.leader if record is not None else ""
         if leader != self._coordinator:
+            self._await((), now)
             self._coordinator = leader
             self._coordinators.append(Coordinator(now, leader))
 
@@ -183,6 +192,15 @@ class GroupLog:
         if self.formed_at is None:
             self._end_start_if_settled(now)
 
+    def _await(self, clients: Collection[str], now: int) -> None:
+        """Record which clients the rebalance is waiting for from now on."""
+        self._rebalance_waits += (wait for wait in self._open_waits(now) if wait.member not in clients)
+        self._awaited_since = {client: self._awaited_since.get(client, now) for client in sorted(clients)}
+
+    def _open_waits(self, now: int) -> list[RebalanceWait]:
+        waits = (RebalanceWait(client, since, now) for client, since in self._awaited_since.items())
+        return [wait for wait in waits if now - wait.since >= LONG_UNREAD]
+
     # ------------------------------------------------------------ the result
 
     def history(
@@ -202,4 +220,5 @@ class GroupLog:
             rebalance_count=self.rebalance_count,
             process_time=self.process_time,
             fatal_errors=(*self._past_errors, *self._stopped.values()),
+            rebalance_waits=(*self._rebalance_waits, *self._open_waits(now)),
         )

@@ -21,9 +21,7 @@ CLAUSES = {
     LagReason.ASSIGNMENT_UNREPLICATED: "{so}the group is waiting for its new assignment to be replicated",
     LagReason.INITIAL_DELAY: "the group is delaying its initial rebalance so that more members can join",
     LagReason.REBALANCE: "the group is rebalancing",
-    LagReason.REBALANCE_AWAITS_BATCH: (
-        "the group is rebalancing, and a consumer must finish its batch before it can rejoin"
-    ),
+    LagReason.REBALANCE_AWAITS_BATCH: "the group is rebalancing, and is waiting for {awaited} to finish its batch",
     LagReason.UNKNOWN_PARTITION: "consumers discover a new partition only when they refresh their metadata",
     LagReason.UNKNOWN_PARTITION_SKIPPED: (
         "a new partition is unknown to the consumers before their next metadata refresh, so they will skip its first "

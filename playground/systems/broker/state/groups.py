@@ -11,7 +11,7 @@ client, whose state cannot be inspected, so only its committed offsets are known
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 
 from algorithms.broker.client.machine import BrokerClient
@@ -274,28 +274,39 @@ class GroupState:
         return None
 
 
-def _describe_rebalance(group: Group, name_of: Callable[[ConsumerMember | Member], str]) -> str:
-    """Return a sentence about what the group's rebalance is waiting for."""
-    # The consumer protocol: the coordinator computes a target assignment, and members reach it through heartbeats.
-    if group.state == ASSIGNING:
-        return f'The group "{group.name}" needs a heartbeat to get a new target.'
-
+def awaited_members(group: Group) -> Sequence[ConsumerMember | Member]:
+    """Return the members whose next request a rebalance needs; none while the next step is the coordinator's own."""
+    if group.state not in REBALANCING or group.state == ASSIGNING:
+        return ()
     if group.consumer is not None:
         members = group.consumer.members
         epoch = group.consumer.assignment_epoch
-        revoking = sorted({name_of(member) for member in members if member.revoking})
-        if revoking:
-            return f'The group "{group.name}" needs {listed(revoking, most=3)} to revoke partitions.'
-        behind = sorted({name_of(member) for member in members if not member.has_reached(epoch)})
-        return f'The group "{group.name}" needs a heartbeat from {listed(behind, most=3)}.'
+        revoking = [member for member in members if member.revoking]
+        behind = [member for member in members if not member.has_reached(epoch)]
+        # A member in the new epoch is only waiting for the partitions that those in an older one still have.
+        return revoking or [member for member in behind if member.epoch != epoch] or behind
+    if group.state != COMPLETING:
+        return [member for member in group.members.values() if member.joining is None]
+    return [group.members[group.leader]] if group.leader in group.members and not group.is_writing else ()
+
+
+def _describe_rebalance(group: Group, name_of: Callable[[ConsumerMember | Member], str]) -> str:
+    """Return a sentence about what the group's rebalance is waiting for."""
+    awaited = listed(sorted({name_of(member) for member in awaited_members(group)}), most=3)
+
+    # The consumer protocol: the coordinator computes a target assignment, and members reach it through heartbeats.
+    if group.state == ASSIGNING:
+        return f'The group "{group.name}" needs a heartbeat to get a new target.'
+    if group.consumer is not None:
+        if any(member.revoking for member in group.consumer.members):
+            return f'The group "{group.name}" needs {awaited} to revoke partitions.'
+        return f'The group "{group.name}" needs a heartbeat from {awaited}.'
 
     # The classic protocol: all members rejoin, and then the group's leader assigns the partitions.
     if group.state == COMPLETING and group.is_writing:
         return f'The group "{group.name}" is replicating its new assignment.'
     if group.state == COMPLETING:
-        leader = name_of(group.members[group.leader]) if group.leader in group.members else "a member"
-        return f'The group "{group.name}" is waiting for {leader} to assign partitions.'
-    not_rejoined = sorted({name_of(member) for member in group.members.values() if member.joining is None})
-    if not_rejoined:
-        return f'The group "{group.name}" is waiting for {listed(not_rejoined, most=3)} to rejoin.'
+        return f'The group "{group.name}" is waiting for {awaited or "a member"} to assign partitions.'
+    if awaited:
+        return f'The group "{group.name}" is waiting for {awaited} to rejoin.'
     return f'The group "{group.name}" is waiting briefly for more members.'

@@ -156,8 +156,9 @@ def _why_unowned(state: BrokerState, members: Members, running: Sequence[str], p
     clients = [members.present[name] for name in running]
     if _is_rebalancing(known, clients):
         setting, member = _awaited_application(members, running) or (_pace_of_rebalance(clients[0]), running[0])
-        reason = LagReason.REBALANCE_AWAITS_BATCH if setting == "client.process_time" else LagReason.REBALANCE
-        return LagCause(reason, timeout=timeout(setting, member))
+        if setting == "client.process_time":
+            return LagCause(LagReason.REBALANCE_AWAITS_BATCH, awaited=(member,), timeout=timeout(setting, member))
+        return LagCause(LagReason.REBALANCE, timeout=timeout(setting, member))
     if _awaits_metadata(clients, partition):
         skips = clients[0].session.settings.auto_offset_reset == "latest"
         reason = LagReason.UNKNOWN_PARTITION_SKIPPED if skips else LagReason.UNKNOWN_PARTITION

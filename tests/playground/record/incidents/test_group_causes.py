@@ -3,6 +3,7 @@
 import pytest
 from helpers.measured import MS, script
 
+from playground.health.group_history import Change
 from playground.record.incidents.group_record import GroupIncidentKind
 from playground.record.words.groups import group_headline
 
@@ -49,3 +50,28 @@ def test_consumers_without_an_offset_and_without_a_reset_policy_stop_although_th
     stops = group.of_kind(GroupIncidentKind.STOPPED_MEMBER)
     assert {member for stop in stops for member in stop.members} == {"c1", "c2", "c3"}
     assert {(stop.cause, stop.fatal_error.is_rejection) for stop in stops} == {("OFFSET_OUT_OF_RANGE", False)}
+
+
+# ---------------------------------------------------------------- rebalances that wait
+
+
+@pytest.mark.parametrize(("stuck", "other"), [("c1", "c2"), ("c2", "c1")])
+def test_an_eager_rebalance_waits_for_the_member_that_is_stuck_in_a_batch(stuck, other):
+    """The others give up their partitions at once, and get them back when `max.poll.interval.ms` has evicted it."""
+    settings = ("max.poll.interval.ms=12000", f"broker.client.{stuck}.process_time=30s")
+    _, group = group_of(f"{KAFKA}wait 3s\nadd consumer\nwait 14s", *settings)
+    interruption = max(group.of_kind(GroupIncidentKind.INTERRUPTION), key=lambda incident: incident.impact.lag)
+    assert {pause.member for pause in interruption.pauses} == {other}
+    assert interruption.members == [stuck]
+    (eviction,) = (event for event in group.history.member_events if event.change is Change.EVICTED)
+    assert max(group.history.rebalance_waits, key=lambda wait: wait.until - wait.since) == (
+        stuck,
+        group.history.rebalances[-1].since,
+        eviction.at,
+    )
+
+
+def test_a_prompt_rebalance_waits_for_nobody():
+    _, group = group_of("wait 1s\nadd consumer\nwait 2s", 'services=["broker"]', "broker.client.revoke_time=0s")
+    (interruption,) = group.of_kind(GroupIncidentKind.INTERRUPTION)
+    assert interruption.members == []
