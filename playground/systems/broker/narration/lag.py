@@ -15,10 +15,15 @@ CLAUSES = {
     LagReason.MEMBERS_STOPPED: "{faults}",
     LagReason.NO_COORDINATOR: "{so}the group has no coordinator",
     LagReason.OLD_COORDINATOR: "{faults_and}{client} is still waiting for its old coordinator {awaited}",
+    LagReason.UNKNOWN_COORDINATOR: "some consumers have not yet found the group's coordinator",
     LagReason.MEMBER_ABSENT: "{so}the group is waiting for {awaited}",
     LagReason.MEMBER_RESTARTED: "{awaited_have} restarted, and the group is waiting for {former}",
+    LagReason.MEMBER_DEPARTED: (
+        "the coordinator does not know that {awaited_have} left, so the group is waiting for a session to expire"
+    ),
     LagReason.CANNOT_REBALANCE: "{so}the group's offsets partition has too few in-sync replicas for a rebalance",
     LagReason.ASSIGNMENT_UNREPLICATED: "{so}the group is waiting for its new assignment to be replicated",
+    LagReason.OFFSETS_UNREPLICATED: "{so}the group's rebalance is waiting for a write to its offsets partition",
     LagReason.INITIAL_DELAY: "the group is delaying its initial rebalance so that more members can join",
     LagReason.REBALANCE: "the group is rebalancing",
     LagReason.REBALANCE_AWAITS_BATCH: "the group is rebalancing, and is waiting for {awaited} to finish its batch",

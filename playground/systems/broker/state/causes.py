@@ -105,9 +105,10 @@ def _fail_over(state: PartitionState, record: PartitionRecord) -> Cause:
     if leader in state.gone or not state.servers.runs(leader):
         return _not_fenced(state, [leader], session)
     awaited = state.awaited(record)
-    if {*awaited} <= {*state.gone}:
+    is_fenced_first = state.isr_timeout == "broker_session_timeout" or not state.leader
+    if is_fenced_first and {*awaited} <= {*state.gone}:
         return _not_fenced(state, awaited, session)
-    # The controller reaches a follower that the leader cannot, so no fencing will end the wait.
+    # Otherwise no fencing will end the wait, as when the controller reaches a follower that the leader cannot.
     missing = missing_among(state.servers, awaited, [leader])
     return Cause(Reason.STILL_IN_SYNC, missing, timeout=state.timeline.timeout("replica_lag_time_max"))
 

@@ -86,9 +86,29 @@ class GroupState:
         return sorted({member.client for member in members if self.display_name(member) != member.client})
 
     @property
+    def departed(self) -> list[str]:
+        """The members whose running clients have given up that membership, which the coordinator has not learned."""
+        departed = []
+        for member in self.group.members.values():
+            client = self._client(member.client)
+            if client is None or self.display_name(member) != member.client:
+                continue
+            consumer = client.consumer
+            if consumer.group != self.name or consumer.member_id not in ("", member.member_id):
+                departed.append(member.client)
+        return sorted(set(departed))
+
+    @property
     def cannot_rebalance(self) -> bool:
         """Whether a rebalance cannot finish, because the `home` partition has too few in-sync replicas."""
         return self.group.state in REBALANCING and not self._coordinator.enough_in_sync(self.home)
+
+    @property
+    def awaited_replicas(self) -> Sequence[str]:
+        """The in-sync replicas of the `home` partition while a write to it, such as a commit, is not yet replicated."""
+        if self.home.high_watermark >= self.home.log.end_offset:
+            return ()
+        return self.home.leading.in_sync_replicas if self.home.leading else ()
 
     @property
     def is_sending_assignments(self) -> bool:

@@ -30,10 +30,13 @@ class LagReason(Enum):
     MEMBERS_STOPPED = auto()
     NO_COORDINATOR = auto()
     OLD_COORDINATOR = auto()
+    UNKNOWN_COORDINATOR = auto()
     MEMBER_ABSENT = auto()
     MEMBER_RESTARTED = auto()
+    MEMBER_DEPARTED = auto()
     CANNOT_REBALANCE = auto()
     ASSIGNMENT_UNREPLICATED = auto()
+    OFFSETS_UNREPLICATED = auto()
     INITIAL_DELAY = auto()
     REBALANCE = auto()
     REBALANCE_AWAITS_BATCH = auto()
@@ -148,17 +151,14 @@ def _why_unowned(state: BrokerState, members: Members, running: Sequence[str], p
     if known.cannot_rebalance:
         return LagCause(LagReason.CANNOT_REBALANCE, servers.absences(state.gone))
     if known.group.is_writing and (faults := servers.absences(state.unfenced)):
-        return LagCause(LagReason.ASSIGNMENT_UNREPLICATED, faults, timeout=timeout("broker_session_timeout"))
+        return LagCause(LagReason.ASSIGNMENT_UNREPLICATED, faults, timeout=timeout(state.isr_timeout))
     if known.group.join_opens > state.states[known.coordinator].now:
         return LagCause(LagReason.INITIAL_DELAY, timeout=timeout("group_initial_rebalance_delay"))
     if cause := _awaited_old_coordinator(state, members, running, known.coordinator):
         return cause
     clients = [members.present[name] for name in running]
     if _is_rebalancing(known, clients):
-        setting, member = _awaited_application(members, running) or (_pace_of_rebalance(clients[0]), running[0])
-        if setting == "client.process_time":
-            return LagCause(LagReason.REBALANCE_AWAITS_BATCH, awaited=(member,), timeout=timeout(setting, member))
-        return LagCause(LagReason.REBALANCE, timeout=timeout(setting, member))
+        return _why_rebalancing(state, members, running, known)
     if _awaits_metadata(clients, partition):
         skips = clients[0].session.settings.auto_offset_reset == "latest"
         reason = LagReason.UNKNOWN_PARTITION_SKIPPED if skips else LagReason.UNKNOWN_PARTITION
@@ -198,7 +198,7 @@ def _awaits_metadata(clients: Sequence[BrokerClient], partition: TopicPartition)
 def _awaited_session(state: BrokerState, known: GroupState) -> LagCause | None:
     """The cause if the group counts on a member that is gone, until its session ends."""
     servers = state.servers
-    awaited = tuple(known.absent or known.restarted)
+    awaited = tuple(known.absent or known.restarted or known.departed)
     if not awaited:
         return None
     if state.timeline.spec.client_settings(awaited[0]).group_protocol == "consumer":
@@ -206,21 +206,31 @@ def _awaited_session(state: BrokerState, known: GroupState) -> LagCause | None:
     else:
         timeout = state.timeline.timeout("client.session_timeout", awaited[0])
     if not known.absent:
-        return LagCause(LagReason.MEMBER_RESTARTED, awaited=awaited, timeout=timeout)
+        reason = LagReason.MEMBER_RESTARTED if known.restarted else LagReason.MEMBER_DEPARTED
+        return LagCause(reason, awaited=awaited, timeout=timeout)
     stopped = [name for name in awaited if not servers.runs(name)]
     faults = servers.absences(stopped) or (servers.gap_of(known.coordinator, *awaited),)
     return LagCause(LagReason.MEMBER_ABSENT, faults, awaited=awaited, timeout=timeout)
 
 
-def _awaited_application(members: Members, running: Sequence[str]) -> tuple[str, str] | None:
-    """Return the setting and the member, if a rebalance is waiting for that member's listener or batch."""
+def _why_rebalancing(state: BrokerState, members: Members, running: Sequence[str], known: GroupState) -> LagCause:
+    """Return what delays a rebalance. The members' heartbeats set its pace only if nothing else holds them up."""
+    timeout = state.timeline.timeout
     for name in running:
         consumer = members.present[name].consumer
         if consumer.is_revoking:
-            return "client.revoke_time", name
+            return LagCause(LagReason.REBALANCE, timeout=timeout("client.revoke_time", name))
         if consumer.is_delaying_rebalance:
-            return "client.process_time", name
-    return None
+            process_time = timeout("client.process_time", name)
+            return LagCause(LagReason.REBALANCE_AWAITS_BATCH, awaited=(name,), timeout=process_time)
+    if faults := state.servers.absences([name for name in state.unfenced if name in known.awaited_replicas]):
+        return LagCause(LagReason.OFFSETS_UNREPLICATED, faults, timeout=timeout(state.isr_timeout))
+    for name in running:
+        if members.present[name].session.known_coordinator("GROUP", members.group) != known.coordinator:
+            return LagCause(LagReason.UNKNOWN_COORDINATOR)
+    if known.group.state not in REBALANCING and not known.is_sending_assignments:
+        return LagCause(LagReason.REBALANCE)  # The members have their partitions, and are looking up offsets.
+    return LagCause(LagReason.REBALANCE, timeout=timeout(_pace_of_rebalance(members.present[running[0]]), running[0]))
 
 
 def _pace_of_rebalance(member: BrokerClient) -> str:

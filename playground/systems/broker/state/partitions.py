@@ -150,6 +150,11 @@ class PartitionState(ServiceState):
         return [name for name in self.gone if self.image.is_active(name)]
 
     @property
+    def isr_timeout(self) -> str:
+        """The name of the setting that first takes a follower which is gone out of an ISR."""
+        return min("broker_session_timeout", "replica_lag_time_max", key=lambda name: getattr(self.settings, name))
+
+    @property
     def absent_controllers(self) -> list[str]:
         """The separate controllers that the active one cannot talk to."""
         if not self.settings.separate_controllers or not self.leader:

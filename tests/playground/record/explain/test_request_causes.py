@@ -97,7 +97,9 @@ def test_paused_workers_are_named():
 
 @pytest.mark.slow
 def test_consumers_that_wait_for_their_old_coordinator_name_it():
-    run = played(f"{KAFKA}power-loss coordinator\nwait 15s\nremove consumer\nwait 5s", 19)
+    """The coordinator dies while the members are revoking their partitions, so they send it their JoinGroup."""
+    steps = "add consumer\nwait 3500ms\npower-loss coordinator\nwait 35s"
+    run = played(f"{KAFKA}set workload.rate=2\nset broker.client.revoke_time=4s\n{steps}", 34)
     (dead,) = (name for name, node in run.session.world.nodes.items() if name[0] == "n" and not node.up)
     assert f"old coordinator {dead}" in run.figures()["broker"].groups["billing"].behind.cause
 

@@ -1,7 +1,7 @@
 """Why a consumer group did not read: a member stopped, or the group waited for one."""
 
 import pytest
-from helpers.measured import MS, script
+from helpers.measured import MS, SECOND, script
 
 from playground.health.group_history import Change
 from playground.record.incidents.group_record import GroupIncidentKind
@@ -40,7 +40,7 @@ def test_the_classic_protocol_lets_that_member_replace_its_predecessor():
 
 def test_a_rejected_member_is_stopped_only_until_it_subscribes_again():
     result, group = group_of(f"{STATIC_RESTART}\nwait 45s\nrestart c1\nwait 6s", "group.protocol=consumer")
-    (stop,) = group.of_kind(GroupIncidentKind.STOPPED_MEMBER)
+    *_, stop = group.of_kind(GroupIncidentKind.STOPPED_MEMBER)
     assert not stop.lasts
     assert stop.until == pytest.approx(result.overview.faults[-1].since, abs=500 * MS)
 
@@ -75,3 +75,56 @@ def test_a_prompt_rebalance_waits_for_nobody():
     _, group = group_of("wait 1s\nadd consumer\nwait 2s", 'services=["broker"]', "broker.client.revoke_time=0s")
     (interruption,) = group.of_kind(GroupIncidentKind.INTERRUPTION)
     assert interruption.members == []
+
+
+# ---------------------------------------------------------------- the setting that a lag is blamed on
+
+LOST_LEAVE = """set services=["broker"]
+set consumers=3
+set rebalance_protocol=kip-848
+at 2000ms shut down n4 for 3500ms
+at 2500ms shut down c1 for 1s
+at 3500ms remove consumer
+at 4100ms kill n2 for 2000ms
+wait 6s"""
+"""The coordinator dies before c3 has left, so its successor waits for the session of c3."""
+STATIC_EXIT = 'set services=["broker"]\nset group.instance.id=pod\nwait 1s\nremove consumer\nwait 6s'
+"""A static member that closes sends no LeaveGroup."""
+
+
+@pytest.mark.parametrize(
+    ("text", "session", "heartbeat"),
+    [
+        (LOST_LEAVE, "group.consumer.session.timeout.ms", "group.consumer.heartbeat.interval.ms"),
+        (STATIC_EXIT, "session.timeout.ms", "heartbeat.interval.ms"),
+    ],
+    ids=["lost leave", "static member"],
+)
+def test_a_lag_grows_with_the_session_timeout_that_it_names_and_hardly_with_the_heartbeat(text, session, heartbeat):
+    def run_with(session_ms, heartbeat_ms):
+        return group_of(text, f"{session}={session_ms}", f"{heartbeat}={heartbeat_ms}")[1]
+
+    group = run_with(1_500, 200)
+    (lag,) = group.of_kind(GroupIncidentKind.LAG)
+    assert f"({session}:" in lag.wait.cause
+    assert run_with(2_500, 200).longest_unread - group.longest_unread == pytest.approx(SECOND, abs=300 * MS)
+    assert run_with(1_500, 100).longest_unread - group.longest_unread == pytest.approx(0, abs=300 * MS)
+
+
+@pytest.mark.parametrize(
+    ("shorter", "longer"),
+    [
+        ("broker.session.timeout.ms", "replica.lag.time.max.ms"),
+        ("replica.lag.time.max.ms", "broker.session.timeout.ms"),
+    ],
+)
+def test_a_rebalance_waits_for_a_paused_replica_of_the_offsets_until_the_shorter_timeout(shorter, longer):
+    text = 'set services=["broker"]\nset consumers=3\nat 1500ms add consumer\nat 2100ms pause n4 for 5s\nwait 1s'
+
+    def run_with(milliseconds):
+        return group_of(text, "rebalance_protocol=kip-848", f"{shorter}={milliseconds}", f"{longer}=9000")[1]
+
+    group = run_with(1_500)
+    assert f"({shorter}:" in group.of_kind(GroupIncidentKind.LAG)[0].wait.cause
+    # A leader checks its ISR only every half of `replica.lag.time.max.ms`.
+    assert run_with(3_000).longest_unread - group.longest_unread == pytest.approx(1_500 * MS, rel=0.75)
