@@ -1,4 +1,4 @@
-"""What an operator can observe about the membership changes of a service that moves its data for one at a time."""
+"""What an operator can observe about the changes that they request, such as those of a service's members."""
 
 from __future__ import annotations
 
@@ -15,6 +15,15 @@ class Obstacle(NamedTuple):
     """Whether it cannot end while the present faults last."""
     progress: object = None
     """A value that changes for as long as the wait is worthwhile."""
+
+
+class Caveat(NamedTuple):
+    """A consequence of an operator's request that no metric and no check shows."""
+
+    topic: str
+    """Its id in JSON."""
+    text: str
+    """A sentence, without its full stop."""
 
 
 class Stage(Enum):

@@ -23,7 +23,7 @@ from nodes.world import World
 from playground.health.bottlenecks import Bottleneck
 from playground.health.cause_words import in_words
 from playground.health.causes import Cause, Reason, common_cause, missing_among
-from playground.health.member_changes import ChangeStatus, Obstacle
+from playground.health.member_changes import Caveat, ChangeStatus, Obstacle
 from playground.health.seats import Seat
 from playground.health.servers import Servers
 from playground.health.unavailability import MissingResource, Unavailability, Work
@@ -529,6 +529,11 @@ class ServiceState:
     def blocked_moves(self) -> tuple[str, ...]:
         """Return a clause for each blocked change of members or replicas: what it waits for, and how to unblock it."""
         return ()
+
+    @classmethod
+    def caveat_of(cls, request: Record) -> Caveat | None:
+        """Return what an operator must know about this request, in any cluster; None if there is nothing."""
+        return None
 
     moving_verbs: ClassVar[tuple[str, ...]] = ()
     """The verbs of the membership changes that start a move of data, if production allows only one at a time."""

@@ -252,13 +252,13 @@ class StepWarnings:
             yield StepWarning(line, at, "left by heal", text, *(("clear all faults", "calm") if others else way))
 
     def at_last_step(self) -> list[StepWarning]:
-        """All of `so_far`, and the changes of members that are incomplete."""
+        """All of `so_far`, the changes of members that are incomplete, and the caveats of requests."""
         session = self.session
         now = self.session.world.now
         blocked = ((name, text) for name in session.timelines for text in session.state(name).blocked_moves())
         moves = (StepWarning(0, now, "blocked move", f"{name}, at the last step: {text}") for name, text in blocked)
         outside = list(_left_outside(session))
-        return [*self.so_far(with_standing=True), *moves, *self._kept(outside), *outside]
+        return [*self.so_far(with_standing=True), *moves, *self._kept(outside), *outside, *_caveats(session)]
 
     def _kept(self, outside: Sequence[StepWarning]) -> Iterator[StepWarning]:
         """What the removed nodes still are. A service gets one advice, which its remark in `outside` may have."""
@@ -277,13 +277,28 @@ class StepWarnings:
                 advised.add(remark.service)
 
 
+def _outcome_of(session: Session, number: int) -> Record | None:
+    # The session collects the outcomes only when a step asks for one.
+    return session.world.outcomes.get(number, session.answers.outcome(number))
+
+
+def _caveats(session: Session) -> list[StepWarning]:
+    """Return one remark for each caveat of the requests that may have taken effect."""
+    caveats: dict[str, str] = {}
+    for number, ask in session.answers.requests.items():
+        timeline = session.timelines.get(ask.service or "")
+        caveat = timeline.kind.caveat_of(ask.request) if timeline else None
+        if caveat is not None and not isinstance(_outcome_of(session, number), Failed):
+            caveats[caveat.topic] = caveat.text
+    return [StepWarning(0, session.world.now, ASSUMED, text, topic=topic) for topic, text in caveats.items()]
+
+
 def _really_removed(session: Session) -> list[str]:
     """The removed nodes, without those whose latest removal a service has refused."""
     is_declined: dict[str, bool] = {}
     for number, ask in session.answers.requests.items():
         if verb_of(ask.request) == REMOVE_NODE:
-            # The session collects the outcomes only when a step asks for one.
-            outcome = session.world.outcomes.get(number, session.answers.outcome(number))
+            outcome = _outcome_of(session, number)
             is_declined |= dict.fromkeys(names_in(nodes_of(ask.request)), isinstance(outcome, Declined | Failed))
     return [node for node in removed_nodes(session) if not is_declined.get(node)]
 

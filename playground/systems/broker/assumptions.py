@@ -103,10 +103,6 @@ def _risks_duplicates(run: ServiceFacts) -> bool:
     return can_duplicate and loses_responses and not run.has_duplicates
 
 
-def _adds_partitions(run: ServiceFacts) -> bool:
-    return any(isinstance(request, AlterTopic) and request.partitions for request in run.requests)
-
-
 def _skipping_consumers(run: ServiceFacts) -> list[BrokerClientSettings]:
     """List the consumers that start at the end of the partitions that the script adds."""
     grown = (request.topic for request in run.requests if isinstance(request, AlterTopic) and request.partitions)
@@ -262,12 +258,6 @@ ASSUMPTIONS = (
         purpose="skip none",
         settings=("auto.offset.reset=earliest",),
         values=_discovery,
-    ),
-    Assumption(
-        "key-order",
-        "Adding partitions moves keys to other partitions, so a consumer can receive a key's new records before its "
-        "older ones",
-        _adds_partitions,
     ),
     Assumption(
         "retention-check",

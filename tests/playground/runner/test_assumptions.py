@@ -52,7 +52,7 @@ def is_down(result):
         (KAFKA + "set replication.factor=2; topic alter orders --min-isr 2; kill n1", ""),
         (KAFKA + "load 2", "process-time capacity"),
         (KAFKA + "add node", "reassignment data-size never-compared"),
-        (KAFKA + "add 3 partitions", "partition-discovery key-order"),
+        (KAFKA + "add 3 partitions", "key-order partition-discovery"),
         (KAFKA + "set retention.ms=5000", "retention-check segment-size"),
         (KAFKA + "set retention.bytes=5000; set segment.bytes=1000", "retention-check"),
         (KAFKA + "topic delete orders", "auto-create"),
@@ -199,3 +199,18 @@ def test_only_an_assumption_that_could_change_the_answer_precedes_the_evidence(s
 def test_a_change_that_is_rejected_for_lack_of_a_quorum_offers_the_forced_recovery():
     _, result = measured.script(text_of(ETCD + "wait 3s; kill n2 n3; wait 2s; remove node n2 refused; wait 8s"))
     assert "--force" in measured.report(result)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("cluster", ["side-by-side", "dashboard", "production"])
+@pytest.mark.parametrize(
+    ("command", "moves_keys"),
+    [
+        ("add partitions 3", True),
+        ("topic alter orders --min-isr 1", False),
+        ("topic alter orders --partitions 2 refused", False),
+    ],
+)
+def test_every_cluster_warns_that_more_partitions_move_keys(cluster, command, moves_keys):
+    text = f'use {cluster}\nset services=["broker"]\nset partitions=3\nwait 1s\n{command}\nwait 200ms'
+    assert ("key-order" in said(played(script_scenario(text, "test", "test")).result())) == moves_keys

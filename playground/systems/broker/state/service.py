@@ -30,6 +30,7 @@ from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.commands import AlterTopic
 from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.metadata import PartitionRecord
@@ -37,6 +38,7 @@ from algorithms.broker.topics import write_partition
 from algorithms.machine import Record, counted
 from playground.health.bottlenecks import Bottleneck
 from playground.health.causes import Cause
+from playground.health.member_changes import Caveat
 from playground.health.state import WHOLE, Past
 from playground.health.unavailability import Unavailability
 from playground.health.values import Health, Status
@@ -54,6 +56,14 @@ class BrokerState(PartitionState):
 
     The service is degraded while a partition is missing its leader or a replica, or a consumer group is not reading it.
     """
+
+    @classmethod
+    def caveat_of(cls, request: Record) -> Caveat | None:
+        """A key's partition is its hash modulo the number of partitions."""
+        if not isinstance(request, AlterTopic) or not request.partitions:
+            return None
+        order = "a consumer can receive a key's new records before its older ones"
+        return Caveat("key-order", f"Adding partitions moves keys to other partitions, so {order}")
 
     # ------------------------------------------------------------ shards, and why they are down
 
