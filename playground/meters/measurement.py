@@ -60,6 +60,7 @@ class Measurement:
         self._groups = groups
         self._held: Experience | None = None
         """The snapshot that `hold` has taken."""
+        self._stale_reads_when_held: int | None = None
         self._reset()
 
     def _reset(self) -> None:
@@ -104,6 +105,7 @@ class Measurement:
     def hold(self, now: int) -> None:
         """Freeze the `experience` here. Otherwise the requests after the final healing would flatter the service."""
         self._held = self._snapshot(now)
+        self._stale_reads_when_held = self._stale_counter.stale_reads
 
     def experience(self, now: int) -> Experience:
         """Return what the clients have seen until `now`, or until `hold` was called."""
@@ -207,16 +209,18 @@ class Measurement:
         return topics.with_losses_by_topic(figures, experience.requests, checks)
 
     def _count_stale_reads(self, checkers: Sequence[Checker], checks: Sequence[CheckResult]) -> int | None:
-        """Return the number of stale reads, from a checker if one counts them; None if it cannot be known."""
+        """Count the stale reads up to `hold`, by a checker if one counts them; None if that cannot be known."""
         counter = _stale_read_counter(checkers, self.meter)
+        stale_reads: int = counter.stale_reads
+        if self._stale_reads_when_held is not None:
+            stale_reads = self._stale_reads_when_held
         if counter is not self.meter:
-            return int(counter.stale_reads)
+            return stale_reads
         if not self.meter.has_written:
             return None
 
         # The meter sees stale reads only on keys with plain writes, so finding none proves nothing by itself.
         is_in_doubt = any(check.name == LINEARIZABLE and not check.holds for check in checks)
-        stale_reads: int = self.meter.stale_reads
         if is_in_doubt and not stale_reads:
             return None
         return stale_reads

@@ -9,9 +9,7 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from playground.health.group_history import Takeover
 from playground.io.escaping import visible
-from playground.record.experience import Experience
 from playground.record.fault_spans import FaultSpan
-from playground.record.figures import ServiceFigures
 from playground.record.overview import Overview
 from playground.record.words.groups import dated_incidents
 from playground.record.words.load import busiest_sentence, step_sentences, transfer_sentences
@@ -74,8 +72,6 @@ class EventWriter:
             yield _lost_writes(reaction.lost, is_exact=are_all_dated)
         if stale_at := reaction.stale_at:
             yield _stale_reads(stale_at)
-        if self._overview.until in reaction.time:
-            yield from _late_stale_reads(figures, self._overview.experiences[service])
         yield from _elections(reaction)
         for group in self._overview.experiences[service].groups:
             own = [takeover for takeover in group.takeovers if self._start_of_step_behind(takeover) in step.time]
@@ -146,13 +142,6 @@ def _stale_reads(stale_at: Sequence[int]) -> Dated:
     if len(stale_at) == 1:
         return Dated(stale_at[0], "1 read is stale.")
     return Dated(stale_at[0], f"{len(stale_at):,} reads are stale, the last at {instant(stale_at[-1])}.")
-
-
-def _late_stale_reads(figures: ServiceFigures, experience: Experience) -> Iterator[Dated]:
-    """Yield the stale reads that the metric has beyond those of the steps, such as one in flight at the last step."""
-    late = (figures.stale_reads or 0) - len(experience.stale_at)
-    if late > 0 and experience.stale_at and not experience.forgotten_until:
-        yield Dated(None, f"The final checks find {counted(late, 'more stale read')}.")
 
 
 def _elections(reaction: Reaction) -> Iterator[Dated]:

@@ -119,7 +119,7 @@ class ExposedWeaknesses:
                 explanation=explanation_of(suspects, ", or "),
                 prevention=suspects[0].prevention if is_certain else "",
                 is_accepted=is_accepted,
-                harm=_harm_of(checks, _counted_harm(figures.get(service))),
+                harm=_harm_of(checks, figures.get(service)),
                 suspects=() if is_certain else suspects,
                 first_cause=_first_cause(checks) if is_certain else "",
                 tolerated=() if is_accepted else tuple(name for name in names if name in accepted),
@@ -162,14 +162,17 @@ def _counted_harm(figures: ServiceFigures | None) -> dict[str, int]:
     return {noun: count for noun, count in counts.items() if count}
 
 
-def _harm_of(checks: Sequence[CheckResult], counted_by_figures: Mapping[str, int]) -> dict[str, int]:
+def _harm_of(checks: Sequence[CheckResult], figures: ServiceFigures | None) -> dict[str, int]:
     """What the checks have found. Those that clients cannot notice are left out if others say what they did notice."""
+    counted_by_figures = _counted_harm(figures)
     noticed: dict[str, int] = {}
     others: dict[str, int] = {}
     for check in checks:
         name = check.name.rpartition(":")[2]
         count = check.total or len(check.findings) or 1
-        if noun := harm_of_check(name):
+        noun = harm_of_check(name)
+        is_only_in_final_checks = noun == STALE and figures is not None and figures.stale_reads == 0
+        if noun and not is_only_in_final_checks:
             noticed[noun] = counted_by_figures.get(noun, count)
         elif name == LINEARIZABLE and counted_by_figures:
             noticed |= counted_by_figures

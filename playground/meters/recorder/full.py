@@ -1,7 +1,7 @@
 """The recorder's full mode: a session with its histories, checkers and meters. `Run` adds the steps and the verdict.
 
 What clients got is measured up to the final healing, so the requests of the settle phase do not flatter a service that
-was down. Lost writes, stale reads and recovery include that phase, because much of them shows only there.
+was down. Lost writes and recovery include that phase, because much of them shows only there.
 """
 
 from __future__ import annotations

@@ -20,6 +20,7 @@ from playground.live_report.conclusion import conclude
 from playground.live_report.ending import Ending
 from playground.meters.recorder.live import LiveRecorder
 from playground.narration.live.monitor import Monitor
+from playground.record.weaknesses import STALE
 from playground.record.words.labels import MEASURES, value_of
 from playground.record.words.sentences import sentences_of
 from playground.report.json_report import as_json, plain
@@ -221,3 +222,15 @@ def test_each_label_of_the_table_is_a_condition_or_is_refused_with_the_one_that_
 
 def test_an_outcome_is_true_only_if_the_request_succeeded():
     assert [bool(outcome) for outcome in (Ok(), Ok(0), Failed("no leader"), Unknown("no answer"))] == [1, 1, 0, 0]
+
+
+@pytest.mark.slow
+def test_the_reads_of_the_final_checks_are_not_among_the_stale_reads():
+    steps = "at 2s add node\nat 3200ms shut down n2 for 5100ms\nat 6200ms isolate n4 for 4500ms"
+    text = f"use production\n{steps}\nat 8s shut down n1 for 10200ms\nwait 9s"
+    run, result = script(text, 'services=["ring"]', "consistency=ONE")
+    (checker, *_) = run._checked[0].checkers
+    assert checker.stale_reads > result.figures["ring"].stale_reads, "The final checks find one more."
+    at_last_step = figures_after(scenario_of(text, 'services=["ring"]', "consistency=ONE"), seed=1)["ring"].stale_reads
+    assert result.figures["ring"].stale_reads == at_last_step == len(result.overview.incidents["ring"].stale_reads)
+    assert [finding.harm[STALE] for finding in result.by_design if STALE in finding.harm] == [at_last_step]
