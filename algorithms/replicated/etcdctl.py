@@ -6,7 +6,7 @@ The operator types one `member add` or `member remove` after the other, and only
 from __future__ import annotations
 
 from algorithms.hindsight import TurnedAway
-from algorithms.machine import Outcome, Record
+from algorithms.machine import Outcome, Record, Unknown
 from algorithms.replicated.client_request import Request
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ChangeConfiguration
@@ -57,8 +57,13 @@ class OperatorsClient(GrpcClient):
         return server
 
     def _give_up(self, request: Request) -> None:
-        if type(request.command) is ChangeConfiguration and not request.unanswered:
+        is_change = type(request.command) is ChangeConfiguration
+        if is_change and not request.unanswered:
             self.hindsight.keep(request.request_id, TurnedAway(request.refusal or NO_LEADER))
+        elif is_change and not request.refusal and 2 * len(request.unanswered) < request.tries:
+            # The tries follow each other closely, so one is often in flight at the deadline.
+            unanswered = f"no answer to {len(request.unanswered):,} of {request.tries:,} tries"
+            self.hindsight.keep(request.request_id, Unknown(f"{unanswered}, and {NO_LEADER}"))
         super()._give_up(request)
 
     def _end(self, request: Request, outcome: Outcome) -> None:

@@ -141,6 +141,8 @@ class ElectionState(ServiceState):
     """The text that follows the name of a server that has no vote."""
     can_add_voters: ClassVar[bool] = True
     """Whether a command can give a server a vote."""
+    has_forced_recovery: ClassVar[bool] = False
+    """Whether `members --force` can recover from a lost quorum."""
 
     @abstractmethod
     def voter(self, machine: Any) -> Voter:
@@ -328,6 +330,13 @@ class ElectionState(ServiceState):
         if old_leader and self.disruptor:
             return {WHOLE: Cause(Reason.LEADER_DEPOSED, (Missing(self.disruptor, HIGHER_TERM),), subject=old_leader)}
         return {WHOLE: Cause(Reason.ELECTION, timeout=timeout)}
+
+    @property
+    def survivors(self) -> tuple[str, ...]:
+        if not self.has_forced_recovery or self.leader or self.eligible:
+            return ()
+        missing = self.electorate.missing(self.voters)
+        return tuple(name for name in self.voters if name not in missing)
 
     @property
     def _missing_voters(self) -> tuple[Missing, ...]:

@@ -530,6 +530,11 @@ class ServiceState:
         """Return a clause for each blocked change of members or replicas: what it waits for, and how to unblock it."""
         return ()
 
+    @property
+    def survivors(self) -> tuple[str, ...]:
+        """The voters that `members --force` can keep while the quorum is lost; none if that does not apply."""
+        return ()
+
     @classmethod
     def caveat_of(cls, request: Record) -> Caveat | None:
         """Return what an operator must know about this request, in any cluster; None if there is nothing."""

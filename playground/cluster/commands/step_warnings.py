@@ -12,7 +12,7 @@ from enum import StrEnum
 from msgspec.structs import replace
 
 from algorithms.hindsight import Declined
-from algorithms.machine import Failed, Record
+from algorithms.machine import Failed, Ok, Record
 from nodes.faults import Fault, Skew
 from nodes.node import Node
 from nodes.observation import Crashed, Injected, Observation
@@ -23,7 +23,7 @@ from playground.cluster.commands.standing_faults import StandingFault, StandingF
 from playground.cluster.session import Session
 from playground.health.servers import degradation
 from playground.language import Ask, Command, parse, write
-from playground.language.validity import REMOVE_NODE
+from playground.language.validity import ADD_NODE, REMOVE_NODE
 from playground.model.load import busy_clients
 from playground.model.requests import nodes_of, verb_of
 from playground.model.values import Choice, HealAll, Named, OnLinks, OnNodes, Partition, Some, names_in
@@ -36,6 +36,8 @@ NOT_REMOVED = "not removed"
 """The kind of remark on a removed node that a service still uses."""
 WAITED = "waited"
 """The kind of remark on a membership change that had to wait for its turn."""
+NO_QUORUM = "no quorum"
+"""The kind of remark on a membership change that cannot succeed until the quorum is restored."""
 
 # The kinds of remark that qualify a run's answer, and so stand beside it.
 ASSUMED = "assumed"
@@ -258,7 +260,8 @@ class StepWarnings:
         blocked = ((name, text) for name in session.timelines for text in session.state(name).blocked_moves())
         moves = (StepWarning(0, now, "blocked move", f"{name}, at the last step: {text}") for name, text in blocked)
         outside = list(_left_outside(session))
-        return [*self.so_far(with_standing=True), *moves, *self._kept(outside), *outside, *_caveats(session)]
+        of_changes = [*moves, *_changes_without_quorum(session), *self._kept(outside), *outside]
+        return [*self.so_far(with_standing=True), *of_changes, *_caveats(session)]
 
     def _kept(self, outside: Sequence[StepWarning]) -> Iterator[StepWarning]:
         """What the removed nodes still are. A service gets one advice, which its remark in `outside` may have."""
@@ -280,6 +283,23 @@ class StepWarnings:
 def _outcome_of(session: Session, number: int) -> Record | None:
     # The session collects the outcomes only when a step asks for one.
     return session.world.outcomes.get(number, session.answers.outcome(number))
+
+
+def _changes_without_quorum(session: Session) -> Iterator[StepWarning]:
+    """Offer the forced recovery to each service without a quorum whose last membership change did not succeed."""
+    last_outcomes = {}
+    for number, ask in session.answers.requests.items():
+        if ask.service and verb_of(ask.request) in (ADD_NODE, REMOVE_NODE, "members"):
+            last_outcomes[ask.service] = _outcome_of(session, number)
+
+    for service, outcome in last_outcomes.items():
+        state = session.state(service)
+        if isinstance(outcome, Ok) or not state.survivors or state.blocked_moves():  # Those have their own advice.
+            continue
+        text = f"{service}, at the last step: no membership change can be committed until a quorum is available again"
+        purpose = "keep only the survivors, which may lose writes"
+        remedy = f"{service}: members {' '.join(state.survivors)} --force"
+        yield StepWarning(0, session.world.now, NO_QUORUM, text, purpose, remedy, service=service)
 
 
 def _caveats(session: Session) -> list[StepWarning]:

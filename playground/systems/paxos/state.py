@@ -21,6 +21,7 @@ class PaxosState(ElectionState):
     vote_noun = "promise"
     voters_noun = "acceptors"
     quorum_noun = "quorum"
+    has_forced_recovery = True
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:

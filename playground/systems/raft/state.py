@@ -33,6 +33,7 @@ def _has_pre_vote(settings: Any) -> bool:
 class RaftState(ElectionState):
     title = "Raft"
     lists_leaders = True
+    has_forced_recovery = True
 
     @classmethod
     def heading_with(cls, settings: Any) -> Heading | None:
