@@ -80,8 +80,12 @@ class Gaps:
         ]
         waited = [part for part in others if time.stop - waits[part] >= self._slow_threshold]
         witnessed: tuple[str, ...] = ()
-        if is_certain or not context.is_sharded:
+        if is_certain:
             parts = everything
+        elif not context.is_sharded:
+            # While only writes are down, the time between two reads is a gap too. That says nothing about reads.
+            down = [part for part in everything if context.was_down(part, time.stop, time.start)]
+            parts = [part for part in everything if not down or part in down or part in waited]
         elif len(others) < min(SEVERAL, len(waits)):
             parts = []
         elif any(part in others and part not in waited for part in served):  # It has answered as soon as it was asked.

@@ -84,14 +84,14 @@ class ShardOutages:
         for part in request.parts:
             if part in self._unserved and self._is_over(part, at):
                 self._close(part, at)
+            if self._is_stray(request.client, part, at):
+                continue
             if part not in self._unserved:
-                if self._is_stray(request.client, part, at):
-                    continue
                 self._unserved[part] = _Unserved(at, self._down_since(part, at))
             self._unserved[part].open[request.client, request.number] = at
 
     def _is_stray(self, client: str, part: Part, now: int) -> bool:
-        """Whether the client is cut off from a part that others can use. No outage begins with its request."""
+        """Whether the client is cut off from a part that others can use. Its request says nothing about an outage."""
         latest = self._context.diagnoses.latest
         if client not in latest.unreached or latest.of_servers(*part):
             return False

@@ -104,7 +104,9 @@ def _groups(intervals: Sequence[Interval], log: OutageLog) -> Iterator[IntervalG
     for series in series_in(intervals, log):
         late.update(series)
         of_series = series_phases(series, log)
-        period = replace(_period_of(series), phases=of_series, pauses=len(joined(times_of(series))))
+        kinds = {interval.is_read for interval in series}
+        only = kind_of(*kinds) if len(kinds) < log.kinds else ""
+        period = replace(_period_of(series), only=only, phases=of_series, pauses=len(joined(times_of(series))))
         yield IntervalGroup(period, {interval: _during(interval, of_series) for interval in series})
 
     others = [interval for interval in intervals if interval not in late]

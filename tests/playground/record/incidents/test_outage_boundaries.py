@@ -3,10 +3,11 @@
 import pytest
 from helpers.drawn_scripts import overlapping_script
 from helpers.measured import MS, SECOND, script
-from helpers.outage_histories import during, servers, witness_of
+from helpers.outage_histories import Ask, during, healthy, played, servers, spans, witness_of
 from helpers.tiers import cases
 
 from playground.health.causes import Reason
+from playground.record.measured.requests import End
 
 RAFT = 'services=["raft"]'
 BROKER = 'services=["broker"]'
@@ -95,6 +96,21 @@ def test_an_isolated_client_does_not_make_an_idle_service_unavailable(service, r
 def test_a_service_that_none_of_its_clients_can_reach_is_unavailable():
     _, result = script("at 1s isolate app1 app2\nwait 2s", RAFT)
     assert result.figures["raft"].longest_outage == pytest.approx(2 * SECOND, abs=100 * MS)
+
+
+def test_a_client_that_is_cut_off_does_not_prolong_the_outage_of_a_shard():
+    looks = {0: servers("a"), 500: servers(isolated=["c2"])}
+    asks = [Ask(0, 700, End.FAILED), Ask(600, 3_000, End.FAILED, client="c2"), *healthy(3_000)]
+    assert spans(played(asks, looks), 3_000) == [(0, 700)]
+
+
+@pytest.mark.slow
+def test_reads_are_not_unavailable_because_only_writes_were_sent_between_them():
+    """Full disks stop a majority from appending to the log. Reads do not need that."""
+    _, result = script("at 1s disk n1 n2 n3 full\nwait 2s", RAFT, seed=304)
+    experience = result.overview.experiences["raft"]
+    assert all(request.took < 100 * MS for request in experience.requests if request.is_read)
+    assert [outage.period.only for outage in outages_of(result, "raft")] == ["writes"]
 
 
 # ---------------------------------------------------------------- which shards share an outage
