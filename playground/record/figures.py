@@ -85,8 +85,6 @@ class Period(Record, frozen=True):
     is_open: bool = False
     lasts: bool = False
     """Whether it went on at the last step. One that is only open may have ended after the clients gave up."""
-    is_earlier: bool = False
-    """Always False. It remains a field of JSON reports."""
     phases: tuple[CausePhase, ...] = ()
     client: str = ""
     """The one that was not served, if others were."""
@@ -94,8 +92,6 @@ class Period(Record, frozen=True):
     """Whether any request met it."""
     pauses: int = 0
     """If it stands for a series of outages with late answers between them: how many those were."""
-    slow_shards: int = 0
-    """Always 0. It remains a field of JSON reports."""
     has_all_asked: bool = False
     """Whether it has only some shards, but clients asked for no other, so that nothing was served."""
 

@@ -1,28 +1,21 @@
 """Holds a run's report against the run. Each function yields what it finds untrue."""
 
-import re
 
-from algorithms.units import MS, SECOND
+from algorithms.units import SECOND
 from nodes.observation import Turn, Watch
 from playground.health.state import WHOLE
 from playground.language import faults_of, parse
 from playground.meters.outages.sampling import DiagnosisCache, diagnose
 from playground.record.fault_spans import span_of
+from playground.record.measured.history import Quality
 from playground.record.measured.intervals import covered
 from playground.record.measured.requests import Kind
-from playground.record.words.outages import NOTICEABLE, main_phases
+from playground.record.words.outages import main_phases
+from playground.report import outage_table
 from playground.report.results import results_of
-from playground.report.strips import Strips, names_of_strips
 from playground.runner.leaving_out import Rerun
 
-OUTAGE, PARTLY_DOWN = "_░"
-WIDTH = 78
-SAYS_DOWN = re.compile(
-    r"\b([Dd]own|[Uu]navailable) (for|from)|[Ss]till (down|unavailable)|[Uu]navailable to|"
-    r"(?<!: requests )(are|remain) delayed|"
-    r"more outages|cannot commit|^No (reads|writes|trans)"
-)
-START = re.compile(r"(down|unavailable|served|delayed|between|starting at) (from )?([\d.]+) s", re.IGNORECASE)
+CELLS = 70
 
 
 def served_while_down(result):
@@ -39,46 +32,18 @@ def served_while_down(result):
 
 
 def untold_outages(result):
-    """The cells of strips that show an outage, under a step that has no sentence on one. It reads both as text."""
+    """The cells of strips that show an outage, although no step lists an incident for that time."""
     overview = result.overview
-    names = names_of_strips(overview)
-    strips = Strips(overview, WIDTH)
-    lines = [line.plain for line in strips.lines() if line.plain[: strips.margin].rstrip() in names]
-    entries = results_of(overview).timeline.entries
-    starts = [float(entry.time.split()[0]) * SECOND for entry in entries]
-    steps = list(zip(starts, [*starts[1:], overview.until], entries, strict=True))
-    service = ""
-    for name, line in zip(names, lines, strict=True):
-        service = service if name.startswith(" ") else name
-        strip = line.split()[-1]
-        cell = overview.until / len(strip)
-        told = [time for since, until, entry in steps for time in _times_told(entry, service, since, until, overview)]
-        for place, sign in enumerate(strip):
-            is_told = any(since - cell - SECOND / 10 <= place * cell <= until + cell for since, until in told)
-            if sign in (OUTAGE, PARTLY_DOWN) and not is_told:
-                yield name, round(place * cell)
-
-
-def _times_told(entry, service, since, until, overview):
-    subject = ""
-    for name, sentence in entry.lines:
-        subject = name or subject
-        if subject == service and SAYS_DOWN.search(sentence):
-            start = START.search(sentence)
-            yield min(since, float(start[3]) * SECOND) if start else since, until + SECOND / 10
-            yield since, _end_told(re.split(r":|\. ", sentence)[0], since, overview.until)
-
-
-def _end_told(clause, step, end):
-    """An outage is told once, with its whole length. A beginning soon after its step goes without saying."""
-    if "to the end" in clause or "when the run ends" in clause:
-        return end
-    if last := re.search(r"(?:until|recovers at|s and) ([\d.]+) s", clause):
-        return (float(last[1]) + 0.1) * SECOND
-    start = re.search(r"(?:from|starting at) ([\d.]+) s", clause)
-    length = re.search(r"for (?:at least |[\d.]+ to )?([\d.]+) (m?s)", clause)
-    began = (float(start[1]) + 0.1) * SECOND if start else step + NOTICEABLE
-    return began + float(length[1]) * (SECOND if length[2] == "s" else MS)
+    steps = results_of(overview).steps
+    cell = overview.until / CELLS
+    for service, experience in overview.experiences.items():
+        incidents = [incident for step in steps for incident in step.reactions[service].incidents]
+        told = [it.period for it in incidents if (it.is_outage or it.work) and outage_table.is_listed(it, overview)]
+        for history in (experience.history, *experience.client_histories.values()):
+            for place, quality in enumerate(history.slices(CELLS, 0, overview.until + 1)):
+                is_told = any(period.since - cell <= place * cell <= period.until + cell for period in told)
+                if quality in (Quality.OUTAGE, Quality.PARTLY_DOWN) and not is_told:
+                    yield service, round(place * cell)
 
 
 def wrongly_blamed(run):

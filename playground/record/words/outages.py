@@ -123,9 +123,11 @@ def _time(period: Period) -> str:
 def time_of_ended(period: Period) -> str:
     """Format the length and the start of an outage that does not last to the end of the run."""
     start = f"starting at {instant(period.since)}"
+    is_uniform = in_tenths(period.shortest) == in_tenths(period.longest)
     if period.is_open:
-        return f"for at least {at_least(period.longest)}, {start}"
-    if in_tenths(period.shortest) == in_tenths(period.longest):
+        shortest = "" if is_uniform or period.shard_count < 2 else f"{lasting(period.shortest)} to "
+        return f"for {shortest}at least {at_least(period.longest)}, {start}"
+    if is_uniform:
         return f"for {lasting(period.longest)}, {start}"
     return f"for {period.shortest / SECOND:,.1f} to {in_tenths(period.longest)}, {start}"
 

@@ -74,8 +74,8 @@ def test_without_the_faults_that_a_cause_names_half_of_its_outage_goes(seed):
 # ---------------------------------------------------------------- those properties catch planted bugs
 
 
-def test_an_outage_without_a_sentence_is_caught(monkeypatch):
-    monkeypatch.setattr(outage_table, "of_period", lambda *_: "all is well.")
+def test_an_outage_without_a_row_is_caught(monkeypatch):
+    monkeypatch.setattr(outage_table, "is_listed", lambda *_: False)
     assert {name for name, _ in untold_outages(script(TWO_FAULTS)[1])} == {"raft", "broker"}
 
 

@@ -51,6 +51,13 @@ def test_findings_without_a_metric_are_quoted():
 
 
 @pytest.mark.slow
+def test_a_total_outage_that_consists_of_partial_ones_is_quoted():
+    steps = "at 2s remove node n3\nat 4100ms shut down n1 for 9300ms\nat 6100ms pause n4 for 8400ms"
+    scenario = scenario_of(f"use production\n{steps}\nat 7400ms kill n5 for 9s\nwait 3s", 'services=["ring"]')
+    assert [finding.metrics for finding in check_findings(scenario) if finding.kind == "outages"] == [()]
+
+
+@pytest.mark.slow
 def test_the_partitions_affected_are_those_of_all_outages():
     """n1 has a replica of all six partitions of orders, which wait for it briefly, and the only one of two others."""
     cluster = 'set services=["broker"]\nset nodes=3\nset topic.single.replicas=1\nset topic.single.traffic=20\n'

@@ -163,6 +163,10 @@ def test_each_cause_is_told_for_its_own_time(phases, why):
             {"shards": ("a", "b"), "shard_count": 6, "shortest": SECOND},
             "2 of 6 ranges are unavailable for 1.0 to 2.0 s",
         ),
+        (
+            {"shards": ("a", "b"), "shard_count": 6, "shortest": SECOND, "is_open": True},
+            "2 of 6 ranges are unavailable for 1 s to at least 2 s",
+        ),
         ({"shards": ("a",), "shard_count": 6, "only": "writes"}, "writes to 1 of 6 ranges are unavailable for 2 s"),
         ({"client": "c1"}, "unavailable to c1 for 2 s"),
     ],
