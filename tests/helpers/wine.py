@@ -25,7 +25,7 @@ PYTHON = FOLDER / "python"
 INTERPRETER = PYTHON / "python.exe"
 PACKAGES = PYTHON / "Lib" / "site-packages"
 VERSION = "3.14"
-"""The newest Windows build that conda-forge has provided. The source also runs on it, as it must for Pyodide."""
+"""The newest Windows build that conda-forge has provided. Like Pyodide, it needs `lazy_imports` to run our source."""
 NEEDED = ("wine", "wineserver", *(() if INTERPRETER.exists() else ["micromamba"]))
 MISSING = [each for each in NEEDED if not shutil.which(each)]
 PATIENCE = 600
@@ -97,7 +97,9 @@ def _start():
         assert made.returncode == 0, made.stderr
         stamp.write_bytes(repr(wanted).encode() + pins.read_bytes())
     _help_trio()
-    (PACKAGES / "working-copy.pth").write_text(windows_path(ROOT), encoding="utf-8")
+    shutil.copy(ROOT / "tui" / "browser" / "inside" / "lazy_imports.py", PACKAGES)
+    start_up = f"{windows_path(ROOT)}\nimport lazy_imports; lazy_imports.install()\n"
+    (PACKAGES / "working-copy.pth").write_text(start_up, encoding="utf-8")
 
 
 def _help_trio():

@@ -19,6 +19,7 @@ export async function boot(indexURL, stdLibURL, archive, page) {
   }
   python.registerJsModule("page", page);
   python.runPython("import gc, sys; gc.disable(); sys.path[0] = '/app'; import packed; packed.install()");
+  python.runPython("import lazy_imports; lazy_imports.install()");
   python.pyimport("tui.browser.inside.trio_io").install();
   return python;
 }

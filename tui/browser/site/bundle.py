@@ -21,7 +21,7 @@ import msgspec
 
 from playground.io.output_file import replace
 from playground.io.release import PACKAGES
-from tui.browser.inside import packed
+from tui.browser.inside import lazy_imports, packed
 from tui.browser.site.packages import Files, program, run
 
 OURS = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
@@ -29,6 +29,8 @@ APP = "/app/"
 """Where the page has our packages and the wheels."""
 STANDARD = "/lib/python314.zip/"
 """Where the page has the standard library."""
+LAZY_IMPORTS = f"{APP}lazy_imports.py"
+"""The module that changes sources before they are compiled, so that all bytecode depends on it."""
 
 HEADER = 16
 """Bytes in a .pyc file before its code."""
@@ -47,6 +49,7 @@ def python_files(wheels: Iterable[Files], standard: bytes) -> Files:
         if path.is_file() and "__pycache__" not in path.parts and path.suffix not in (".so", ".pyd"):
             files[APP + path.relative_to(PACKAGES).as_posix()] = path.read_bytes()
     files[f"{APP}packed.py"] = Path(packed.__file__).read_bytes()
+    files[LAZY_IMPORTS] = Path(lazy_imports.__file__).read_bytes()
     with zipfile.ZipFile(io.BytesIO(standard)) as library:
         files |= {
             STANDARD + member.filename: library.read(member) for member in library.infolist() if not member.is_dir()
@@ -56,7 +59,9 @@ def python_files(wheels: Iterable[Files], standard: bytes) -> Files:
 
 def compiled(files: Files, runtime: Files, cache: Path) -> Files:
     """The files with bytecode. `runtime` has the page's Pyodide and its boot.js. Raises BadInput."""
-    keys = {path: hashlib.sha256(path.encode() + text).hexdigest() for path, text in files.items()}
+    keys = {
+        path: hashlib.sha256(files[LAZY_IMPORTS] + path.encode() + text).hexdigest() for path, text in files.items()
+    }
     known: Files = {}
     with suppress(OSError, msgspec.DecodeError):
         known = msgspec.msgpack.decode(cache.read_bytes(), type=Files)
