@@ -13,9 +13,10 @@ from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.notices import warn
 from playground.io.tables import Table
-from playground.usercode.hosts.program import system as program
 from playground.usercode.hosts.program.cluster import addresses, situated
 from playground.usercode.hosts.program.failures import TESTED_TRIO
+from playground.usercode.hosts.program.system import SYSTEM as PLAIN_PROGRAMS
+from playground.usercode.hosts.program.system import ProgramCode, ProgramMachines
 from playground.usercode.hosts.trio_program.real_files import REFUSED, MachineWithFolder, place_of_subprocess
 from playground.usercode.hosts.trio_program.settings import ProgramClientSettings, ProgramSettings
 
@@ -23,7 +24,7 @@ if TYPE_CHECKING:
     from playground.model.spec import ServiceSpec, Spec
 
 
-class TrioMachines(program.ProgramMachines):
+class TrioMachines(ProgramMachines):
     settings = ProgramSettings
     client_settings = ProgramClientSettings
 
@@ -42,7 +43,7 @@ class TrioMachines(program.ProgramMachines):
         return partial(ProgramMachine, Launch(launch.node, launch.arguments, launch.timeout, hosts, seed))
 
 
-class TrioCode(program.ProgramCode):
+class TrioCode(ProgramCode):
     def locate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
         if isinstance(settings, ProgramSettings) and table.source and not settings.runtime:
             settings = replace(settings, runtime="process")
@@ -71,4 +72,4 @@ class TrioCode(program.ProgramCode):
         )
 
 
-SYSTEM = replace(program.SYSTEM, name="trio_program", machines=TrioMachines(), user_code=TrioCode())
+SYSTEM = replace(PLAIN_PROGRAMS, name="trio_program", machines=TrioMachines(), user_code=TrioCode())

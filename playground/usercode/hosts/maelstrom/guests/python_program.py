@@ -37,8 +37,10 @@ from playground.io.notices import inform
 from playground.io.python_sources import own_sources
 from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines, status_lines
 from playground.usercode.hosts.maelstrom.guests.program import MOST_BYTES, START_TIMEOUT, Command, Program
-from playground.usercode.hosts.program import calls, disk
+from playground.usercode.hosts.program import calls
 from playground.usercode.hosts.program.calls import COMPUTE_LIMIT, EPOCH, Launch, Piped
+from playground.usercode.hosts.program.disk import JOURNAL
+from playground.usercode.hosts.program.disk import Journal as FileJournal
 from playground.usercode.hosts.program.failures import exception_of, is_own_import_mistake
 from playground.usercode.hosts.program.process import Process, Refused
 from playground.usercode.hosts.program.tracebacks import Tracebacks
@@ -259,7 +261,7 @@ class SimulatedProgram(Guest):
         stored = journals.pop(FILES, None)
         if not journals:
             init["body"].pop("journals", None)
-        self._journal = disk.Journal(_saved(stored["values"]) if stored else Saved())
+        self._journal = FileJournal(_saved(stored["values"]) if stored else Saved())
         self._booted_at = given.now
         turn.lines += [_as_line(write) for write in self._journal.recover() if type(write) is Append]
         process = Process(self._launch._replace(node=init["dest"]), str(given.key), self._journal.files())
@@ -381,7 +383,7 @@ def _saved(values: list[object]) -> Saved:
     with suppress(*MALFORMED):
         for value in values:
             changes.append(msgspec.convert(value, calls.Change))
-    return Saved(journals=(Journal(disk.JOURNAL, 0, tuple(changes)),))
+    return Saved(journals=(Journal(JOURNAL, 0, tuple(changes)),))
 
 
 class _WithFallback(Guest):
