@@ -15,7 +15,7 @@ redundant. Further rules keep it small without changing the verdict:
   has no return, so it can always wait.
 - Of open operations with the same effect, the one that must end first is linearized first: any two of them can be
   exchanged.
-- States that no remaining operation can distinguish count as one state (`model.DEAD`, `horizon`).
+- States that no remaining operation can distinguish count as one state (`model.DEAD`, `steps.Horizon`).
 - A configuration in which an open operation needs a value that can no longer be written is given up at once.
 """
 

@@ -4,16 +4,23 @@
 - `create` saves a file that the user did not name. Only its owner can read it, and it never replaces another file.
   `playground.cluster.saved_files.keep_new` finds a free name for it.
 - `replace` updates a file that only the playground edits, such as a cache.
+
+An `Output` ends with a checksum of its content and of its *writer*, such as "run --json". The checksum is in the file,
+and not in the user's state directory, because a CI job often keeps its workspace and gets a new home directory. It is
+written as spaces and tabs at the end of the last line: JSON has no comments, and every format that the playground
+writes permits whitespace there, so no reader needs to know about it.
 """
 
 from __future__ import annotations
 
 import errno
+import mmap
 import os
 import stat
 import sys
 import tempfile
 import time
+import zlib
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
@@ -21,7 +28,6 @@ from contextvars import ContextVar
 from playground.io.consent import note_saved
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
-from playground.io.own_files import is_written_by, with_checksum
 
 PRIVATE = 0o600
 """The permissions of a file that only its owner can read and write."""
@@ -31,6 +37,8 @@ PAUSE = 0.1
 """The seconds between two attempts."""
 
 _COMMAND = ContextVar("command", default="")
+_BITS = 32
+_AS_WHITESPACE = bytes.maketrans(b"01", b" \t")
 
 
 @contextmanager
@@ -178,3 +186,32 @@ def _same(one: str, other: str) -> bool:
     with suppress(OSError, ValueError):
         return os.path.samefile(one, other)
     return False
+
+
+def with_checksum(writer: str, pieces: Iterable[bytes]) -> Iterator[bytes]:
+    """Yield the content with its checksum before the final line break. Empty content stays empty."""
+    checksum = zlib.crc32(writer.encode())
+    last = b""
+    for piece in filter(None, pieces):
+        yield last
+        checksum = zlib.crc32(last, checksum)
+        last = piece
+    if last:
+        last = last.removesuffix(b"\n")
+        yield last + _ending(zlib.crc32(last, checksum))
+
+
+def is_written_by(writer: str, path: str) -> bool:
+    """Return whether the regular file at `path` is empty or is this writer's unedited output. False if unreadable."""
+    with suppress(OSError, ValueError), open(path, "rb") as file:
+        if not file.read(1):
+            return True
+        # The report of a sweep may be larger than the memory.
+        with mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as mapped, memoryview(mapped) as content:
+            end = -len(_ending(0))
+            return mapped[end:] == _ending(zlib.crc32(content[:end], zlib.crc32(writer.encode())))
+    return False
+
+
+def _ending(checksum: int) -> bytes:
+    return f"{checksum:0{_BITS}b}\n".encode().translate(_AS_WHITESPACE)

@@ -22,10 +22,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from algorithms.machine import Invoke, Note, counted
+from algorithms.machine import Invoke, Note, Words, counted
 from nodes.faults import FireTimer
 from playground.cluster.event_log.faults import fault_line
-from playground.cluster.event_log.sentences import log_of
+from playground.cluster.event_log.sentences import log_of, note_clause
 from playground.debugger.why.absence import (
     MissingMessages,
     absences,
@@ -38,7 +38,6 @@ from playground.debugger.why.absence import (
 )
 from playground.debugger.why.evidence import evidence
 from playground.debugger.why.graph import UNTRACED, Flight, Graph, Point
-from playground.debugger.why.groundwork import timer_prerequisites
 from playground.debugger.why.reliance import Field, decision_carried_by, relied_on
 from playground.debugger.why.summary import (
     Reason,
@@ -53,6 +52,7 @@ from playground.debugger.why.summary import (
 )
 from playground.io.amounts import duration
 from playground.model.log_line import Sort
+from playground.system_api.service_log import EarlierNote
 from playground.text.values import join_with_and
 
 MAX_CHAIN_TURNS = 14
@@ -378,3 +378,34 @@ def absence_reason(absence: MissingMessages, weight: Weight, aside: bool = True)
 def hide_from_summary(reason: Reason) -> Reason:
     """Return a copy of the reason that appears only in the full chain."""
     return reason._replace(said="")
+
+
+def timer_prerequisites(graph: Graph, point: Point) -> tuple[list[Reason], Point | None]:
+    """Return the reasons that its system names for a timer's first note, and the turn that it undoes, if traced.
+
+    These are the earlier decisions that a periodic check has acted on. No message or timer leads from them to it.
+    """
+    words = point.notes[0].words if point.notes else None
+    reversal = log_of(point.system).reversals.get(words.rule) if words else None
+    if words is None or reversal is None:
+        return [], None
+    turns = [turn for turn in graph.points[: point.number] if turn.service == point.service]
+    # Another node may have decided the same without effect, after it was deposed.
+    own = [turn for turn in turns if turn.node == point.node]
+    undone = _latest_note(graph, own, reversal.undoes, words) or _latest_note(graph, turns, reversal.undoes, words)
+    if undone is not None:
+        turns = turns[turns.index(undone.point) :]
+    may_be_older = undone is None or undone.point.node != point.node
+    needs = graph.since if may_be_older and graph.start is not None else None
+    rule = Reason(point, reversal.remark, aside=True, said=reversal.remark, needs=needs, is_remark=True)
+    steps = filter(None, (_latest_note(graph, turns, prerequisite, words) for prerequisite in reversal.waits_for))
+    return [rule, *steps], undone.point if undone else None
+
+
+def _latest_note(graph: Graph, turns: list[Point], wanted: EarlierNote, later: Words) -> Reason | None:
+    for turn in reversed(turns):
+        for note in turn.notes:
+            if note.words is not None and wanted.fits(note.words, later):
+                clause = note_clause(turn.system, turn.node, note)
+                return note_aside(graph, turn, f"waited for this event: {clause}", [note], Weight.RELIED_ON)
+    return None

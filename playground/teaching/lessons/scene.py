@@ -6,8 +6,9 @@ screen and headless. An earlier page is reached by playing a new scene up to it.
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Callable, Iterable
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from copy import copy
 from functools import partial
 from pathlib import Path
@@ -34,8 +35,17 @@ from playground.scripts.conditions.evaluation import Value, evaluate, look_up, n
 from playground.scripts.steps.script import Script
 from playground.scripts.steps.state import GRID
 from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.teaching.lessons.excerpt import ExcerptPlayer
-from playground.teaching.lessons.lesson import DeadEnd, Demonstration, Focus, Goal, Lesson, Need, Page, Setup
+from playground.teaching.lessons.lesson import (
+    DeadEnd,
+    Demonstration,
+    Focus,
+    Goal,
+    Lesson,
+    Need,
+    Page,
+    RunExcerpt,
+    Setup,
+)
 from playground.teaching.lessons.reaction import ReactionWatch
 
 COSTLY = ("broken", "latency", "rate", "requests")
@@ -381,3 +391,31 @@ def breach(goal: Goal, commands: list[str]) -> tuple[str, object] | None:
         if any(f" {word} " in f" {command} " for command in commands):
             return "forbidden", word
     return ("over-budget", goal.faults) if goal.faults is not None and faults_in(commands) > goal.faults else None
+
+
+class ExcerptPlayer:
+    """Repeats the commands of an excerpt at their instants. It is driven like a `Script`."""
+
+    def __init__(self, session: Session, excerpt: RunExcerpt) -> None:
+        self._session = session
+        self._remaining = deque(excerpt.commands)
+        self._until = excerpt.until
+        self._has_ended = False
+
+    def next_at(self) -> int | None:
+        """Return the virtual time at which to call `advance` next, or None if the excerpt has ended."""
+        if self._remaining:
+            return self._remaining[0].at
+        return None if self._has_ended else self._until
+
+    def advance(self) -> None:
+        """Repeat the commands that are due."""
+        now = self._session.world.now
+        while self._remaining and self._remaining[0].at <= now:
+            with suppress(BadInput):  # A command can fail after it was recorded, and the original run continued too.
+                self._session.repeat(self._remaining.popleft(), "the walkthrough")
+        self._has_ended = now >= self._until
+
+    def checked_claims(self) -> list[Claim]:
+        """Return no claims, because the original run has already evaluated the script's expectations."""
+        return []

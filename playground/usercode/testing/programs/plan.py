@@ -18,6 +18,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_command, brief
 from playground.io.run_limits import TooManyMessages
 from playground.language import write_duration
+from playground.nemesis.lease_pauses import LONGEST_LEASE, contended_leases
 from playground.runner.run import LOOK
 from playground.system_api.registry import system_of
 from playground.text.values import join_with_and
@@ -26,7 +27,6 @@ from playground.usercode.hosts.program.failures import exception_of
 from playground.usercode.hosts.program.no_crash import NO_CRASH
 from playground.usercode.testing.plan import Choice, Plan
 from playground.usercode.testing.programs.command_lines import words_of
-from playground.usercode.testing.programs.locks import pausing_lock_holders
 from playground.usercode.testing.programs.observations import ProgramObservations
 from playground.usercode.testing.programs.outputs import checking_output
 from playground.usercode.testing.programs.peers import more_to_check, with_lasting_progress
@@ -263,3 +263,29 @@ def _refuse_silent_patterns(setup: Setup, seen: ProgramObservations) -> None:
             longer = f"; {apart.fact}; {apart.advice}"
         sentence = f'{waited}, no output matched the --{key} pattern "{brief(setup.promises[key])}"'
         raise BadInput(f"{sentence}; {example}{longer}")
+
+
+def pausing_lock_holders(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Return the plan with pauses if programs compete for a lease, or with the reason why expiry is not tested."""
+    if plan.setup.scenario:  # It has its own faults.
+        return plan
+    released = [table.last_released for table in seen.leases if table.last_released]
+    names = contended_leases(seen.leases)
+    if len(released) > 1:  # With a lock for each job, workers may compete only after a fault.
+        names += released
+    if any(0 < _lease_duration(seen, name) <= LONGEST_LEASE for name in names):
+        return plan.with_setup(has_leases=True)
+    if not released:
+        return plan
+    lock = f'the lock "{brief(released[0])}"'
+    if _lease_duration(seen, released[0]) > LONGEST_LEASE:
+        reason = f"{lock} has a lease of more than {LONGEST_LEASE // SECOND} s"
+        remedy = "use a shorter lease in the test"
+    else:
+        reason = f"only one program uses {lock}"
+        remedy = "list the program twice"
+    return plan.choosing(Choice("leases", reason, "takeover after lease expiry was not tested", remedy, narrows=True))
+
+
+def _lease_duration(seen: ProgramObservations, name: str) -> int:
+    return max(table.requested.get(name, 0) for table in seen.leases)

@@ -11,8 +11,8 @@ from playground.serve.leases import Leases
 from playground.usercode.testing.options import Options
 from playground.usercode.testing.plan import Plan
 from playground.usercode.testing.preparation import prepare
-from playground.usercode.testing.programs.locks import pausing_lock_holders
 from playground.usercode.testing.programs.observations import ProgramObservations
+from playground.usercode.testing.programs.plan import pausing_lock_holders
 
 SECOND = 1_000_000
 UNIX_TIME = 1_800_000_000
