@@ -7,6 +7,7 @@ Python file may declare another coding. A file that cannot be read raises BadInp
 from __future__ import annotations
 
 import io
+import json
 import os
 import re
 import select
@@ -35,18 +36,10 @@ HISTORY_LINE = 100 * MB
 PIPE_TIMEOUT = 2.0
 """Seconds that a pipe may stay without a writer."""
 
-ENCODINGS = (
-    (rb"\xff\xfe\0\0|\0\0\xfe\xff", "utf-32"),
-    (rb"\xff\xfe|\xfe\xff", "utf-16"),
-    (rb"(?:[\t-~]\0){4}", "utf-16-le"),
-    (rb"(?:\0[\t-~]){4}", "utf-16-be"),
-)
-"""By how a file begins: with a byte order mark, or with ASCII characters of two bytes each."""
-
 
 def encoding_of(head: bytes) -> str:
     """The encoding of the text that begins with these bytes."""
-    return next((encoding for start, encoding in ENCODINGS if re.match(start, head)), "utf-8")
+    return json.detect_encoding(head).removesuffix("-sig")
 
 
 def read_text(path: str | os.PathLike[str], most: int = TEXT) -> str:

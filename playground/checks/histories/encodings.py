@@ -72,7 +72,7 @@ def _as_utf8(source: BinaryIO, name: str) -> BinaryIO:
             raise BadInput(f"{name} {what}.")
     if name.endswith(".fressian"):
         raise BadInput(f"{name} is Jepsen's binary store (Fressian); {TEXT_FILES}.")
-    if encoding == "utf-8" and b"\0" in head[:1024]:
+    if "\0" in head[:1024].decode(encoding, "ignore"):
         raise BadInput(f"{name} is a binary file, not a history. If it is from Jepsen's store, {TEXT_FILES}.")
     errors = "surrogateescape" if encoding == "utf-8" else "strict"
     text = io.TextIOWrapper(stream, encoding, errors)  # It also turns CR and CR LF into LF.

@@ -196,9 +196,10 @@ def test_a_get_that_is_ok_must_say_what_it_read() -> None:
         read(call + call.replace("invoke", "ok"))
 
 
-def test_bytes_that_are_no_text_are_bad_input() -> None:
+@pytest.mark.parametrize("content", [b'{"process":"\xff\0"}', bytes(100), b"\0\1\0\0\0\7", b"x\0\1\0\0\0"])
+def test_bytes_that_are_no_text_are_bad_input(content: bytes) -> None:
     with pytest.raises(BadInput, match="is a binary file"):
-        read_history(io.BytesIO(b'{"process":"\xff\0"}'), "h.jsonl")
+        read_history(io.BytesIO(content), "h.jsonl")
 
 
 def test_commands_in_vain_stand_in_a_history_and_no_checker_minds() -> None:
