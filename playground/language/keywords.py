@@ -21,7 +21,7 @@ from lark.parsers.lalr_analysis import Shift
 from playground.language.namesakes import Kinds, terminals_of_verb, verbs_of_plugins
 from playground.model.catalogue import plugins
 
-NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(-[A-Za-z0-9_]+)*")
+NAME: re.Pattern[str] = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(-[A-Za-z0-9_]+)*")
 
 RESERVED: Mapping[str, str] = {
     "all": "kill all",

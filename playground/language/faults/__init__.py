@@ -41,7 +41,7 @@ from playground.model.values import (
 )
 from playground.text.phrases import lasting
 
-DESCRIPTIONS = (*PROCESSES, *DISKS, *NETWORK, *MOMENTS)
+DESCRIPTIONS: tuple[Description, ...] = (*PROCESSES, *DISKS, *NETWORK, *MOMENTS)
 """In the order in which help shows them."""
 BY_RULE = {
     f"{description.name}_{description.subject}".lower().replace("-", "_").replace(" ", "_"): description

@@ -22,7 +22,7 @@ def without_lazy_imports(source: bytes) -> bytes:
     """Return the source for Python 3.14. Only relative imports at the top level, without `as`, are supported."""
     if b"\nlazy from ." not in source:
         return source
-    modules = {}
+    modules: dict[str, str] = {}
     for module, names in LAZY_IMPORT.findall(source):
         if module:  # Python finds a package's submodules without help.
             modules |= dict.fromkeys(re.findall(r"\w+", names.decode()), module.decode())
