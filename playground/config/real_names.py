@@ -175,12 +175,6 @@ def conflicts_in(spec: Spec, settings: Sequence[str]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(remarks))
 
 
-def shared_keys(spec: Spec, settings: Sequence[str]) -> set[str]:
-    """Return the settings' keys as written, and also in our spelling, without the name of any single client."""
-    keys = {key_of(setting) for setting in settings}
-    return keys | {meaning._replace(client="").key for _, meaning in _with_meanings(spec, settings)}
-
-
 def _with_meanings(spec: Spec, settings: Sequence[str]) -> Iterator[tuple[str, ServiceSetting]]:
     """The settings that belong to a service, each with what it sets."""
     for setting in settings:

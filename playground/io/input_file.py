@@ -47,11 +47,11 @@ def read_text(path: str | os.PathLike[str], most: int = TEXT) -> str:
     return decoded(read_bytes(path, most), path)
 
 
-def read_standard_input(most: int = TEXT) -> str:
+def read_standard_input() -> str:
     """Like `read_text`."""
-    content = standard_input().read(most + 1)
-    if len(content) > most:
-        raise BadInput(f"standard input is too large: the limit is {written(most)}")
+    content = standard_input().read(TEXT + 1)
+    if len(content) > TEXT:
+        raise BadInput(f"standard input is too large: the limit is {written(TEXT)}")
     return decoded(content, "standard input")
 
 

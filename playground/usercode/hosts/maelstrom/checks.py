@@ -32,7 +32,7 @@ SAME_STORE = "same-store"
 AVAILABILITY = "availability"
 TARGETS = "targets"
 
-GUARANTEES = {
+GUARANTEES: dict[str, str] = {
     NO_CRASH: "no program exits or hangs, and no class raises an exception",
     PROTOCOL: "every line is a message to an existing node, and every reply has the format that its request requires",
     ONE_LEADER: "no two servers report the `role` leader in one `term`",
