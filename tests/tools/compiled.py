@@ -137,6 +137,8 @@ def build(folder: Path) -> Path:
     fast, work = folder / "fast", folder / "mypyc"
     copy_tree(work / "sources")
     (work / "sources" / "pyproject.toml").unlink()  # It describes the pure package.
+    for package in ("playground", "playground/cluster"):  # Their exports would make mypyc read the whole playground.
+        (work / "sources" / package / "__init__.py").write_bytes(b"")
     for path in COMPILED:
         Module(path).write(work / "sources")
     with chdir(work / "sources"):
