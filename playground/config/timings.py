@@ -17,7 +17,7 @@ from playground.system_api.registry import system_of
 
 REAL_SETTLE = 300 * SECOND
 """The time for a recovery with real timings. A producer may wait two minutes before it gives up a record."""
-REAL_START = 10 * SECOND
+REAL_START: int = 10 * SECOND
 """By then servers with real timings have elected their leaders, even after a split vote."""
 
 

@@ -39,7 +39,7 @@ def _corrupt(fault: faults.CorruptDisk) -> Wording:
     return Wording(Sort.TROUBLE, "disk: a bit of a record is flipped", event, story, caption, label)
 
 
-DISKS = (
+DISKS: tuple[Description, ...] = (
     Description(
         "disk slow",
         "disk NODES slow TIME",

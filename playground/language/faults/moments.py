@@ -16,7 +16,7 @@ def _write_postpone(nodes: str, timer: str, service: str | None, extra: int) -> 
     return f"postpone {_timer(timer, service)} on {nodes} by {write_duration(extra)}"
 
 
-MOMENTS = (
+MOMENTS: tuple[Description, ...] = (
     Description(
         "deliver",
         "deliver #N",

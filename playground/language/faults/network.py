@@ -69,7 +69,7 @@ def _write_limit(links: str, rate: int, queue: int) -> str:
     return f"limit {links} {write_size(rate)}/s queue {write_size(queue)}" if rate else f"limit {links} off"
 
 
-NETWORK = (
+NETWORK: tuple[Description, ...] = (
     Description(
         "partition",
         "partition NODES | NODES ...",

@@ -71,7 +71,7 @@ def _drift(fault: faults.Drift) -> Wording:
     return Wording(Sort.TROUBLE, "clock drifts by {ppm:+} ppm", f"The clock[|s] of @ {how}.", story, caption, label)
 
 
-PROCESSES = (
+PROCESSES: tuple[Description, ...] = (
     Description(
         "kill",
         "kill NODES",
