@@ -86,4 +86,5 @@ def test_every_type_in_a_stable_signature_is_exported():
     of_python = {*dir(typing), "None", "Path", "Random"}
     variables = {"Ts", "Function"}
     assert {"Observer", "Pace", "Body"} <= named
-    assert named - of_python - variables - {*playground.__all__} == set()
+    exported = {getattr(getattr(playground, name), "__name__", name) for name in playground.__all__}
+    assert named - of_python - variables - exported - {*playground.__all__} == set()

@@ -18,8 +18,7 @@ POWER_LOSS = "power-loss"
 RESTARTED = "restart"
 DUPLICATE = "duplicate"
 LATE_MESSAGE = "late-message"
-FAULTS = (POWER_LOSS, RESTARTED, DUPLICATE, LATE_MESSAGE)
-"""The faults that are steps of their own. A power loss is a restart that undoes a save."""
+"""These four are the faults that are steps of their own. A power loss is a restart that undoes a save."""
 
 
 class ToldStep(Struct, frozen=True):
@@ -51,7 +50,7 @@ class ToldStep(Struct, frozen=True):
     role: str = ""
     term: int | None = None
     fault: str = ""
-    """One of `FAULTS`, if the failure may need it. A shortened story still shows this step, and its `sent_in`."""
+    """The kind of fault, if the failure may need it. A shortened story still shows this step, and its `sent_in`."""
 
 
 class Fact(Struct, frozen=True):

@@ -8,7 +8,7 @@ import pytest
 from helpers.measured import scenario_of
 from helpers.releases import playground
 
-from playground.cli.handlers import compare
+from playground.experiments import experiment
 from playground.experiments.sweeps import batch
 from playground.experiments.sweeps.progress import CURSOR_UP, ERASE_LINE
 from playground.experiments.sweeps.untouched import untouched_services, without_services
@@ -58,7 +58,7 @@ def test_ctrl_c_leaves_the_table_of_the_finished_seeds(run, terminal, monkeypatc
             raise KeyboardInterrupt
         return batch.run_seed(scenario, seed, **options)
 
-    monkeypatch.setattr(compare, "run_seed", interrupted)
+    monkeypatch.setattr(experiment, "run_seed", interrupted)
     ran = run(ONLY_RAFT, "--seeds 2")
     assert ran.code == 130
     assert "with 1 seed each" in ran.out
@@ -106,7 +106,7 @@ def test_a_failure_counts_only_if_the_whole_cluster_has_it(run, monkeypatch):
         result = batch.run_seed(scenario, seed, **options)
         return result._replace(verdict="error") if len(scenario.spec.services) == 1 else result
 
-    monkeypatch.setattr(compare, "run_seed", failing_alone)
+    monkeypatch.setattr(experiment, "run_seed", failing_alone)
     ran = run(OF_RAFT, "--seeds 1")
     assert ran.code == 0
     assert "Not simulated" not in ran.out

@@ -16,7 +16,7 @@ RANDOM = [f"{system}-random-chaos" for system in ("raft", "ring", "broker")]
 def stored(scenario, seed):
     """Return everything of a seed that a sweep stores or sums up."""
     result, reach = run_profile(scenario, seed, "")
-    return result._replace(cpu_seconds=0, details=result.details._replace(run=None)), reach
+    return result._replace(cpu_seconds=0, details=result.details._replace(record=None)), reach
 
 
 def with_step(text):

@@ -17,7 +17,8 @@ import playground
 def describe_exports(exports: Mapping[str, str]) -> str:
     """A section in Markdown for each name. The members of a class are listed only if the class is stable."""
     first_class: dict[object, str] = {}
-    return "\n".join("\n\n".join(_section(name, first_class)) + "\n" for name in exports)
+    text = "\n".join("\n\n".join(_section(name, first_class)) + "\n" for name in exports)
+    return text.replace(playground.RunResult.__name__, "RunResult")  # The only class whose export has another name.
 
 
 def _section(name: str, first_class: dict[object, str]) -> Iterator[str]:
