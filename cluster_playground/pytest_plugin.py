@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from contextlib import AbstractContextManager
 
     from playground import Cluster
-    from playground.serve.background import Served
+    from playground.serve import Served
 
 USUAL_SEEDS = 20
 MARKERS = (
@@ -91,7 +91,7 @@ def cluster(request: pytest.FixtureRequest, chaos_seed: int | None) -> Cluster:
     """A simulated cluster for an async test, which runs under Trio in virtual time. Its checks judge the test too."""
     if sentence := clash():
         pytest.fail(sentence, pytrace=False)
-    from playground.testing.protocol import set_up
+    from playground.testing import set_up
 
     return cast("Cluster", set_up(request.node, chaos_seed))
 
@@ -101,7 +101,7 @@ def served_cluster(request: pytest.FixtureRequest) -> Iterator[Served]:
     """A simulated cluster with TCP ports for real clients. At teardown it is healed and checked."""
     if sentence := clash():
         pytest.fail(sentence, pytrace=False)
-    from playground.testing.served import served_for
+    from playground.testing import served_for
 
     yield from served_for(request.node)
 
@@ -112,7 +112,7 @@ def served_cluster_factory(pytestconfig: pytest.Config) -> Callable[..., Abstrac
     in your own fixture. It takes the arguments of the marker `served_cluster`."""
     if sentence := clash():
         pytest.fail(sentence, pytrace=False)
-    from playground.testing.served import factory_for
+    from playground.testing import factory_for
 
     return factory_for(pytestconfig)
 
@@ -152,7 +152,7 @@ def pytest_pycollect_makeitem() -> Generator[None, Any]:
     outcome = yield
     items = None if outcome.excinfo else outcome.get_result()
     if isinstance(items, list) and items and all(map(_is_ours, items)) and not clash():
-        from playground.testing.other_plugins import for_trio
+        from playground.testing import for_trio
 
         outcome.force_result(for_trio(items))
 
@@ -164,14 +164,14 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     if (marker := _simulated(pyfuncitem)) is not None:
         if sentence := clash():
             pytest.fail(sentence, pytrace=False)
-        from playground.testing.programs.marker import call as call_as_program
+        from playground.testing import call_as_program
 
         call_as_program(pyfuncitem, marker)
         return True
     is_property = hasattr(pyfuncitem.obj, "hypothesis")
     if not _is_ours(pyfuncitem) or not (is_property or inspect.iscoroutinefunction(pyfuncitem.obj)):
         return None
-    from playground.testing.protocol import call
+    from playground.testing import call
 
     call(pyfuncitem)
     return True
@@ -188,7 +188,7 @@ def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> 
     """Explain a failure before it is reported."""
     if not _is_ours(item) or not isinstance(item, pytest.Function) or clash():
         return None
-    from playground.testing.protocol import run_and_report
+    from playground.testing import run_and_report
 
     run_and_report(item, nextitem)
     return True

@@ -15,7 +15,7 @@ from mkdocs.plugins import event_priority
 from mkdocs.structure.files import File, Files
 from mkdocs.structure.pages import Page
 
-from playground.scripts.files.built_in import built_in
+from playground.scripts.files.built_in import built_in_scenarios
 from playground.scripts.files.scenario import load
 from playground.teaching.first_steps import MERGED, SECTIONS
 from playground.teaching.lessons.catalogue import Phrases
@@ -35,7 +35,7 @@ NOT_LINKED = ("retries", "repair")
 @cache
 def _kinds() -> dict[str, str]:
     """Whether each name is a lesson or a scenario, for those that a browser can run."""
-    scenarios = (name for name in built_in() if not starts_programs(load(name).spec))
+    scenarios = (name for name in built_in_scenarios() if not starts_programs(load(name).spec))
     lessons = (name for name in names() if name not in NOT_LINKED)
     return dict.fromkeys(lessons, "lesson") | dict.fromkeys(scenarios, "scenario")
 

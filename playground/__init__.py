@@ -82,7 +82,7 @@ PROVISIONAL = {
     "result_as_json": "playground.report.json_report:as_json",
     "embed": "playground.export.film.page:embed",
     "embed_assets": "playground.export.film.page:embed_assets",
-    "read_pickled_result": "playground.migrations:read_pickled_result",
+    "read_pickled_result": "playground.migrations.pickles:read_pickled_result",
     "CheckResult": "playground.checks.verdict:CheckResult",
     "Session": "playground.cluster.session:Session",
     "System": "playground.system_api.system:System",
@@ -208,7 +208,7 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.cluster.session import Session
     from playground.export.film.page import embed, embed_assets
     from playground.io.errors import BadInput
-    from playground.migrations import read_pickled_result
+    from playground.migrations.pickles import read_pickled_result
     from playground.model.spec import PresetSpec, ServiceSpec, Spec, service_of
     from playground.model.workload import WorkloadSpec
     from playground.record.run_record import RunRecord as RunResult

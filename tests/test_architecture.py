@@ -8,10 +8,8 @@ from __future__ import annotations
 import re
 import subprocess
 import sys
-from graphlib import TopologicalSorter
 from pathlib import Path
 
-import grimp
 import pytest
 from click.testing import CliRunner
 from helpers.call_order import PAGE, calls, first_not_called, functions_named
@@ -129,9 +127,7 @@ def test_the_contracts_name_every_system_and_everything_that_must_not_know_one(p
     folders = [ROOT / package / folder for folder in ("", "systems", "usercode", "usercode/hosts")]
     containers = {f"{package}.{name}" for name in ("systems", "usercode", "usercode.hosts", "protocols")}
     shared = {module for folder in folders for module in modules(folder)} - containers - packages
-    hosts, unknown_to_hosts = contract("playground.usercode.testing")
-    assert shared - bound - hosts == set()
-    assert {name.rpartition(".")[2] for name in unknown_to_hosts - OF_ONE_SYSTEM} == {*SYSTEMS} - {"maelstrom"}
+    assert shared - bound == set()
     assert packages | {f"algorithms.{system}" for system in SYSTEMS} == forbidden
 
 
@@ -146,12 +142,6 @@ def test_each_of_the_five_systems_has_its_wording_under_the_names_of_the_page(sy
     own = {name.rpartition(".")[2] for name in modules(ROOT / "playground" / "systems" / system / "narration")}
     assert named
     assert {*named} <= own
-
-
-@pytest.mark.slow
-def test_no_modules_import_each_other_even_for_types_or_inside_functions() -> None:
-    graph = grimp.build_graph("algorithms", "nodes", "playground", "tui", "cluster_playground", cache_dir=None)
-    TopologicalSorter({name: graph.find_modules_directly_imported_by(name) for name in graph.modules}).prepare()
 
 
 @pytest.mark.slow

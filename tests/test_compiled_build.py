@@ -14,7 +14,7 @@ import pytest
 from tools.compiled import COMPILED, ROOT, Module
 
 from nodes import is_compiled
-from playground.system_api.planted_bugs.catalogue import planted_bugs
+from playground.system_api.planted_bugs.catalogue import all_planted_bugs
 
 FORKED = """
 from playground.cluster.digest import Digest
@@ -53,7 +53,7 @@ def test_a_prepared_module_has_its_functions_on_the_lines_that_tracebacks_will_s
 
 
 def test_no_bug_of_the_museum_is_planted_in_a_compiled_module() -> None:
-    modules = {each.mutation.target.partition(":")[0] for each in planted_bugs().values()}
+    modules = {each.mutation.target.partition(":")[0] for each in all_planted_bugs().values()}
     assert {f"{name.replace('.', '/')}.py" for name in modules}.intersection(COMPILED) == set()
 
 

@@ -32,12 +32,14 @@ from nodes.world import World
 from playground.cli.handlers.docs.tables import BLOCK, TABLES, regenerate_stale_pages
 from playground.cli.main import app
 from playground.cluster.session import Session
-from playground.language import write_duration
+from playground.io.amounts import write_duration
 from playground.model.catalogue import BUILT_IN, PROGRAM
 from playground.model.workload import WorkloadSpec
-from playground.nemesis.schedule import Chaos, kinds_for
+from playground.nemesis.profiles import Chaos
+from playground.nemesis.subject import kinds_for
 from playground.runner.evidence import run_scenario
-from playground.scripts.files.scenario import Expectations, built_in, load, read_scenario
+from playground.scripts.files.built_in import built_in_scenarios
+from playground.scripts.files.scenario import Expectations, load, read_scenario
 from playground.system_api.registry import system_of
 from playground.system_api.system import System
 from playground.teaching.lessons.library import names as lessons
@@ -294,10 +296,10 @@ def test_every_setting_that_a_chapter_names_exists_and_takes_the_value() -> None
 
 def test_every_scenario_that_a_chapter_names_is_shipped() -> None:
     chapters = {page: text for page, text in PAGES.items() if page.startswith("docs/systems/")}
-    prefixes = {name.partition("-")[0] for name in built_in()}
+    prefixes = {name.partition("-")[0] for name in built_in_scenarios()}
     named = [(page, word) for page, text in chapters.items() for word in re.findall(r"`([a-z]+-[a-z0-9-]+)`", text)]
     checks = re.findall(r"^\| `([\w-]+)` \|", PAGES["docs/reference/checks.md"], re.MULTILINE)
-    shipped = [*built_in(), *lessons(), *checks, *(each.replace("_", "-") for each in BUILT_IN)]
+    shipped = [*built_in_scenarios(), *lessons(), *checks, *(each.replace("_", "-") for each in BUILT_IN)]
     assert [(page, word) for page, word in named if word.partition("-")[0] in prefixes and word not in shipped] == []
 
 

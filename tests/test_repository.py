@@ -51,6 +51,18 @@ def lint_imports(tree: Path) -> subprocess.CompletedProcess[str]:
 
 
 PLANTS = {
+    "a module behind an interface": ("tui.dashboard.board", "playground.cluster.session", "Code outside a package"),
+    "a module behind a sibling's interface": (
+        "playground.debugger.replicas",
+        "playground.debugger.why.graph",
+        "Code outside a package",
+    ),
+    "a system that its package does not export": ("tui.app", "playground.systems.two_phase", "Code outside a package"),
+    "a sentence through an interface": (
+        "playground.record.incidents.building",
+        "playground.text.phrases",
+        "What measures or explains",
+    ),
     "a layer that reaches up": ("nodes.world", "playground.io.errors", "Layers go strictly downwards"),
     "a screen in a headless package": ("playground.io.errors", "textual", "Only the screen knows Textual"),
     "random numbers in an algorithm": ("algorithms.kv", "random", "Algorithms have no clock"),
@@ -99,10 +111,14 @@ def objections(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     for package in PACKAGES:
         shutil.copytree(ROOT / package, tree / package, ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copy(ROOT / ".importlinter", tree)
+    shutil.copytree(ROOT / "tests" / "tools", tree / "tests" / "tools")
     for plant, (module, imported, _) in PLANTS.items():
         guard = "from typing import TYPE_CHECKING\nif TYPE_CHECKING:\n    " if "for its type" in plant else ""
         with (tree / f"{module.replace('.', '/')}.py").open("a", encoding="utf-8") as file:
-            file.write(f"\n{guard}import {imported}\n")
+            if "through an interface" in plant:
+                file.write("\nfrom playground.text import lasting\n")
+            else:
+                file.write(f"\n{guard}import {imported}\n")
     ran = lint_imports(tree)
     assert ran.returncode == 1, ran.stdout + ran.stderr
     _, *sections = re.split(r"^(.+)\n-{4,}$", ran.stdout.partition("Broken contracts")[2], flags=re.MULTILINE)

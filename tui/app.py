@@ -33,21 +33,25 @@ from textual.theme import BUILTIN_THEMES
 from textual.timer import Timer
 from textual.worker import WorkerFailed
 
-from playground.checks.verdict import CheckResult
-from playground.cluster.failure import Crash, CrashHandler, crash_handler
-from playground.cluster.origin import Origin
-from playground.cluster.recording import Recording
-from playground.config.default_cluster import showcase, unlimited_showcase
-from playground.config.own_code import hosting, is_hosted
-from playground.debugger.sharing.script_notes import Preface
-from playground.debugger.time_travel.branches import Caption
-from playground.io.browser import IN_BROWSER
-from playground.io.errors import BUG, BadInput, nearest
-from playground.io.escaping import as_argument, visible
-from playground.io.garbage import freeze_loaded_code, with_short_collections
-from playground.io.terminal import Outlet, say
-from playground.model.spec import Spec
-from playground.scripts.files.scenario import Scenario
+from playground.checks import CheckResult
+from playground.cluster import Crash, CrashHandler, Origin, Recording, crash_handler
+from playground.config import hosting, is_hosted, showcase, unlimited_showcase
+from playground.debugger.sharing import Preface
+from playground.debugger.time_travel import Caption
+from playground.io import (
+    BUG,
+    IN_BROWSER,
+    BadInput,
+    Outlet,
+    as_argument,
+    freeze_loaded_code,
+    nearest,
+    say,
+    visible,
+    with_short_collections,
+)
+from playground.model import Spec
+from playground.scripts.files import Scenario
 from tui.config import USUAL, Config, load, over
 from tui.drawing.stylesheet import QuickStylesheet
 from tui.drawing.theme import OWN
@@ -66,10 +70,9 @@ if TYPE_CHECKING:
     from rich.console import RenderableType
     from textual.screen import Screen
 
-    from playground.runner.run import Run
-    from playground.serve.ports import Binding
-    from playground.serve.server import Server
-    from playground.teaching.lessons.progress import LessonSession
+    from playground.runner import Run
+    from playground.serve import Binding, Server
+    from playground.teaching.lessons import LessonSession
     from tui.live.what_if import WhatIf
 
     if sys.platform == "win32":
@@ -155,7 +158,7 @@ class PlaygroundApp(App[int]):
         """Open a window with the report on a saved run that has diverged. Do nothing if `lines` is empty."""
         if not lines:
             return
-        from playground.debugger.saved_runs.telling import Account
+        from playground.debugger.saved_runs import Account
         from tui.screens.saved_run import SavedRun
 
         self.main.run.branches.diverges_at = lines.diverges_at if isinstance(lines, Account) else 0
@@ -644,7 +647,7 @@ def _crash_handler_with_results(spec: Spec, seed: int | str) -> Iterator[CrashHa
             yield handler
     except Crash as crash:
         if not IN_BROWSER:  # A page downloads its own copy.
-            from playground.debugger.saved_runs.saving import keep_with_record
+            from playground.debugger.saved_runs import keep_with_record
 
             with suppress(BadInput):  # The crash report states that the run could not be saved.
                 keep_with_record(crash.recording)
@@ -700,7 +703,7 @@ def _recording_heading(recording: Recording | None, saved_run: Sequence[str]) ->
     """Return the warnings about a recording that stay in the header: a divergence or a planted bug. Usually empty."""
     if recording is None:
         return ""
-    from playground.debugger.saved_runs.loading import NOT_SAVED
+    from playground.debugger.saved_runs import NOT_SAVED
 
     warnings = []
     if saved_run:

@@ -10,11 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 
-from playground.io.errors import DEBUG, BadInput, nearest
-from playground.io.escaping import visible, written
-from playground.io.folders import user_folder
-from playground.io.input_file import read_text
-from playground.io.tables import read_toml
+from playground.io import DEBUG, BadInput, nearest, read_text, read_toml, user_folder, visible, written
 from tui.input.keys import rebound
 from tui.terminal.abilities import needs_ascii
 

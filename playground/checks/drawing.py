@@ -9,7 +9,7 @@ from playground.checks.counterexample import Counterexample
 from playground.checks.histories.history import Operation, Value, VerbatimOperation
 from playground.checks.histories.values import NO_KEY, plain
 from playground.checks.model import NEVER, element, end_of, value_text
-from playground.io.escaping import brief
+from playground.io import brief
 
 COLUMNS = 60
 """Width of the bars."""

@@ -44,10 +44,9 @@ from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.general.audits import Audits
-from playground.checks.general.disks import BelievedDisk
-from playground.checks.general.disks import Held as Held
+from playground.checks.general.disks import BelievedDisk, Held
 from playground.checks.verdict import CheckResult
-from playground.text.values import difference
+from playground.text import difference
 
 INVARIANTS = "lemmas"
 GUARANTEE = "every step of every server preserves the protocol's invariants"

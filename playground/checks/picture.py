@@ -17,8 +17,8 @@ from playground.checks.drawing import Proof, label, span
 from playground.checks.histories.history import Operation
 from playground.checks.history_result import HistoryResult
 from playground.checks.model import NEVER, end_of
-from playground.io.escaping import brief, visible
-from playground.text.svg import Svg, element, picture
+from playground.io import brief, visible
+from playground.text import Svg, element, picture
 
 MOST = 150
 """The most operations in a picture, apart from those that are marked."""
@@ -93,7 +93,7 @@ def results_svg(results: Iterable[tuple[str, HistoryResult]]) -> str:
 
 def results_html(results: Sequence[tuple[str, HistoryResult]]) -> str:
     """A page that needs no other file: each result, its proofs, and the operations around the first."""
-    from playground.text.pages import render  # A picture alone does not need Jinja, which is slow to import.
+    from playground.text import render  # A picture alone does not need Jinja, which is slow to import.
 
     title = results[0][1].headline
     drawings = {"proof_svg": _proof_svg, "context_svg": _context_svg}

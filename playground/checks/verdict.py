@@ -30,8 +30,8 @@ from playground.checks.holds import Holds, Verdict, as_holds, as_verdict
 from playground.checks.linearizability import check_linearizable
 from playground.checks.model import value_text
 from playground.checks.search import never
-from playground.io.escaping import visible, visible_sentence
-from playground.text.values import join_with_and
+from playground.io import visible, visible_sentence
+from playground.text import join_with_and
 
 LINEARIZABLE = "linearizable"
 """The name of the linearizability check."""

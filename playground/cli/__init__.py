@@ -6,3 +6,6 @@ a lower layer needs none.
 
 Start with `main`.
 """
+
+# mypy: implicit-reexport
+lazy from . import main

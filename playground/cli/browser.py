@@ -6,7 +6,7 @@ import click
 
 from playground.cli.commands import RUN, a_seed, plantable
 from playground.cli.sections import Sectioned
-from playground.io.errors import BadInput
+from playground.io import BadInput
 
 
 @click.command(cls=Sectioned, argument_help=RUN)

@@ -11,11 +11,7 @@ from playground.cli.commands import PLANT, RUN, a_seed, plantable, profile_of
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, TakesRepeatLine, run_options
 from playground.cli.sections import Sectioned
-from playground.io.errors import NothingFails
-from playground.io.escaping import as_argument, brief
-from playground.io.notices import warn
-from playground.io.ranges import MOST_JOBS
-from playground.io.terminal import say, say_file, say_json
+from playground.io import MOST_JOBS, NothingFails, as_argument, brief, say, say_file, say_json, warn
 
 SUFFIXES = {".svg": "svg", ".log": "shiviz", ".json": "perfetto", ".txt": "text", ".mmd": "mermaid"}
 TRACE_FORMATS = tuple(SUFFIXES.values())
@@ -62,7 +58,7 @@ def why(
     """
     from playground.cli.handlers.causes import as_json, explain
     from playground.cli.handlers.opening import opened
-    from playground.io.escaping import visible
+    from playground.io import visible
 
     at = at and at.replace(" ", "")  # Reports write "1.465 s".
     found = opened(run, seed, at, settings=settings).varied(profile_of(profile, unfair), given, settings)
@@ -138,8 +134,8 @@ def blame(
     """
     from playground.cli.handlers.causes import blamed
     from playground.cli.handlers.opening import opened
-    from playground.io.escaping import visible_lines
-    from playground.system_api.planted_bugs.catalogue import with_bug
+    from playground.io import visible_lines
+    from playground.system_api import with_bug
 
     with with_bug(plant):
         found = opened(run, seed, settings=settings).varied(profile_of(profile, unfair), given, settings)
@@ -213,7 +209,7 @@ def trace(
     """
     from playground.cli.handlers.causes import traced
     from playground.cli.handlers.opening import opened
-    from playground.io.output_file import Output
+    from playground.io import Output
 
     file = Output("--output", output, force, (run,)) if output is not None else None
     form = form or _format_of(output or "")

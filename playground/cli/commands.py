@@ -10,8 +10,7 @@ from typing import Any
 import click
 
 from playground.cli.sections import Rows, Sectioned
-from playground.io.errors import BadInput, nearest
-from playground.io.ranges import MOST_JOBS, NODES, WHOLE
+from playground.io import MOST_JOBS, NODES, WHOLE, BadInput, nearest
 
 
 class Seed(click.types.IntParamType):
@@ -66,7 +65,7 @@ Append profile options after a comma, as in --profile swarm,fixed=nodes."""
 
 def _plant(context: click.Context, option: click.Parameter, name: str | None) -> None:
     if name is not None and not context.resilient_parsing:
-        from playground.system_api.planted_bugs.catalogue import with_bug
+        from playground.system_api import with_bug
 
         context.find_root().with_resource(with_bug(name))
         context.meta["plant"] = name

@@ -42,7 +42,7 @@ class NameOrFile(click.types.StringParamType):
 
 
 def _scenarios() -> Sequence[str]:
-    from playground.scripts.files.built_in import all_names
+    from playground.scripts.files import all_names
 
     return all_names()
 

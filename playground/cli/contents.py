@@ -11,7 +11,7 @@ import click
 
 from playground.cli.commands import Commands
 from playground.cli.sections import Rows
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.model.catalogue import OWN_CODE
 
 GROUPS = {

@@ -7,8 +7,7 @@ import json
 import click
 
 from playground.cli.sections import Sectioned
-from playground.io.errors import BadInput
-from playground.io.terminal import say, say_json, tell
+from playground.io import BadInput, say, say_json, tell
 
 which_cluster = click.option(
     "--control",
@@ -30,7 +29,7 @@ def do(commands: tuple[str, ...], control: str | None, as_json: bool) -> int:
 
     Exit codes: 0 on success, 1 if a client request does not succeed, 2 if a command is invalid or cannot be executed.
     """
-    from playground.serve.running import call
+    from playground.serve import call
 
     for command in commands:
         reply = call(control, "/do", {"command": command})
@@ -60,7 +59,7 @@ def ask(question: str | None, within: str | None, verdict: bool, control: str | 
     QUESTION is a query such as "up(n1)" or "leader(raft)". Exits with code 1 if the result is false or empty, the wait
     times out, or the verdict is not "pass".
     """
-    from playground.serve.running import call
+    from playground.serve import call
 
     if verdict == (question is not None) or (verdict and within is not None):
         raise BadInput('ask requires either a query such as "up(n1)", or --verdict without --within')

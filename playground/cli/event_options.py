@@ -6,8 +6,7 @@ import re
 
 import msgspec
 
-from playground.io.amounts import read_duration
-from playground.io.errors import BadInput
+from playground.io import BadInput, read_duration
 
 FILE = "--events-to"
 

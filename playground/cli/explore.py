@@ -11,10 +11,7 @@ from playground.cli.commands import PLANT, a_seed
 from playground.cli.habits import time_option
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.sections import Sectioned
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument
-from playground.io.ranges import MOST_JOBS
-from playground.io.terminal import say
+from playground.io import MOST_JOBS, BadInput, as_argument, say
 
 OF_MODELS = ("states", "memory", "crashes", "timeouts", "tick", "plant")
 OF_CLASSES = ("steps", "seed", "jobs", "verbose", "varied")
@@ -89,8 +86,8 @@ def explore(model: str | None, **options: Any) -> int:
     limit was reached.
     """
     from playground.cli.handlers.explore import Options, explore_class, explore_model
-    from playground.config.own_code import OPTIONS
-    from playground.experiments.model_checking.catalogue import list_text
+    from playground.config import OPTIONS
+    from playground.experiments.model_checking import list_text
 
     node = OPTIONS.get().node
     if model is None and not node:

@@ -8,13 +8,12 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from playground.cluster.recording import FORMAT
-from playground.config.default_cluster import CLUSTERS
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief
+from playground.cluster import FORMAT
+from playground.config import CLUSTERS
+from playground.io import BadInput, as_argument, brief
 from playground.language import parse_step
 from playground.model.catalogue import system_called
-from playground.scripts.files.built_in import LABS, SCRIPT_SUFFIX, SCRIPTS, SUFFIX, is_built_in
+from playground.scripts.files import LABS, SCRIPT_SUFFIX, SCRIPTS, SUFFIX, is_built_in
 from playground.teaching.lessons import names as lesson_names
 
 WITH_SETTINGS = ("run", "play", "sweep", "open", "share", "blame", "shrink")

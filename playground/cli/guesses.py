@@ -12,10 +12,8 @@ from difflib import get_close_matches
 import click
 
 from playground.cli.guessed_arguments import ALL, FOR_SCENARIOS, meanings_of, misplaced, on_step
-from playground.config.default_cluster import CLUSTERS, FOR_SCRIPTS, named_cluster
-from playground.config.variation import is_other_name_of_setting, is_setting
-from playground.io.errors import BadInput, did_you_mean
-from playground.io.escaping import as_argument, brief
+from playground.config import CLUSTERS, FOR_SCRIPTS, is_other_name_of_setting, is_setting, named_cluster
+from playground.io import BadInput, as_argument, brief, did_you_mean
 from playground.model.catalogue import system_called
 
 WAYS_TO_BEGIN = (

@@ -8,8 +8,7 @@ from typing import Any
 
 import click
 
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
+from playground.io import BadInput, brief
 
 Decorator = Callable[[Callable[..., Any]], Callable[..., Any]]
 

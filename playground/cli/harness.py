@@ -10,8 +10,7 @@ import click
 from playground.cli.commands import Commands, a_seed
 from playground.cli.habits import json_option
 from playground.cli.node_options import lockstep_option, real_time_option
-from playground.io.ranges import NODES
-from playground.io.terminal import say
+from playground.io import NODES, say
 from playground.model.catalogue import OWN_CODE
 
 WORKLOADS = (

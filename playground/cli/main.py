@@ -58,11 +58,23 @@ from playground.cli.contents import SHOWS_ALL, MainCommands
 from playground.cli.habits import json_option, scenarios_argument
 from playground.cli.hash_seed import restart_with_fixed_hashes
 from playground.cli.node_options import NODE_SECTION, node_options
-from playground.io.errors import BUG, DEBUG, BadInput, Recoverable, RunFailed, mistakes_in
-from playground.io.escaping import as_command, brief, visible
-from playground.io.garbage import without_collector
-from playground.io.ranges import MOST_JOBS
-from playground.io.terminal import outlets, say, say_json, tell
+from playground.io import (
+    BUG,
+    DEBUG,
+    MOST_JOBS,
+    BadInput,
+    Recoverable,
+    RunFailed,
+    as_command,
+    brief,
+    mistakes_in,
+    outlets,
+    say,
+    say_json,
+    tell,
+    visible,
+    without_collector,
+)
 
 STOPPED = 130
 """The exit code after Ctrl-C."""
@@ -114,7 +126,7 @@ def event_options(command: Callable[..., Any]) -> Callable[..., Any]:
 def _print_version(context: click.Context, option: click.Parameter, is_requested: bool) -> None:
     """Handle `--version`: print the release and the kind of build, and exit."""
     if is_requested and not context.resilient_parsing:
-        from playground.io.release import this_release
+        from playground.io import this_release
 
         build = "compiled" if is_compiled() else "pure Python"
         say(f"playground {this_release()} ({build})")
@@ -337,7 +349,7 @@ def list_scenarios(json: bool, words: tuple[str, ...] = (), shows_all: bool = Fa
     Without a filter, terminal output shows the examples and one line for each group of other scenarios. Piped output
     lists every scenario.
     """
-    from playground.scripts.files.listing import example_list, scenario_list
+    from playground.scripts.files import example_list, scenario_list
 
     if json:
         say_json(scenario_list(as_json=True, words=words))

@@ -10,8 +10,7 @@ from playground.cli.commands import FAULT_PROFILES, PROFILE, Commands, a_seed
 from playground.cli.habits import json_option
 from playground.cli.sections import Sectioned
 from playground.cli.shrink import shrink_museum
-from playground.io.ranges import MOST_JOBS
-from playground.io.terminal import say
+from playground.io import MOST_JOBS, say
 
 VARY = "Use coverage-guided search, which mutates runs that reached new behaviour."
 
@@ -25,7 +24,7 @@ def museum(context: click.Context) -> None:
     systems, and others violate a rule from the algorithm's paper. Run without a subcommand to list the bugs.
     """
     if context.invoked_subcommand is None:
-        from playground.system_api.planted_bugs.catalogue import catalogue
+        from playground.system_api import catalogue
 
         say(catalogue())
 
@@ -37,7 +36,7 @@ def show(bug: str) -> None:
 
     Prints what the bug breaks, where it comes from, which checks should catch it, and the code change as a diff.
     """
-    from playground.system_api.planted_bugs.catalogue import description
+    from playground.system_api import description
 
     say(description(bug))
 

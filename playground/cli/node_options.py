@@ -9,8 +9,7 @@ from typing import Any
 
 import click
 
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
+from playground.io import BadInput, brief
 
 NODE_SECTION = {"Your own servers": "--node --with --real-time --lockstep --sandbox"}
 """The help section for `node_options`."""
@@ -60,8 +59,7 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
     ) -> Any:
         if node is None and not (sandbox or lockstep or real_time or varied):
             return command(*arguments, **others)
-        from playground.config.own_code import OPTIONS, NodeOptions
-        from playground.config.sandboxing import sandboxed
+        from playground.config import OPTIONS, NodeOptions, sandboxed
 
         if node == "" or ((sandbox or lockstep) and node is None):
             raise BadInput('specify your program with --node, as in --node "python3 my_node.py"')

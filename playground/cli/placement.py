@@ -73,7 +73,7 @@ def placement(
     shows how many keys moved, how evenly the load is distributed, and the cost of a lookup.
     """
     from playground.cli.handlers.placement import compare
-    from playground.experiments.placement.comparison import Question
+    from playground.experiments.placement import Question
 
     coming = (0 if remove else 1) if add is None else add
     compare(Question(nodes, coming, remove, keys, virtual_nodes, hash, load_bound), strategies, plot, json, force)

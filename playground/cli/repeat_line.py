@@ -11,8 +11,7 @@ import click
 from playground.cli.commands import PROFILE, cluster_options, unfair_option
 from playground.cli.node_options import NODE_SECTION
 from playground.cli.sections import Sectioned
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, command_words
+from playground.io import BadInput, brief, command_words
 
 EPILOG = 'You can also paste the "repeat:" line from a report.'
 SCENARIO_SECTIONS = {

@@ -10,10 +10,7 @@ from typing import Any
 
 import click
 
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, visible
-from playground.io.output_file import running_command
-from playground.io.terminal import say
+from playground.io import BadInput, as_argument, running_command, say, visible
 
 SCREEN_LINES = 22
 """The height of `-h`. A 24-line terminal must also show the command and the next prompt."""
@@ -80,7 +77,7 @@ class Sectioned(click.Command):
         self.argument_help = argument_help
 
     def invoke(self, ctx: click.Context) -> Any:
-        from playground.config.sandboxing import without_secret
+        from playground.config import without_secret
 
         with running_command(ctx.command_path), without_secret():
             return super().invoke(ctx)
@@ -97,7 +94,7 @@ class Sectioned(click.Command):
         """Remove the thousands separators from the values of options that take a count, as in `--seeds 1,000`."""
         if not any("," in word for word in args):
             return args
-        from playground.io.amounts import without_separators  # Imported late, because it loads msgspec.
+        from playground.io import without_separators  # Imported late, because it loads msgspec.
 
         counts = [option for option in self.params if isinstance(option.type, click.types.IntParamType)]
         flags = {"--seeds", *(flag for option in counts for flag in option.opts)}

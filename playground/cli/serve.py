@@ -8,7 +8,7 @@ import click
 
 from playground.cli.commands import a_seed
 from playground.cli.sections import Sectioned
-from playground.io.ranges import NODES
+from playground.io import NODES
 
 
 class WithProgram(Sectioned):

@@ -13,9 +13,7 @@ from playground.cli.habits import time_option
 from playground.cli.node_options import node_options
 from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, TakesRepeatLine, run_options
 from playground.cli.sections import Sectioned
-from playground.io.errors import BadInput
-from playground.io.ranges import MOST_JOBS
-from playground.io.terminal import say
+from playground.io import MOST_JOBS, BadInput, say
 
 a_limit = partial(time_option, "limit", default=120)
 
@@ -67,8 +65,8 @@ def shrink(
     """
     from playground.cli.handlers.opening import opened
     from playground.cli.handlers.shrink import shrink_class, shrink_run
-    from playground.io.output_file import Output
-    from playground.system_api.planted_bugs.catalogue import with_bug
+    from playground.io import Output
+    from playground.system_api import with_bug
 
     if ".py::" in run:
         if check or plant or to or profile or unfair or given or settings:
@@ -113,8 +111,8 @@ def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: float, jobs: int, fi
     system (default: all bugs).
     """
     from playground.cli.handlers.shrink import museum_lines, shrunk
-    from playground.io.processes import spread
-    from playground.system_api.planted_bugs.catalogue import chosen
+    from playground.io import spread
+    from playground.system_api import chosen
 
     names = chosen(bugs)
     for line in museum_lines(names, spread(partial(shrunk, seeds=seeds, seconds=limit, first=first), names, jobs)):

@@ -11,7 +11,7 @@ from click.core import ParameterSource
 from playground.cli.commands import KNOWN, RejectsRepeatedPatterns, a_seed
 from playground.cli.habits import json_option, read_seconds
 from playground.cli.node_options import real_time_option, with_option
-from playground.io.ranges import MOST_JOBS, NODES
+from playground.io import MOST_JOBS, NODES
 
 PATTERN = "PATTERN"
 EPILOG = """\b
@@ -289,7 +289,7 @@ def test(**options: Any) -> int:
     to reach a verdict, 130 if interrupted.
     """
     from playground.cli.handlers.test import test_code
-    from playground.usercode.testing.options import Options
+    from playground.usercode.testing import Options
 
     context = click.get_current_context()
     typed = {

@@ -7,13 +7,17 @@ from nodes.faults import Constant, Latency
 from nodes.node import Factory
 from nodes.observation import Observer, Watch
 from nodes.world import World
-from playground.config.capacity import application_retry_policy, under_load, work_queues
-from playground.config.production import REAL_GRACE, parts_of
-from playground.config.zones import settings_in_zones, zoning_with_clients
-from playground.model.load import random_rate, senders
-from playground.model.spec import ServiceSpec, Spec
-from playground.model.workload import with_workload
-from playground.system_api.registry import system_of
+from playground.config import (
+    REAL_GRACE,
+    application_retry_policy,
+    parts_of,
+    settings_in_zones,
+    under_load,
+    work_queues,
+    zoning_with_clients,
+)
+from playground.model import ServiceSpec, Spec, random_rate, senders, with_workload
+from playground.system_api import system_of
 
 
 def build_world(

@@ -1,6 +1,6 @@
 """Whether a run may stop in the user's code, and the terminal at which it then waits.
 
-Outside `debugging()`, a `breakpoint()` is passed over: a search makes thousands of runs, many in other processes.
+Outside `with_breakpoints()`, a `breakpoint()` is skipped: a search makes thousands of runs, many in other processes.
 """
 
 from __future__ import annotations
@@ -15,9 +15,8 @@ from importlib import import_module
 from typing import Any, NamedTuple
 
 from algorithms.units import SECOND
-from playground.checks.evidence import Remark
-from playground.io.escaping import as_argument, visible, visible_lines
-from playground.io.signals import handled
+from playground.checks import Remark
+from playground.io import as_argument, handled, visible, visible_lines
 
 BREAKPOINT = "breakpoint"
 """The kind of the remark about one that was passed over."""
@@ -96,7 +95,7 @@ DEBUGGING: ContextVar[Debugging | None] = ContextVar("DEBUGGING", default=None)
 
 
 @contextmanager
-def debugging(steps: Mapping[int, str] = {}) -> Iterator[Debugging]:
+def with_breakpoints(steps: Mapping[int, str] = {}) -> Iterator[Debugging]:
     """Let the runs inside the block stop. `steps` has, by time, what follows that time in the heading of a stop."""
     before = DEBUGGING.set(visit := Debugging(steps))
     try:
@@ -109,7 +108,7 @@ def debugging(steps: Mapping[int, str] = {}) -> Iterator[Debugging]:
 def debugging_on_a_terminal() -> Iterator[None]:
     """For a command that makes a single run."""
     if all(stream is not None and stream.isatty() for stream in (sys.stdin, sys.stdout)):
-        with debugging():
+        with with_breakpoints():
             yield
     else:
         yield

@@ -14,14 +14,12 @@ from functools import cached_property
 from pathlib import Path
 
 from nodes.world import MachineFailed
-from playground.checks.verdict import CheckResult, Finding
+from playground.checks import CheckResult, Finding
 from playground.cluster.origin import Origin, SavedCheck
 from playground.cluster.recording import Recording
 from playground.cluster.saved_files import keep_recording
-from playground.io.errors import BadInput, RunFailed
-from playground.io.escaping import as_argument
-from playground.io.release import this_release
-from playground.model.spec import Spec
+from playground.io import BadInput, RunFailed, as_argument, this_release
+from playground.model import Spec
 
 PACKAGES = Path(__file__).parents[2]
 

@@ -6,8 +6,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from playground.io import consent
-from playground.language import Ask, Command
-from playground.model.requests import request_of
+from playground.model import Ask, Command, request_of
 
 
 def reads_a_file(command: Command) -> bool:

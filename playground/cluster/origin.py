@@ -13,9 +13,7 @@ from typing import Annotated, Literal
 from msgspec import Meta, Struct
 from msgspec.structs import replace
 
-from playground.io.input_file import MB
-from playground.io.release import Release
-from playground.io.unpacking import unpack
+from playground.io import MB, Release, unpack
 
 MOST_KEPT = 8 * MB
 """Bytes that a recording keeps of each of the history, the event log and the report, before compression."""

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from algorithms.machine import Record
 
 if TYPE_CHECKING:
-    from playground.system_api.running import Running
+    from playground.system_api import Running
 
 
 class Probe:

@@ -26,20 +26,13 @@ import msgspec
 from algorithms.machine import Record
 from playground.cluster.file_access import require_files
 from playground.cluster.origin import Origin
-from playground.config.own_code import ONLY_READING, hosting, is_hosted, programs_of
-from playground.config.table_conversion import validate_spec
-from playground.io import consent
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, written
-from playground.io.input_file import RECORDING as MAX_FILE_SIZE
-from playground.io.ranges import TIME_OR_NONE, WHOLE
-from playground.io.release import this_release
-from playground.language import Command, parse
+from playground.config import ONLY_READING, hosting, is_hosted, programs_of, validate_spec
+from playground.io import RECORDING as MAX_FILE_SIZE
+from playground.io import TIME_OR_NONE, WHOLE, BadInput, brief, consent, this_release, written
+from playground.language import parse
 from playground.migrations import foreign_operation, migrate_origin, migrate_recording
-from playground.model.sockets import is_socket_line
-from playground.model.spec import ClientSpec, ServiceSpec, Spec
-from playground.system_api.planted_bugs.mutation import planted_now
-from playground.system_api.registry import system_of
+from playground.model import ClientSpec, Command, ServiceSpec, Spec, is_socket_line
+from playground.system_api import planted_now, system_of
 
 FORMAT = "cluster-playground recording"
 VERSION = 14

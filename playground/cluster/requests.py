@@ -11,11 +11,10 @@ from algorithms import kv
 from algorithms.hindsight import Declined
 from algorithms.machine import Failed, Ok, Record, Unknown
 from nodes.world import World
-from playground.model.requests import request_of
-from playground.model.values import Ask
+from playground.model import Ask, request_of
 
 if TYPE_CHECKING:
-    from playground.system_api.system import System
+    from playground.system_api import System
 
 
 class Answers:

@@ -15,11 +15,7 @@ from pathlib import Path
 
 from playground.cluster.origin import Origin
 from playground.cluster.recording import Recording, save
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.io.folders import state_folder
-from playground.io.input_file import RECORDING, read_bytes
-from playground.io.output_file import create, replace
+from playground.io import RECORDING, BadInput, create, read_bytes, replace, state_folder, visible
 
 LONGEST_SEED = 40
 """Characters of a seed in a file's name."""

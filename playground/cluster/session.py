@@ -41,38 +41,43 @@ from playground.cluster.assembly import add_server, build_world, reinstall
 from playground.cluster.recording import Intervention, Name, Recording
 from playground.cluster.requests import Answers
 from playground.cluster.timelines import timelines_of
-from playground.health.state import ServiceState
-from playground.io import consent
-from playground.io.errors import BadInput
-from playground.io.job import checkpoint
+from playground.health import ServiceState
+from playground.io import BadInput, checkpoint, consent
 from playground.language import (
-    Ask,
-    Command,
-    Who,
+    IT,
     affected_nodes,
+    bare_names,
     bind,
     faults_of,
+    is_left_to_cluster,
     parse,
-    resolve,
+    parser,
+    resolve_command,
     resolve_node,
-    write,
+    write_command,
     write_who,
 )
-from playground.language.grammar import parser
-from playground.language.names import IT
-from playground.language.validity import bare_names, is_left_to_cluster
+from playground.model import (
+    BUDGET,
+    Ask,
+    Command,
+    Group,
+    Named,
+    SetLoad,
+    Several,
+    SocketData,
+    SocketEvent,
+    Spec,
+    Who,
+    as_request,
+    data_line,
+    nodes_of,
+    request_of,
+    set_load,
+    verb_of,
+)
 from playground.model.catalogue import plugins_in_use
-from playground.model.load import set_load
-from playground.model.requests import nodes_of, request_of, verb_of
-from playground.model.sockets import SocketData, SocketEvent, as_request, data_line
-from playground.model.spec import Spec
-from playground.model.untrusted import BUDGET
-from playground.model.values import Group, Named, SetLoad, Several
-from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.system_api.planted_bugs.mutation import planted_now
-from playground.system_api.registry import system_of
-from playground.system_api.running import Done
-from playground.system_api.system import AtServer, Ledger, System, Unanswered
+from playground.system_api import AtServer, Done, Ledger, System, Unanswered, planted_now, system_of, with_bug
 
 JOB_STRIDE = 10_000
 """The interval of virtual time, in microseconds, at which a background job can report progress or be cancelled."""
@@ -196,7 +201,7 @@ class Session:
             typed = command.strip()
         else:
             parsed = command
-            typed = write(command)
+            typed = write_command(command)
 
         # The recording keeps the command as it was typed, with the origin of each name that it uses.
         used_names = _names_used_by(parsed, names)
@@ -204,7 +209,7 @@ class Session:
         bound = bind(parsed, used_names) if used_names else parsed
         if len(origins) < len(used_names):
             # The typed text cannot be repeated with a name of unknown origin, so keep the nodes in its place.
-            typed = write(bound)
+            typed = write_command(bound)
             origins = ()
         return self._execute(bound, typed, origins)
 
@@ -225,7 +230,7 @@ class Session:
         if type(event) is SocketData:
             text = data_line(event, client, service)
         else:
-            text = write(Ask(as_request(event), client, service))
+            text = write_command(Ask(as_request(event), client, service))
         self.interventions.append(Intervention(self.world.now, text))
         self.world.tell(client, service, event)  # A one-way message, which gets no response.
         return Done(text)
@@ -267,14 +272,14 @@ class Session:
 
     def _resolve(self, command: Command) -> Command:
         """Replace the command's selectors by nodes. Random choices come from the stream of the command's text."""
-        text = write(command)
+        text = write_command(command)
         rng = self._rng.get(text)
         if rng is None:
             rng = RandomStream(self.seed, "command", text)
 
         state_before = rng.state
         try:
-            return resolve(command, self.world, self.spec, rng)
+            return resolve_command(command, self.world, self.spec, rng)
         finally:
             # Most commands choose nothing, and their texts can be long. So a stream is kept only once it is used.
             if rng.state != state_before:
@@ -312,7 +317,7 @@ class Session:
             resolved = self._with_file_data(resolved)
 
         # Record the command before performing it, so that the recording reproduces any exception that it causes.
-        text = write(resolved)
+        text = write_command(resolved)
         nodes = affected_nodes(resolved)
         if nodes:
             self._names[IT, nodes] = Name(IT, place=len(self.interventions))  # The intervention appended below.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from playground.cluster.session import Session
-from playground.model.requests import Received, request_of
+from playground.model import Received, request_of
 
 
 def received_by(session: Session, request_id: int, skipped: int = 0) -> Received | None:

@@ -10,17 +10,13 @@ from typing import TYPE_CHECKING
 
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.config.capacity import under_load
-from playground.config.settings_in_force import timeout_in_words
-from playground.health.servers import Servers
-from playground.health.slow_threshold import slow_threshold_for
-from playground.health.state import Member, Past, ServiceState
-from playground.health.timeline import Timeline
-from playground.system_api.registry import system_of
+from playground.config import timeout_in_words, under_load
+from playground.health import Member, Past, Servers, ServiceState, Timeline, slow_threshold_for
+from playground.system_api import system_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import Spec
-    from playground.system_api.system import System
+    from playground.model import Spec
+    from playground.system_api import System
 
 LEADER = "leader"
 """A system that has this among its `Inspection.roles` has leaders."""

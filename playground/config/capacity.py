@@ -14,13 +14,19 @@ from msgspec.structs import asdict, replace
 from algorithms.machine import Record
 from nodes.random_streams import RandomStream
 from nodes.work import NO_THROTTLE, WorkQueue
-from playground.io.amounts import plain_rate, write_duration
-from playground.io.ranges import CAPACITY, RETRIES, THROTTLE, TRAFFIC, Range
-from playground.io.tables import Table
-from playground.model.application_retries import RetryPolicy
+from playground.io import CAPACITY, RETRIES, THROTTLE, TRAFFIC, Range, Table, plain_rate, write_duration
+from playground.model import (
+    EXPONENTIAL,
+    NOT_FOR_REAL_CLIENTS,
+    UNIFORM,
+    WORK_TIMES,
+    LoadSpec,
+    RetryPolicy,
+    ServiceSpec,
+    Spec,
+)
 from playground.model.catalogue import HOSTS
-from playground.model.spec import EXPONENTIAL, NOT_FOR_REAL_CLIENTS, UNIFORM, WORK_TIMES, LoadSpec, ServiceSpec, Spec
-from playground.system_api.capacity import IN_TIME, Capacity, capacity_of
+from playground.system_api import IN_TIME, Capacity, capacity_of
 
 KEYS = LoadSpec.__struct_fields__
 RETRY_KEYS = ("retries", "retry_budget", "retry_backoff")

@@ -12,13 +12,12 @@ from msgspec.structs import replace
 
 from playground.config.production import in_production
 from playground.config.set_option import apply_set_options
-from playground.io.errors import BadInput
-from playground.language.names import no_such
+from playground.io import BadInput
+from playground.language import no_such
 from playground.migrations import migrate_preset
+from playground.model import LoadSpec, ServiceSpec, Spec, service_of
 from playground.model.catalogue import BUILT_IN, FIRST_SYSTEMS, SIDE_BY_SIDE, names
-from playground.model.spec import LoadSpec, ServiceSpec, Spec, service_of
-from playground.system_api.registry import load_system, system_of
-from playground.system_api.showing import Showing
+from playground.system_api import Showing, load_system, system_of
 
 APPLICATION = ("app1", "app2")
 """The client machines that run the workloads. There are two, so each side of a partition can have one."""

@@ -7,8 +7,8 @@ from contextlib import suppress
 from typing import Any
 
 from playground.config.real_names import read_setting
-from playground.io.errors import BadInput
-from playground.model.spec import ServiceSpec, Spec
+from playground.io import BadInput
+from playground.model import ServiceSpec, Spec
 
 LEAST_REALISTIC_RATE = 100_000
 """In bytes per second. A lower throttle has been chosen for the simulation's small values, and does slow a move."""

@@ -13,12 +13,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from playground.config.sandboxing import is_sandboxed
-from playground.io.escaping import as_argument
+from playground.io import as_argument
 from playground.model.catalogue import OWN_CODE, module_of
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import Spec
+    from playground.model import Spec
 
 
 ONLY_READING = ContextVar("ONLY_READING", default=False)

@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from playground.config.real_names import as_setting, key_of, with_requested_services
 from playground.config.set_option import value_of
 from playground.config.setting_names import meanings_of, why_unmodelled
+from playground.model import Spec
 from playground.model.catalogue import kind_called, service_called
-from playground.model.spec import Spec
 
 WORKLOAD = "workload."
 

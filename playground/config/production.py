@@ -14,10 +14,8 @@ from typing import Any
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.model.spec import ServiceSpec, Spec, service_of
-from playground.model.workload import WorkloadSpec
-from playground.system_api.production import Production, values_of
-from playground.system_api.registry import system_of
+from playground.model import ServiceSpec, Spec, WorkloadSpec, service_of
+from playground.system_api import Production, system_of, values_of
 
 HEAD_START = 15 * SECOND
 """By then servers with the real defaults have their leaders and consumers their partitions, even after a split vote."""
@@ -41,7 +39,7 @@ def parts_of(spec: Spec) -> Iterator[tuple[ServiceSpec, Production]]:
             yield service, part
 
 
-def product_names(spec: Spec) -> dict[str, str]:
+def imitated_products(spec: Spec) -> dict[str, str]:
     """Return the real system that each service imitates, without its version. Only `production` has any.
 
     A service that the user has named keeps that name, because several may imitate the same system.

@@ -18,15 +18,10 @@ from playground.config.set_option import value_of
 from playground.config.setting_names import ServiceSetting, meanings_of, our_meaning, real_names_of, spelling_of
 from playground.config.spec_tables import read_names
 from playground.config.table_conversion import cluster_table
-from playground.io.amounts import plain_rate
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.ranges import CLIENTS
-from playground.io.tables import Table
+from playground.io import CLIENTS, BadInput, Table, brief, plain_rate
+from playground.model import ServiceSpec, Spec, service_of
 from playground.model.catalogue import BUILT_IN
-from playground.model.spec import ServiceSpec, Spec, service_of
-from playground.system_api.registry import system_of
-from playground.system_api.spelling import Changes
+from playground.system_api import Changes, system_of
 
 
 class ResolvedSetting(NamedTuple):

@@ -12,9 +12,8 @@ from playground.config.setting_names import real_names_of, why_no_setting
 from playground.config.shorthands import is_shorthand
 from playground.config.table_conversion import cluster_table
 from playground.config.variation import MOST_EXAMINED
-from playground.io.errors import BadInput, combine_errors
-from playground.io.tables import DEEPEST, Table, merged
-from playground.model.spec import Spec
+from playground.io import DEEPEST, BadInput, Table, combine_errors, merged
+from playground.model import Spec
 
 
 class _Entry(NamedTuple):

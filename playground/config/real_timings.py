@@ -12,9 +12,9 @@ from algorithms.machine import Microseconds, Record
 from algorithms.units import SECOND
 from playground.config.default_cluster import APPLICATION
 from playground.config.timings import REAL_START
-from playground.language import write_duration
-from playground.model.spec import Spec
-from playground.system_api.registry import system_of
+from playground.io import write_duration
+from playground.model import Spec
+from playground.system_api import system_of
 
 CLIENTS_BEGIN = REAL_START - SECOND
 """With real timings, a script's clients wait so long for the servers. The start would otherwise count as an outage."""

@@ -11,13 +11,8 @@ from typing import Any, Literal, get_origin
 from algorithms.machine import Microseconds
 from algorithms.units import MS, SECOND
 from playground.config.set_option import value_of
-from playground.io.amounts import without_separators, write_duration
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.ranges import CENTURY
-from playground.io.tables import Table, types_of_fields
-from playground.system_api.registry import system_of
-from playground.system_api.spelling import CLIENT, Notation
+from playground.io import CENTURY, BadInput, Table, brief, types_of_fields, without_separators, write_duration
+from playground.system_api import CLIENT, Notation, system_of
 
 TIME_UNITS = {
     "us": 1,

@@ -53,7 +53,7 @@ def allow_without_filter(name: str, files: Iterable[Path] = (), content: str = "
 
 def require_sandbox(path: str) -> None:
     """Raise BadInput unless the class in this file can be confined, or the user allows it to run nevertheless."""
-    from playground.io.python_sources import own_sources
+    from playground.io import own_sources
     from playground.io.sandbox import can_filter
 
     if not (can_filter() or os.environ.get(UNFILTERED)):

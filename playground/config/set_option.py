@@ -17,13 +17,10 @@ from contextlib import suppress
 from typing import Any
 
 from playground.config.table_conversion import cluster_table, spec_of, workload_table
-from playground.io.amounts import without_separators
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.full_width import to_ascii, with_straight_quotes
+from playground.io import BadInput, brief, to_ascii, with_straight_quotes, without_separators
+from playground.model import Spec
 from playground.model.catalogue import BUILT_IN
-from playground.model.spec import Spec
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 _AMOUNT_START = re.compile(r"[+-]?\d")
 

@@ -15,12 +15,10 @@ from typing import NamedTuple
 from algorithms.machine import Record
 from playground.config.real_values import TIME_UNITS
 from playground.config.spec_tables import TAKEN
-from playground.io.errors import LONGEST, did_you_mean
-from playground.io.escaping import brief
+from playground.io import LONGEST, brief, did_you_mean
+from playground.model import LoadSpec, ServiceSpec, Spec
 from playground.model.catalogue import BUILT_IN, IMITATIONS, other_names
-from playground.model.spec import LoadSpec, ServiceSpec, Spec
-from playground.system_api.registry import system_of
-from playground.system_api.spelling import CLIENT, Notation, Spelling
+from playground.system_api import CLIENT, Notation, Spelling, system_of
 
 OF_THE_CLUSTER = (*TAKEN, *(name for name in Spec.__struct_fields__ if name != "load"))
 """A key that begins with one of these belongs to no service. `load` is no key, and may be a service's name."""

@@ -10,13 +10,10 @@ import msgspec
 
 from algorithms.machine import Microseconds, Record
 from playground.config.table_conversion import cluster_table
-from playground.io.tables import types_of_fields
-from playground.language import write_duration
-from playground.model.spec import ServiceSpec, Spec
-from playground.system_api.production import Default
-from playground.system_api.registry import system_of
-from playground.system_api.spelling import CLIENT
-from playground.text.phrases import lasting
+from playground.io import types_of_fields, write_duration
+from playground.model import ServiceSpec, Spec
+from playground.system_api import CLIENT, Default, system_of
+from playground.text import lasting
 
 
 def real_default(kind: str, path: str) -> Default | None:

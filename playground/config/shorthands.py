@@ -9,11 +9,10 @@ from collections.abc import Sequence
 
 from playground.config.real_names import key_of, with_requested_services
 from playground.config.set_option import value_of
-from playground.io.errors import BadInput
-from playground.io.tables import Table
+from playground.io import BadInput, Table
+from playground.model import ServiceSpec, Spec
 from playground.model.catalogue import IMITATIONS
-from playground.model.spec import ServiceSpec, Spec
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 
 def without_shorthands(spec: Spec, settings: Sequence[str], where: str) -> list[str]:

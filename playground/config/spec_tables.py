@@ -12,22 +12,23 @@ from nodes.faults import Latency
 from nodes.world import USUAL_LATENCY
 from playground.config.capacity import read_load, with_traffic
 from playground.config.zones import read_client_zones, read_zones, zone_names
-from playground.io.amounts import read_latency
-from playground.io.errors import BadInput
-from playground.io.escaping import written
-from playground.io.ranges import CLIENTS, NODES, PRESET_ENTRIES, SERVICES, TERM, Range
-from playground.io.tables import Table
-from playground.language.draws import read_draw
-from playground.language.grammar import is_bare
-from playground.language.keywords import NAME
-from playground.language.names import IT, no_such, no_such_zone
+from playground.io import CLIENTS, NODES, PRESET_ENTRIES, SERVICES, TERM, BadInput, Range, Table, read_latency, written
+from playground.language import IT, NAME, is_bare, no_such, no_such_zone, read_draw
 from playground.migrations import without_foreign_fields
+from playground.model import RANGES as WORKLOAD
+from playground.model import (
+    SERVICE_TIME,
+    ClientSpec,
+    DiskSpec,
+    NetworkSpec,
+    PresetSpec,
+    ServiceSpec,
+    Spec,
+    WorkloadSpec,
+    check_selected_operations,
+)
 from playground.model.catalogue import BUILT_IN, check_system
-from playground.model.spec import SERVICE_TIME, ClientSpec, DiskSpec, NetworkSpec, PresetSpec, ServiceSpec, Spec
-from playground.model.workload import RANGES as WORKLOAD
-from playground.model.workload import WorkloadSpec, check_selected_operations
-from playground.system_api.registry import system_of
-from playground.system_api.system import System
+from playground.system_api import System, system_of
 
 TAKEN = (
     "nodes", "clients", "services", "network", "disk", "service_time", "shuffle_ties", "preset", "gateways", "quiet",

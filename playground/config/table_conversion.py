@@ -16,12 +16,10 @@ import msgspec
 from algorithms.machine import Microseconds, Record
 from playground.config.capacity import load_table
 from playground.config.spec_tables import read_spec, with_workloads
-from playground.io.errors import BadInput
-from playground.io.tables import Table, types_of_fields
-from playground.language import write_duration, write_latency
-from playground.language.draws import write_draw
-from playground.model.spec import NetworkSpec, PresetSpec, ServiceSpec, Spec
-from playground.system_api.registry import system_of
+from playground.io import BadInput, Table, types_of_fields, write_duration, write_latency
+from playground.language import write_draw
+from playground.model import NetworkSpec, PresetSpec, ServiceSpec, Spec
+from playground.system_api import system_of
 
 # ---------------------------------------------------------------- from a spec to tables
 

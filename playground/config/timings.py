@@ -11,9 +11,9 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.config.production import parts_of
-from playground.language import write_duration
-from playground.model.spec import ServiceSpec, Spec
-from playground.system_api.registry import system_of
+from playground.io import write_duration
+from playground.model import ServiceSpec, Spec
+from playground.system_api import system_of
 
 REAL_SETTLE = 300 * SECOND
 """The time for a recovery with real timings. A producer may wait two minutes before it gives up a record."""

@@ -30,8 +30,7 @@ from playground.config.default_cluster import CLUSTERS, is_screen_load, named_cl
 from playground.config.load_omissions import load_omissions
 from playground.config.product_names import ProductNames, replace_product_names
 from playground.config.production import derived_settings, head_start_for, with_named_services
-from playground.config.real_names import in_our_spelling, with_requested_services
-from playground.config.real_names import key_of as key_of
+from playground.config.real_names import in_our_spelling, key_of, with_requested_services
 from playground.config.real_timings import timing_settings
 from playground.config.set_option import apply_set_options, services_with, value_of
 from playground.config.setting_names import meanings_of, why_no_setting, why_unmodelled
@@ -42,21 +41,26 @@ from playground.config.shorthands import (
     without_shorthands,
 )
 from playground.config.spec_tables import read_names
-from playground.io.amounts import reject_ambiguous_comma
-from playground.io.errors import BadInput, combine_errors
-from playground.io.escaping import as_argument, brief, visible
-from playground.io.full_width import ascii_setting, with_straight_quotes
-from playground.io.ranges import CLIENTS, NODES
-from playground.io.tables import Table
-from playground.language import read_duration, write_duration
+from playground.io import (
+    CLIENTS,
+    NODES,
+    BadInput,
+    Table,
+    as_argument,
+    ascii_setting,
+    brief,
+    combine_errors,
+    read_duration,
+    reject_ambiguous_comma,
+    visible,
+    with_straight_quotes,
+    write_duration,
+)
 from playground.migrations import migrate_preset, migrate_settings
+from playground.model import ServiceSpec, Spec, WorkloadSpec, reject_excess_traffic
 from playground.model.catalogue import system_called
-from playground.model.load import reject_excess_traffic
-from playground.model.spec import ServiceSpec, Spec
-from playground.model.workload import WorkloadSpec
-from playground.system_api.faults import write_list
-from playground.system_api.registry import system_of
-from playground.text.values import join_with_and
+from playground.system_api import system_of, write_list
+from playground.text import join_with_and
 
 LONGEST_REMEDY = 120
 """The maximum length of a suggested correction in an error message, in characters."""

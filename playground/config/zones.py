@@ -11,15 +11,12 @@ from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
 from algorithms.zoning import Zoning, zone_in
-from playground.io.escaping import written
-from playground.io.ranges import Range
-from playground.io.tables import Table
-from playground.language.keywords import NAME
-from playground.language.names import no_such, no_such_zone
-from playground.system_api.registry import system_of
+from playground.io import Range, Table, written
+from playground.language import NAME, no_such, no_such_zone
+from playground.system_api import system_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
+    from playground.model import ServiceSpec, Spec
 
 ZONES = Range(0, len(ascii_lowercase))
 

@@ -22,16 +22,12 @@ import msgspec
 
 from algorithms.machine import Note, counted
 from nodes.observation import Observation, Turn
-from playground.cluster.digest import without_notes
-from playground.debugger.time_travel.comparison import words_of
-from playground.io.errors import BadInput, RunFailed
-from playground.io.process_pool import WatchedPool
-from playground.io.processes import begin_worker, result_of
-from playground.io.signals import interrupts_held
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.system_api.planted_bugs.mutation import planted_now
+from playground.cluster import without_notes
+from playground.debugger.time_travel import words_of
+from playground.io import BadInput, RunFailed, WatchedPool, begin_worker, interrupts_held, result_of
+from playground.runner import Run
+from playground.scripts.files import Scenario
+from playground.system_api import planted_now, with_bug
 
 BATCH = 2_000
 

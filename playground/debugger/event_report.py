@@ -8,22 +8,15 @@ from typing import NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from playground.checks.verdict import CheckResult, Finding
-from playground.cluster.event_log.explanation import LAST, evidence, explanation
-from playground.cluster.event_log.lines import event, text_lines
-from playground.cluster.event_log.run_log import RunLog
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session, play_again
-from playground.language.table import FIGURES
-from playground.model.conditions import Call, Word
-from playground.model.log_line import LogLine
-from playground.model.metrics import BY_QUESTION, Topic
-from playground.model.steps import Expect, ExpectFor, WaitUntil
-from playground.record.experience import experience_of_topic
-from playground.record.run_record import STEPS, RunRecord
-from playground.runner.run import Run
-from playground.scripts.conditions.evaluation import calls_in
-from playground.scripts.steps.claims import which_step
+from playground.checks import CheckResult, Finding
+from playground.cluster import Recording, Session, play_again
+from playground.cluster.event_log import LAST, RunLog, event, events_before, evidence, text_lines
+from playground.language import FIGURES
+from playground.model import BY_QUESTION, Call, Expect, ExpectFor, LogLine, Topic, WaitUntil, Word
+from playground.record import STEPS, RunRecord, experience_of_topic
+from playground.runner import Run
+from playground.scripts.conditions import calls_in
+from playground.scripts.steps import which_step
 
 FEW = 6
 """How many events a report shows above the services' figures."""
@@ -61,7 +54,7 @@ def what_led(recording: Recording, checks: Sequence[CheckResult], given: str = "
         finding = Finding(origin.text, origin.at, (origin.node,), lasting=True)
         occasion = f"when the `{check.name}` failure originated"
     log = replayed(recording, recording.until if finding.lasting or finding.at is None else finding.at, given)
-    events = explanation(log.lines, finding, check.service, limit)
+    events = events_before(log.lines, finding, check.service, limit)
     if not events:
         return []
     at = "the end" if finding.at is None else f"{finding.at / 1e6:.3f} s"

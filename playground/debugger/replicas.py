@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from importlib import import_module
 from typing import NamedTuple
 
-from playground.cluster.session import Session, play_again
-from playground.io.escaping import visible
-from playground.system_api.replicas import Extra, Fact, KeyObserver, Request, time_of_day
-from playground.text.phrases import listed
+from playground.cluster import Session, play_again
+from playground.io import visible
+from playground.system_api import Extra, Fact, KeyObserver, Request, time_of_day
+from playground.text import listed
 
 LATEST = 2
 """How many requests stand below a client."""

@@ -12,17 +12,13 @@ from msgspec.structs import replace
 from algorithms.machine import Note, Received, Send
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
-from playground.checks.verdict import Finding
-from playground.cluster.debugging import Stop, debugging
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session, play_again, replay
-from playground.config.own_code import hosting, is_hosted
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.terminal import tell
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.system_api.registry import system_of
+from playground.checks import Finding
+from playground.cluster import Recording, Session, Stop, play_again, replay, with_breakpoints
+from playground.config import hosting, is_hosted
+from playground.io import BadInput, brief, tell
+from playground.runner import Run
+from playground.scripts.files import Scenario
+from playground.system_api import system_of
 
 SEEDS = range(1, 21)
 """The seeds under which a breakpoint is looked for."""
@@ -73,7 +69,7 @@ def stop_in_run(recording: Recording, finding: Finding | None, asked: str) -> No
 
 def stop_at_breakpoints(scenario: Scenario) -> None:
     """Where nothing has failed: run one seed after another until one reaches a `breakpoint()`."""
-    with debugging() as visit, suppress(KeyboardInterrupt):
+    with with_breakpoints() as visit, suppress(KeyboardInterrupt):
         for seed in SEEDS:
             with Run.guarded(scenario, seed) as run:
                 run.finish()
@@ -105,7 +101,7 @@ def _repeat(recording: Recording, step: Step, headings: dict[int, str]) -> None:
         if not hosting().simulated_node(recording.spec):
             raise BadInput("--pdb needs a class, or a program in Python that runs in simulated time")
     stop = Stop(step.node, step.message_type)
-    with debugging(headings) as visit, suppress(KeyboardInterrupt):
+    with with_breakpoints(headings) as visit, suppress(KeyboardInterrupt):
         visit.stop = None if step.at else stop
         session = Session(recording.spec, recording.seed)
         if step.at:

@@ -6,16 +6,13 @@ from collections.abc import Collection, Sequence
 
 from msgspec.structs import replace
 
-from playground.checks.verdict import CheckResult
-from playground.cluster.origin import Origin
-from playground.cluster.recording import Recording
-from playground.io.errors import BadInput, NothingFails
-from playground.io.escaping import brief
-from playground.record.run_record import STEPS
-from playground.runner.expectations import expectations_for_replay
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Expectations, Scenario
-from playground.text.values import join_with_and
+from playground.checks import CheckResult
+from playground.cluster import Origin, Recording
+from playground.io import BadInput, NothingFails, brief
+from playground.record import STEPS
+from playground.runner import Run, expectations_for_replay
+from playground.scripts.files import Expectations, Scenario
+from playground.text import join_with_and
 
 VIOLATION = "violation"
 """Stands for the first violation where the name of a check is expected."""

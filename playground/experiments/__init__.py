@@ -11,3 +11,26 @@ is the fast random search of a user's class. Both searches repeat what they find
 
 Start with `experiment`, or with `sweeps`. Nothing here imports a system.
 """
+
+# mypy: implicit-reexport
+lazy from . import blame, compare, each_fault, model_checking, placement, shrinking, sweeps
+lazy from .causes import CONSEQUENCES, OF_CONSENSUS, cause_of, failed_checks, is_minor, new_causes, refuse_empty
+lazy from .coverage import Coverage, guided, reached
+lazy from .director import Director
+lazy from .experiment import Column, Experiment, Variant, unjudged
+lazy from .failure_description import (
+    DUPLICATE,
+    LATE_MESSAGE,
+    POWER_LOSS,
+    RESTARTED,
+    Attributes,
+    Fact,
+    FailureDescription,
+    Timers,
+    ToldStep,
+)
+lazy from .hunt import HuntResult, Method, ablated, hunt_all, refuse_bad
+lazy from .kill_matrix import heat_lines, heat_map, row, summary
+lazy from .own_nodes import SIZES, USUAL_STEPS, Counterexample, Searched, can_search, search_node
+lazy from .significance import differ_much
+lazy from .stored_story import save_with_story, story_of

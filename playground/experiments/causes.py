@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from playground.checks import CheckResult
 from playground.checks.log_anomalies import consequences_of
-from playground.checks.verdict import CheckResult
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.model.catalogue import PROGRAM
-from playground.record.run_record import LIVENESS, STEPS
+from playground.record import LIVENESS, STEPS
 
 CONSEQUENCES = (LIVENESS, STEPS)
 """These checks often fail only because another one has."""

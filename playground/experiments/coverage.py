@@ -15,11 +15,11 @@ from algorithms.machine import Note, Rule, counted
 from nodes.observation import Lost, Observation, Turn
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.io.processes import spread
-from playground.report.junit import complaint_of
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.system_api.registry import system_of
+from playground.io import spread
+from playground.report import complaint_of
+from playground.runner import Run
+from playground.scripts.files import Scenario
+from playground.system_api import system_of
 
 CALM = "calm"
 TROUBLES = (CALM, "down", "pause", "disk", "clock", "cut", "loss", "delay", "twice")

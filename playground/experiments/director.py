@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from nodes.node import Timer
-from playground.cluster.session import Session
-from playground.language import Command, write_duration
-from playground.language.quoting import write_key
+from playground.cluster import Session
+from playground.io import write_duration
+from playground.language import write_key
+from playground.model import Command
 
 WHERE = "the way to the violation"
 

@@ -13,13 +13,20 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.record.measured.intervals import joined
-from playground.record.metrics import declared_metric
-from playground.record.overview import Overview
-from playground.record.request_stats import MIN_FAILURE_GAP, MIN_LATENCY_GAP, MIN_LATENCY_RATIO, RequestStats
-from playground.record.service_record import CLIENT, DURING, SERVICE, Metric
-from playground.report.incident import steps_of
-from playground.report.phases import Phase, PhaseRow, fault_windows, phase_during, rebalance_windows
+from playground.record import (
+    CLIENT,
+    DURING,
+    MIN_FAILURE_GAP,
+    MIN_LATENCY_GAP,
+    MIN_LATENCY_RATIO,
+    SERVICE,
+    Metric,
+    Overview,
+    RequestStats,
+    declared_metric,
+    joined,
+)
+from playground.report import Phase, PhaseRow, fault_windows, phase_during, rebalance_windows, steps_of
 
 SHORTEST_WINDOW = SECOND
 """A shorter time has too few requests for a percentile."""

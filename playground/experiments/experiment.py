@@ -12,18 +12,17 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
-from playground.cluster.recording import Recording
+from playground.cluster import Recording
 from playground.experiments.during_faults import NO_WINDOWS, FaultWindows, Windows, common_windows, metrics_during
-from playground.experiments.sweeps.batch import SeedResult, run_seed
-from playground.record.run_record import RunRecord
-from playground.record.service_record import DURING, Metric
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Expectations, Scenario
-from playground.system_api.planted_bugs.catalogue import with_bug
+from playground.experiments.sweeps import SeedResult, run_seed
+from playground.record import DURING, Metric, RunRecord
+from playground.runner import Run
+from playground.scripts.files import Expectations, Scenario
+from playground.system_api import with_bug
 
 if TYPE_CHECKING:
-    from playground.experiments.sweeps.sweep import Sweep
-    from playground.io.processes import Workers
+    from playground.experiments.sweeps import Sweep
+    from playground.io import Workers
 
 ONCE = range(1)
 """The seeds of an experiment whose variants replay a run, and so have their own seed."""
@@ -72,7 +71,7 @@ class Experiment:
 
     def run(self, jobs: int = 1, on_progress: Callable[[int], None] = lambda _: None) -> list[Column]:
         """Run everything on this machine, and return the `columns`. `on_progress` gets the number of finished runs."""
-        from playground.io.processes import spread
+        from playground.io import spread
 
         tasks = [(place, seed) for seed in self.seeds for place in range(len(self.variants))]
         work = partial(_run_task, self.variants, self._run_scenario)
@@ -89,7 +88,7 @@ class Experiment:
 
     def sweep(self, workers: Workers) -> Sweep:
         """Return a sweep of the variants' scenarios. It survives a worker's death, and can use other machines."""
-        from playground.experiments.sweeps.sweep import Sweep
+        from playground.experiments.sweeps import Sweep
 
         scenarios = [variant.scenario for variant in self.variants if not variant.same_as]
         return Sweep(scenarios, self.seeds, workers, runner=self._run_scenario)

@@ -13,17 +13,15 @@ from time import process_time
 from typing import Literal, NamedTuple
 
 from algorithms.machine import Record
-from playground.checks.invariants import INVARIANTS
-from playground.cluster.failure import EXCEPTION, Crash
+from playground.checks import INVARIANTS
+from playground.cluster import EXCEPTION, Crash
 from playground.experiments.coverage import Corpus, Pairs
-from playground.io.errors import BadInput
-from playground.io.processes import spread
-from playground.language.names import no_such
-from playground.nemesis.schedule import UNIFORM
-from playground.runner.run import Run, check_names
-from playground.scripts.files.scenario import Scenario, load
-from playground.system_api.planted_bugs.catalogue import PlantedBug, planted_bug
-from playground.system_api.planted_bugs.mutation import Mutation, Probe, planted
+from playground.io import BadInput, spread
+from playground.language import no_such
+from playground.nemesis import UNIFORM
+from playground.runner import Run, check_names
+from playground.scripts.files import Scenario, load
+from playground.system_api import Mutation, PlantedBug, Probe, planted, planted_bug
 
 CHECK_TIME_LIMIT = 3.0
 """Seconds of processor time for checking one run. What is undecided by then catches nothing."""

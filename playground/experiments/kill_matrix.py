@@ -7,8 +7,7 @@ from collections.abc import Iterable, Sequence
 
 from algorithms.machine import counted
 from playground.experiments.hunt import HuntResult
-from playground.text.layout import aligned
-from playground.text.svg import Svg, element, picture
+from playground.text import Svg, aligned, element, picture
 
 SECONDS = (3, 10, 30)
 """The processor times at which the shade of a bug that is caught changes."""

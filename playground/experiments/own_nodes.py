@@ -8,13 +8,12 @@ from importlib import import_module
 from math import inf
 from typing import NamedTuple
 
-from playground.checks.evidence import Evidence
-from playground.checks.verdict import CheckResult
-from playground.cluster.recording import Recording
-from playground.config.own_code import hosting, is_hosted
+from playground.checks import CheckResult, Evidence
+from playground.cluster import Recording
+from playground.config import hosting, is_hosted
 from playground.experiments.failure_description import FailureDescription
 from playground.model.catalogue import OWN_CODE, module_of
-from playground.scripts.files.scenario import Scenario
+from playground.scripts.files import Scenario
 
 USUAL_STEPS = 200_000
 SIZES = (3, 3, 4, 5, 5)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import comb
 
-from playground.record.service_record import Metric
+from playground.record import Metric
 
 LARGE = 1.25
 """The ratio of two values above which their difference is worth reporting, unless it may be chance."""

@@ -5,12 +5,11 @@ from __future__ import annotations
 import msgspec
 from msgspec.structs import replace
 
-from playground.cluster.origin import PackedLines
-from playground.cluster.recording import Recording, StoredRun, save
-from playground.config.own_code import is_hosted
-from playground.debugger.saved_runs.saving import origin_of
+from playground.cluster import PackedLines, Recording, StoredRun, save
+from playground.config import is_hosted
+from playground.debugger.saved_runs import origin_of
 from playground.experiments.failure_description import FailureDescription
-from playground.io.errors import BadInput
+from playground.io import BadInput
 
 WHAT = "the story of the found run"
 

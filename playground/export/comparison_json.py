@@ -7,14 +7,22 @@ from typing import Any
 
 import msgspec
 
-from playground.debugger.time_travel.comparison import Divergence
-from playground.experiments.compare.comparison_table import ComparisonTable, complaints_of, repeat_of
-from playground.experiments.compare.differences import CHECK, Cell, FaultRows, Row, answers_of, violated_checks
-from playground.experiments.experiment import Column
-from playground.record.incidents.group_record import GROUP
-from playground.record.run_record import RunRecord
-from playground.report.json_report import lanes_json
-from playground.scripts.files.compared_designs import Design
+from playground.debugger.time_travel import Divergence
+from playground.experiments import Column
+from playground.experiments.compare import (
+    CHECK,
+    Cell,
+    ComparisonTable,
+    FaultRows,
+    Row,
+    answers_of,
+    complaints_of,
+    repeat_of,
+    violated_checks,
+)
+from playground.record import GROUP, RunRecord
+from playground.report import lanes_json
+from playground.scripts.files import Design
 
 
 def as_json(table: ComparisonTable, scenario: str, verdict: str, designs: Sequence[Design], **further: Any) -> bytes:

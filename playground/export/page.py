@@ -12,30 +12,31 @@ import tomli_w
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.histories.history import Operation
-from playground.checks.picture import operations_svg
-from playground.checks.verdict import CheckResult, Finding
-from playground.cluster.event_log.explanation import explanation
-from playground.cluster.event_log.sentences import sentence
-from playground.cluster.recording import Recording
-from playground.debugger.event_report import first_violation, trouble_behind, unmet_calls
-from playground.debugger.saved_runs.saving import OriginRecorder, origin_of
-from playground.debugger.sharing.sharing import as_line, settings_tables
-from playground.debugger.why.diagram import Diagram, as_svg
-from playground.debugger.why.graph import Graph
-from playground.debugger.why.why import of_violation
+from playground.checks import CheckResult, Finding, Operation, operations_svg
+from playground.cluster import Recording
+from playground.cluster.event_log import events_before, sentence
+from playground.debugger import first_violation, trouble_behind, unmet_calls
+from playground.debugger.saved_runs import OriginRecorder, origin_of
+from playground.debugger.sharing import as_line, settings_tables
+from playground.debugger.why import Diagram, Graph, as_svg, of_violation
 from playground.export.trace import Excerpt, RunTrace, traced
-from playground.model.conditions import Word
-from playground.record.fault_spans import FaultSpan
-from playground.record.run_record import RunRecord
-from playground.report.document import MARKS, run_document
-from playground.report.figure_table import sweep_rows
-from playground.report.plots import fault_lanes
-from playground.report.report import report_of
-from playground.report.sentences import check_lines, seconds, size_line, summary_lines, tally
-from playground.runner.run import Run, played
-from playground.scripts.files.scenario import Scenario
-from playground.text.document import (
+from playground.model import Word
+from playground.record import FaultSpan, RunRecord
+from playground.report import (
+    MARKS,
+    check_lines,
+    fault_lanes,
+    report_of,
+    run_document,
+    seconds,
+    size_line,
+    summary_lines,
+    sweep_rows,
+    tally,
+)
+from playground.runner import Run, played
+from playground.scripts.files import Scenario
+from playground.text import (
     Block,
     Bullets,
     Code,
@@ -45,15 +46,17 @@ from playground.text.document import (
     Legend,
     Paragraph,
     Section,
+    Svg,
     Table,
     Tone,
+    as_html,
+    blocks_as_html,
     bullets,
+    fitted,
+    grid,
+    pairs,
+    render,
 )
-from playground.text.html import as_html, blocks_as_html
-from playground.text.layout import grid, pairs
-from playground.text.pages import render
-from playground.text.phrases import fitted
-from playground.text.svg import Svg
 
 NEAR = 25
 """How many messages the diagram has on the less interesting side of its moment."""
@@ -161,7 +164,7 @@ def _causes(
         turns = ((it.point.at, f"· {it.text}" if it.aside else it.text, it.source) for it in answer.reasons)
         blocks.append(_timed((reason.at, reason.said, "") for reason in answer.story))
         blocks.append(Section("Every turn, from the effect back to its causes", [_timed(turns)], is_folded=True))
-    events = explanation(trace.log.lines, focus, check.service or service)
+    events = events_before(trace.log.lines, focus, check.service or service)
     log = _timed((event.at, sentence(event), event.source) for event in events)
     blocks.append(Section("From the event log", [log], is_folded=True) if answer and answer.reasons else log)
     return Section("What led to it", blocks)
@@ -273,14 +276,14 @@ def _operations(histories: Mapping[str, Sequence[Operation]], found: Finding) ->
             yield Drawing(markup=partial(operations_svg, shown), caption=caption)
 
 
-def page(chapters: Sequence[Chapter]) -> bytes:
+def render_report_page(chapters: Sequence[Chapter]) -> bytes:
     title = ", ".join(f"{MARKS[chapter.sign][0]} {chapter.name}" for chapter in chapters)
     return _render("page.html", title=title, chapters=chapters).encode()
 
 
 def document_page(document: Document, name: str, sign: str) -> bytes:
     """Return a page with one document."""
-    return page([Chapter(name, sign, as_html(document))])
+    return render_report_page([Chapter(name, sign, as_html(document))])
 
 
 def sweep_page(sweep: Mapping[str, Any], failures: Sequence[object], first: Scenario | None) -> bytes:

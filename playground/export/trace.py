@@ -13,14 +13,12 @@ from pickle import PicklingError
 
 from algorithms.machine import Note
 from nodes.observation import Observation, Observer, Turn, Watch
-from playground.cluster.event_log.run_log import RunLog
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session, play_again
-from playground.debugger.saved_runs.saving import OriginRecorder
-from playground.debugger.time_travel.keyframes import Keyframe
-from playground.debugger.why.graph import Graph
-from playground.debugger.why.roles import Roles
-from playground.runner.run import Run
+from playground.cluster import Recording, Session, play_again
+from playground.cluster.event_log import RunLog
+from playground.debugger.saved_runs import OriginRecorder
+from playground.debugger.time_travel import Keyframe
+from playground.debugger.why import Graph, Roles
+from playground.runner import Run
 
 STRETCH = 20_000
 """A long run's graph has one to two times this many turns before its moment, and this many after it."""

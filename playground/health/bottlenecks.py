@@ -16,8 +16,8 @@ from nodes.node import Node
 from nodes.world import World
 from playground.health.causes import Reason
 from playground.health.slow_threshold import HOPS
-from playground.io.amounts import write_share, write_size
-from playground.text.phrases import lasting
+from playground.io import write_share, write_size
+from playground.text import lasting
 
 BLOCKED = 60 * SECOND
 """The `Bottleneck.delay` of a message that makes no progress at all."""

@@ -17,7 +17,7 @@ from playground.health.causes import (
 )
 from playground.health.faults import together
 from playground.health.servers import CUT_OFF, PARTLY_CUT_OFF
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 CLAUSES = {
     Reason.STATED: "{subject}",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from playground.health.causes import Reason
 from playground.health.elections import ASKING, ELECTED, ElectionState
 from playground.health.response import Response, degraded, done, stuck, working
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 LED = "leader elected"
 """The last wording of several responses. It fits whatever the servers are called."""

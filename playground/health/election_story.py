@@ -27,7 +27,7 @@ from playground.health.response import Response
 from playground.health.servers import CUT_OFF
 from playground.health.story import Narrator
 from playground.health.values import Health, LineKind, Offer, Status
-from playground.text.phrases import are_needed, lasting, listed, they
+from playground.text import are_needed, lasting, listed, they
 
 MOST_ROUNDS = 3
 """The maximum number of rounds of one election that are reported."""

@@ -25,8 +25,7 @@ from playground.health.servers import Servers
 from playground.health.state import WHOLE, Leader, ServiceState
 from playground.health.unavailability import MissingResource, Unavailability, Work
 from playground.health.values import HEADLINE, Health, Offer, Status
-from playground.text import values as wording
-from playground.text.phrases import lasting, they
+from playground.text import join_with_and, lasting, they
 
 Quorums = tuple[tuple[tuple[str, ...], int], ...]
 """Groups of servers, each with the number of votes required from it, as in `((("n1", "n2", "n3"), 2),)`.
@@ -216,7 +215,7 @@ class ElectionState(ServiceState):
         for group, needed in self.quorums:
             absent = [f"{name} is {self.servers.trouble(name)}" for name in group if name in missing]
             if len(group) - len(absent) < needed and not self.eligible:
-                problems = wording.join_with_and(absent)
+                problems = join_with_and(absent)
                 return f"{problems}, but an election needs {needed} of the voters ({', '.join(group)})"
         return ""
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from algorithms.retry_budget import RetryBudget
 from nodes.world import World
-from playground.checks.calls import client_of
+from playground.checks import client_of
 
 
 class Gauge(NamedTuple):

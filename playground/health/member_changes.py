@@ -26,7 +26,7 @@ class Caveat(NamedTuple):
     """A sentence, without its full stop."""
 
 
-class Stage(Enum):
+class ChangeStage(Enum):
     """How far a requested membership change has come."""
 
     ABSENT = auto()
@@ -39,5 +39,5 @@ class Stage(Enum):
 class ChangeStatus(NamedTuple):
     """The stage of one membership change. `reason` is a clause on why it is blocked or was rolled back."""
 
-    stage: Stage
+    stage: ChangeStage
     reason: str = ""

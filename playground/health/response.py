@@ -6,7 +6,7 @@ from enum import Enum
 
 from algorithms.machine import Record
 from playground.health.values import HEADLINE, RECOVERING, Health, Offer, Status
-from playground.text.phrases import fitted
+from playground.text import fitted
 
 SHORTEST = 23
 """The characters that one row of the smallest tile has for a sentence."""

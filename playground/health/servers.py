@@ -22,7 +22,7 @@ from nodes.node import Node
 from nodes.work import NO_LIMIT
 from nodes.world import World
 from playground.health.values import HEADLINE
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 MAX_NODES_FOR_LINK_SCAN = 32
 """The largest cluster in which every link is examined. The cost is quadratic, and is paid at each sample."""

@@ -11,8 +11,7 @@ import msgspec
 from nodes.faults import Kill, PowerLoss, Restart, StopService
 from nodes.observation import NO_SERVICE, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
-from playground.health.seats import Seat as Seat
-from playground.health.seats import Vacancy as Vacancy
+from playground.health.seats import Seat
 from playground.health.servers import Servers
 from playground.health.slow_threshold import SLOW_THRESHOLD
 from playground.health.state import ServiceState

@@ -1,7 +1,7 @@
 """Ends work that a command has no more real time for, and lets the command show that it is still at work.
 
 Users' code can make any run take any time. So each of its turns, and each wait for a worker, begins with `check_time`.
-That is a point at which no user's code can catch the exception, and nothing is half done. Outside a `deadline` it does
+That is a point at which no user's code can catch the exception, and nothing is half done. Without a deadline it does
 nothing, so results that must not depend on the clock do not.
 
 Times are those of `time.monotonic`, which all processes of a computer share.
@@ -38,7 +38,7 @@ _WATCH: ContextVar[_Watch | None] = ContextVar("deadline", default=None)
 
 
 @contextmanager
-def deadline(
+def with_deadline(
     end: float, on_tick: Callable[[], object] | None = None, ends_early: Callable[[float], bool] | None = None
 ) -> Iterator[None]:
     """Raise `TimeIsUp` in the block after `end`, or an earlier end of an outer block. Until then, call `on_tick`.

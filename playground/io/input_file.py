@@ -51,7 +51,7 @@ def read_standard_input() -> str:
     """Like `read_text`."""
     content = standard_input().read(TEXT + 1)
     if len(content) > TEXT:
-        raise BadInput(f"standard input is too large: the limit is {written(TEXT)}")
+        raise BadInput(f"standard input is too large: the limit is {size_with_unit(TEXT)}")
     return decoded(content, "standard input")
 
 
@@ -76,7 +76,7 @@ def read_bytes(path: str | os.PathLike[str], most: int) -> bytes:
     with opened(path) as file:
         content = file.read(most + 1)
     if len(content) > most:
-        raise BadInput(f"{visible(str(path))} is too large: the limit is {written(most)}")
+        raise BadInput(f"{visible(str(path))} is too large: the limit is {size_with_unit(most)}")
     return content
 
 
@@ -87,9 +87,9 @@ def lines(file: BinaryIO, name: str, most: int = HISTORY, longest: int = HISTORY
         number = number + 1
         total = total + len(line)
         if len(line) > longest:
-            raise BadInput(f"{name}, line {number}: the line is too long; the limit is {written(longest)}")
+            raise BadInput(f"{name}, line {number}: the line is too long; the limit is {size_with_unit(longest)}")
         if total > most:
-            raise BadInput(f"{name} is too large: the limit is {written(most)}")
+            raise BadInput(f"{name} is too large: the limit is {size_with_unit(most)}")
         yield line.removeprefix(BOM_UTF8) if number == 1 else line
 
 
@@ -149,6 +149,6 @@ def standard_input() -> BinaryIO:
     return sys.stdin.buffer
 
 
-def written(size: int) -> str:
+def size_with_unit(size: int) -> str:
     """A size with its unit."""
     return f"{size // MB} MB" if size >= MB else f"{size // KB} kB"

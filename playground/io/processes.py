@@ -121,7 +121,7 @@ def _worker_context() -> BaseContext:
     return context
 
 
-def processes(jobs: int) -> Workers:
+def local_workers(jobs: int) -> Workers:
     """Workers on this machine. A single one is this process itself, where a debugger or a profiler can see it."""
     return Processes(pool_size(jobs)) if jobs > 1 else Workers()
 
@@ -146,7 +146,7 @@ def spread[Task, Done](work: Callable[[Task], Done], tasks: Sequence[Task], jobs
     if jobs == 1:
         yield from map(work, tasks)
         return
-    with processes(jobs) as workers:
+    with local_workers(jobs) as workers:
         waiting = deque(workers.submit(work, task) for task in tasks)
         try:
             while waiting:

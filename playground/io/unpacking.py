@@ -6,7 +6,7 @@ import zlib
 from collections.abc import Callable
 
 from playground.io.errors import BadInput
-from playground.io.input_file import MB, written
+from playground.io.input_file import MB, size_with_unit
 
 ALWAYS_ALLOWED = 4 * MB
 GROWTH = 100
@@ -30,7 +30,7 @@ def unpack(packed: Callable[[], bytes], most: int, what: str) -> bytes:
     except ValueError, zlib.error:
         raise Damaged(f"{what} is damaged") from None
     if len(content) > most:
-        raise BadInput(f"{what} is too large: it unpacks to more than {written(most)}")
+        raise BadInput(f"{what} is too large: it unpacks to more than {size_with_unit(most)}")
     if not stream.eof:
         raise Damaged(f"{what} is damaged")
     return content

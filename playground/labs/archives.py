@@ -22,9 +22,7 @@ from pathlib import Path
 from typing import IO, Any, NamedTuple
 from zipfile import BadZipFile, ZipFile, ZipInfo
 
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible
-from playground.io.input_file import MB, written
+from playground.io import MB, BadInput, brief, size_with_unit, visible
 
 ARCHIVE = re.compile(r"\.(?:zip|tgz|tar(?:(?: ?\(\d+\))?\.(?:gz|bz2|xz))?)$", re.IGNORECASE)
 """The ending of an archive's name. A browser saves a second copy as `lab.tar (1).gz`."""
@@ -71,7 +69,7 @@ class File(NamedTuple):
         except DAMAGE:
             raise BadInput(f"{self.shown} is damaged or cannot be read") from None
         if len(content) > most:
-            raise BadInput(f"{self.shown} is larger than {written(most)}")
+            raise BadInput(f"{self.shown} is larger than {size_with_unit(most)}")
         return content
 
 

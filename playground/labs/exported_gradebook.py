@@ -20,9 +20,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from algorithms.machine import counted
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible
-from playground.io.input_file import MB, read_text
+from playground.io import MB, BadInput, brief, read_text, visible
 from playground.labs.gradebook import ERROR, UNVERIFIED, Row
 from playground.labs.submissions import Submission, first_names
 

@@ -17,20 +17,17 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS
-from playground.checks.verdict import CheckResult
-from playground.config.own_code import hosting
-from playground.io.escaping import visible
+from playground.checks import CheckResult
+from playground.config import hosting
+from playground.io import visible
 from playground.language import write_condition
-from playground.model.conditions import asks
-from playground.model.line import Claim
-from playground.model.steps import WaitUntil
-from playground.record.run_record import EXERCISED, LIVENESS, STEPS
-from playground.runner.run import Run
-from playground.scripts.conditions.evaluation import named
-from playground.scripts.conditions.inquiry import Inquiry, format_answer
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.request_outcomes import StepRequest
-from playground.text.values import join_with_and
+from playground.model import Claim, WaitUntil, asks
+from playground.record import EXERCISED, LIVENESS, STEPS
+from playground.runner import Run
+from playground.scripts.conditions import Inquiry, format_answer, named
+from playground.scripts.files import Scenario
+from playground.scripts.steps import StepRequest
+from playground.text import join_with_and
 
 COMMENT = re.compile(r"\s*#(?: (fails|hint):)?(.*)")
 MISCONDUCT = ("no-crash", "protocol", "assertions")

@@ -13,11 +13,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from playground.config.sandboxing import lab_secret
-from playground.io.errors import BadInput
-from playground.io.escaping import as_cell, brief, visible
-from playground.io.processes import spread
-from playground.io.run_limits import NO_RETURN, NO_TIME_LEFT, EndlessTurn
+from playground.config import lab_secret
+from playground.io import NO_RETURN, NO_TIME_LEFT, BadInput, EndlessTurn, as_cell, brief, spread, visible
 from playground.labs import reports
 from playground.labs.archives import File, in_download
 from playground.labs.grading import LabError, Mark, grade, unearned

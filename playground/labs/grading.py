@@ -19,24 +19,27 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.decision import decide
-from playground.checks.verdict import CheckResult
-from playground.config.own_code import NO_OPTIONS, OPTIONS, NodeOptions, hosting, node_options
-from playground.config.sandboxing import lab_secret, require_sandbox, sandboxed
-from playground.experiments.own_nodes import SIZES, can_search, search_node
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, visible
-from playground.io.input_file import read_text
-from playground.io.processes import spread
+from playground.checks import CheckResult, decide
+from playground.config import (
+    NO_OPTIONS,
+    OPTIONS,
+    NodeOptions,
+    hosting,
+    lab_secret,
+    node_options,
+    require_sandbox,
+    sandboxed,
+)
+from playground.experiments import SIZES, can_search, search_node
+from playground.io import BadInput, as_argument, read_text, spread, visible
 from playground.labs.feedback import MISCONDUCT, Feedback, feedback
 from playground.labs.hints import search_hint
 from playground.labs.lab import Lab, PartSearch
 from playground.labs.validation import validate, validate_requests
-from playground.model.spec import Spec
-from playground.record.run_record import LIVENESS
-from playground.runner.evidence import evidence_of, with_evidence_verdict
-from playground.runner.run import played
-from playground.scripts.files.scenario import Scenario, load
+from playground.model import Spec
+from playground.record import LIVENESS
+from playground.runner import evidence_of, played, with_evidence_verdict
+from playground.scripts.files import Scenario, load
 
 POINTS = 100
 """The points of a whole lab."""

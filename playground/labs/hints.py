@@ -9,15 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from playground.experiments.failure_description import (
-    DUPLICATE,
-    LATE_MESSAGE,
-    POWER_LOSS,
-    RESTARTED,
-    FailureDescription,
-    ToldStep,
-)
-from playground.text.values import join_with_and
+from playground.experiments import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED, FailureDescription, ToldStep
+from playground.text import join_with_and
 
 AFTER_A_RESTART = "Compare what a server knew before with what it loads again."
 AFTER_A_POWER_LOSS = "Save before you send, and put what belongs together into one save."

@@ -12,14 +12,9 @@ import re
 from pathlib import Path
 from typing import NamedTuple
 
-from playground.experiments.failure_description import RESTARTED
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import visible
-from playground.io.input_file import read_text
-from playground.io.output_file import Output
-from playground.io.ranges import Range
-from playground.io.tables import Table, read_toml
-from playground.scripts.files.built_in import HANDOUT, LABS, RULES
+from playground.experiments import RESTARTED
+from playground.io import BadInput, Output, Range, Table, nearest, read_text, read_toml, visible
+from playground.scripts.files import HANDOUT, LABS, RULES
 
 SEARCHES = "search.toml"
 MARKS = "marks.toml"

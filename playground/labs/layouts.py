@@ -17,10 +17,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible
-from playground.io.input_file import MB
-from playground.io.notices import warn
+from playground.io import MB, BadInput, brief, visible, warn
 from playground.labs.archives import ARCHIVE, File
 from playground.labs.submissions import (
     MARKDOWN,

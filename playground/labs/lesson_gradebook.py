@@ -9,17 +9,13 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from algorithms.machine import counted
-from playground.io.errors import ANOTHER_RUN, BadInput
-from playground.io.escaping import visible
-from playground.io.release import VERSION
+from playground.io import ANOTHER_RUN, VERSION, BadInput, visible
 from playground.labs.archives import in_download
 from playground.labs.gradebook import ERROR, UNVERIFIED, Row, report_names
 from playground.labs.grading import Mark
 from playground.labs.layouts import read_class
 from playground.labs.submissions import MARKDOWN, Missing, Submission, hand_in_of, is_python
-from playground.teaching.lessons.attempt import GOAL_POINTS
-from playground.teaching.lessons.grading import LARGEST, Grade, grade, named_edition
-from playground.teaching.lessons.lesson import Lesson
+from playground.teaching.lessons import GOAL_POINTS, LARGEST, Grade, Lesson, grade, named_edition
 
 
 class LessonGradebook:

@@ -10,7 +10,7 @@ from textwrap import fill, indent, shorten
 from playground.labs.feedback import MISCONDUCT
 from playground.labs.grading import STUCK_SHARE, UNSAFE_SHARE, Mark
 from playground.labs.lab import Lab
-from playground.report.junit import Case, Suite, junit
+from playground.report import Case, Suite, as_junit_xml
 
 WIDTH = 94
 """Columns of an explanation, which is indented by six."""
@@ -143,4 +143,4 @@ def as_junit(lab: Lab, marks: Sequence[Mark]) -> str:
             for each in own
         ]
         suites.append(Suite(f"{lab.name}.{part}", len(own), sum(bool(each.complaint) for each in own), 0, 0.0, cases))
-    return b"".join(junit(suites)).decode().rstrip()
+    return b"".join(as_junit_xml(suites)).decode().rstrip()

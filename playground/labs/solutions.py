@@ -10,17 +10,14 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from playground.config.sandboxing import lab_secret
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible
-from playground.io.notices import warn
-from playground.io.processes import spread
+from playground.config import lab_secret
+from playground.io import BadInput, brief, spread, visible, warn
 from playground.labs import reports
 from playground.labs.gradebook import status_of
 from playground.labs.grading import SEARCH, LabError, Mark, grade
 from playground.labs.lab import Lab, short_name
 from playground.labs.validation import validate
-from playground.text.values import join_with_and
+from playground.text import join_with_and
 
 CORRECT = "correct"
 WRONG = "wrong"

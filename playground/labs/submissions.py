@@ -13,8 +13,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from playground.io.errors import BadInput
-from playground.io.input_file import MB
+from playground.io import MB, BadInput
 from playground.labs.archives import ARCHIVE, File, inside
 
 PYTHON = re.compile(r"(?:\.py)+(?:\.txt)?$", re.IGNORECASE)

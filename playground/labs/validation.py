@@ -11,11 +11,11 @@
 
 from __future__ import annotations
 
-from playground.config.own_code import NodeOptions, hosting, is_hosted, node_options
-from playground.io.errors import BadInput
+from playground.config import NodeOptions, hosting, is_hosted, node_options
+from playground.io import BadInput
 from playground.labs.lab import Lab
-from playground.model.steps import introduced, requests
-from playground.scripts.files.scenario import Scenario, load
+from playground.model import introduced, requests_in
+from playground.scripts.files import Scenario, load
 
 
 def validate(lab: Lab) -> None:
@@ -37,7 +37,7 @@ def validate_requests(test: Scenario) -> None:
     """Raise BadInput for a step whose request no client could send. The test must have its code, and so its rules."""
     servers = (*test.spec.nodes, *(name for line in test.lines for name in introduced(line.step)))
     for line in test.lines:
-        for ask in requests(line.step):
+        for ask in requests_in(line.step):
             try:
                 hosting().validate_request(test.spec, ask.request, servers)
             except BadInput as error:

@@ -24,8 +24,8 @@ from msgspec.structs import replace
 
 from nodes import faults
 from nodes.work import NO_LIMIT
-from playground.io.amounts import write_duration, write_share, write_size
-from playground.io.ranges import CAPACITY, PERIOD, Range
+from playground import model
+from playground.io import CAPACITY, PERIOD, Range, write_duration, write_share, write_size
 from playground.language.faults import BY_RULE, undoing
 from playground.language.faults.description import Description
 from playground.language.keywords import RESERVED
@@ -34,12 +34,8 @@ from playground.language.namesakes import OWN_RULE, question_meant
 from playground.language.parser_tables import packages_by_rule
 from playground.language.table import language, question_for, service_function_names
 from playground.language.words import GrammarError, Words, role_in_partition
-from playground.model import conditions, steps, values
+from playground.model import BY_QUESTION, HOLDINGS, NUMBER, SERVICE_OR_TOPIC, Question, Unit, as_node_shutdown
 from playground.model.catalogue import all_forms, service_called, system_called
-from playground.model.forms import NUMBER, Question
-from playground.model.metrics import BY_QUESTION, SERVICE_OR_TOPIC, Unit
-from playground.model.requests import as_node_shutdown
-from playground.model.steps import HOLDINGS
 
 _PLACEHOLDER = re.compile(r"[A-Z]+(?: \| [A-Z]+)?")
 """Matches an argument placeholder in a question's usage text, such as "NODE" or "SERVICE | NODE"."""
@@ -59,38 +55,38 @@ def _is_token(child: object, terminal: str) -> bool:
     return isinstance(child, Token) and child.type == terminal
 
 
-def _text_of_word(term: conditions.Term) -> str:
+def _text_of_word(term: model.Term) -> str:
     """Return the text of a bare word, or an empty string for any other term."""
-    return term.text if isinstance(term, conditions.Word) else ""
+    return term.text if isinstance(term, model.Word) else ""
 
 
-def _interpret_operand(operand: conditions.Term, opposite: conditions.Term, is_equality: bool) -> conditions.Term:
+def _interpret_operand(operand: model.Term, opposite: model.Term, is_equality: bool) -> model.Term:
     """Return one operand of a comparison, converted to suit the question on the `opposite` side, if there is one."""
-    if not isinstance(opposite, conditions.Call):
+    if not isinstance(opposite, model.Call):
         return operand
 
     # Reports print a duration of zero as "none", so a condition may spell it that way too.
     metric = BY_QUESTION.get(opposite.function)
     is_duration = metric is not None and metric.unit is Unit.DURATION
-    if is_duration and operand == conditions.Word("none"):
-        return conditions.Constant(0)
+    if is_duration and operand == model.Word("none"):
+        return model.Constant(0)
 
     # `put x 150%` stores a string, so `value(x) == 150%` must compare with a string.
-    if not is_equality or not isinstance(operand, conditions.Constant):
+    if not is_equality or not isinstance(operand, model.Constant):
         return operand
     if _exceeds_100_percent(operand) and _may_return_text(opposite):
-        return conditions.Constant(operand.with_unit)
+        return model.Constant(operand.with_unit)
     return operand
 
 
-def _exceeds_100_percent(amount: conditions.Constant) -> bool:
+def _exceeds_100_percent(amount: model.Constant) -> bool:
     """Return whether the constant is a percentage above 100%."""
     return amount.with_unit.endswith("%") and isinstance(amount.value, float) and amount.value > 100
 
 
-def _may_return_text(call: conditions.Call) -> bool:
+def _may_return_text(call: model.Call) -> bool:
     """Return whether the called function is not known to return a number."""
-    words = [argument.text for argument in call.arguments if isinstance(argument, conditions.Word)]
+    words = [argument.text for argument in call.arguments if isinstance(argument, model.Word)]
     question = question_for(call.function, words)
     return question is None or question.gives.kind != NUMBER.kind
 
@@ -143,7 +139,7 @@ class Builder(Words):
         return self._verbs_by_package[package]
 
     @v_args(inline=True, meta=True)
-    def ask(self, meta: Meta, service: Token | None, asked: Any, client: Token | None) -> values.Command:
+    def ask(self, meta: Meta, service: Token | None, asked: Any, client: Token | None) -> model.Command:
         """Build a client request, `[SERVICE:] REQUEST [on CLIENT]`, and check that the cluster supports it."""
         service_name = self._service(service) if service else None
         ask = self._build_ask(service_name, asked, client)
@@ -151,10 +147,10 @@ class Builder(Words):
         return ask
 
     @v_args(inline=True, meta=True)
-    def ask_in_own_words(self, meta: Meta, service: Token, verb: Token, *rest: Any) -> values.Command:
+    def ask_in_own_words(self, meta: Meta, service: Token, verb: Token, *rest: Any) -> model.Command:
         """Build a request with any verb after the service name. The service's system validates the verb."""
         *arguments, client = rest
-        request = values.PluginRequest(str(verb), tuple(arguments))
+        request = model.PluginRequest(str(verb), tuple(arguments))
         ask = self._build_ask(self._service(service), request, client)
         self._must_be_possible(meta, ask)
         return ask
@@ -163,25 +159,25 @@ class Builder(Words):
         """Format a time argument of a system's own command as text, so that it is not mistaken for a count."""
         return write_duration(time)
 
-    def _build_ask(self, service: str | None, request: Any, client: Token | None) -> values.Ask:
+    def _build_ask(self, service: str | None, request: Any, client: Token | None) -> model.Ask:
         """Address a request to a service and a client.
 
         `request` is a bare request, a pair of a request and its quorum sizes, or an `Ask` that already has a client.
         """
-        if isinstance(request, values.Ask):  # The request of a consumer group names its client itself.
+        if isinstance(request, model.Ask):  # The request of a consumer group names its client itself.
             if client is not None:
                 raise GrammarError(client, f"the request already specifies a client: {request.client}")
-            return values.Ask(request.request, request.client, service)
+            return model.Ask(request.request, request.client, service)
 
-        quorum_sizes = values.Reach()
+        quorum_sizes = model.Reach()
         if isinstance(request, tuple):
             request, quorum_sizes = request
         client_name = self._node(client) if client else None
-        return values.Ask(request, client_name, service, reach=quorum_sizes)
+        return model.Ask(request, client_name, service, reach=quorum_sizes)
 
     # ------------------------------------------------------------ faults with a description
 
-    def _build_fault(self, description: Description, children: list[Any]) -> values.Command:
+    def _build_fault(self, description: Description, children: list[Any]) -> model.Command:
         """Build a fault from its `Description`, the declaration of its syntax in the package `faults`.
 
         One child is the *subject* that the fault affects: nodes, links or one message. The others are its arguments.
@@ -198,11 +194,11 @@ class Builder(Words):
         arguments = description.read(*raw_arguments)
 
         if description.subject == "nodes":
-            return values.OnNodes(description.name, subject, arguments)
+            return model.OnNodes(description.name, subject, arguments)
         if description.subject == "links":
             sources, targets, is_bidirectional = subject
-            return values.OnLinks(description.name, sources, targets, both=is_bidirectional, arguments=arguments)
-        return values.OnMessage(description.name, subject, arguments)
+            return model.OnLinks(description.name, sources, targets, both=is_bidirectional, arguments=arguments)
+        return model.OnMessage(description.name, subject, arguments)
 
     def copies(self, count: Token) -> int:
         """Return the argument of `capacity`, in operations per second, after checking its range."""
@@ -226,16 +222,16 @@ class Builder(Words):
         """Return the event of a trigger: `receives`, `sends`, `saves` or `syncs`."""
         return str(word)
 
-    def on_point(self, always: bool, who: values.Who, trigger: str, what: Token, fault: Any) -> values.Command:
+    def on_point(self, always: bool, who: model.Who, trigger: str, what: Token, fault: Any) -> model.Command:
         """Build a fault that is injected when a node receives, sends, saves or syncs `what`."""
         subject = self.quoted(what) if what.type == "STRING" else str(what)
         if trigger in ("receives", "sends") and self._names and self._names.messages:
             self._known(what, "message", known=self._names.messages, words=self._names.messages)
-        return values.OnPoint(who, trigger, subject, fault, always=always)
+        return model.OnPoint(who, trigger, subject, fault, always=always)
 
     # ------------------------------------------------------------ link faults
 
-    def of_kind(self, command: values.OnLinks, kind: Token | None) -> values.Command:
+    def of_kind(self, command: model.OnLinks, kind: Token | None) -> model.Command:
         """Restrict a link fault to one message type, if the line ends with `of MESSAGE`."""
         if kind is None:
             return command
@@ -245,13 +241,13 @@ class Builder(Words):
         return replace(command, message=message)
 
     @v_args(inline=True, meta=True)
-    def cut_between(self, meta: Meta, nodes: values.Group) -> values.Command:
+    def cut_between(self, meta: Meta, nodes: model.Group) -> model.Command:
         """Build the short form `cut n1 n2`, which cuts the link in both directions."""
         if len(nodes) != 2:
             examples = '"cut n1 n2" or "cut n1 -- n2 n3" ("isolate n1" disconnects one node)'
             raise GrammarError(meta, f"cut requires two endpoints, as in {examples}")
         source, target = nodes
-        return values.OnLinks("cut", (source,), (target,), both=True)
+        return model.OnLinks("cut", (source,), (target,), both=True)
 
     def constant(self, latency: int) -> faults.Latency:
         """Build a fixed latency."""
@@ -279,61 +275,61 @@ class Builder(Words):
 
     # ------------------------------------------------------------ cluster-wide commands
 
-    def partition(self, *groups: values.Group) -> values.Command:
+    def partition(self, *groups: model.Group) -> model.Command:
         """Build a network partition. A single group is separated from the remaining servers."""
         if len(groups) > 1:
-            return values.Partition(groups)
-        other_servers = (values.Some(values.Choice.REST),)
-        return values.Partition((*groups, other_servers))
+            return model.Partition(groups)
+        other_servers = (model.Some(model.Choice.REST),)
+        return model.Partition((*groups, other_servers))
 
-    def heal_all(self) -> values.Command:
+    def heal_all(self) -> model.Command:
         """Build `heal` without arguments."""
-        return values.HealAll()
+        return model.HealAll()
 
-    def calm(self) -> values.Command:
+    def calm(self) -> model.Command:
         """Build the `calm` command."""
-        return values.Calm()
+        return model.Calm()
 
-    def load(self, factor: Token) -> values.Command:
+    def load(self, factor: Token) -> model.Command:
         """Build `load FACTOR`, which scales the request rate of all workloads."""
         if float(factor) not in LOAD:
             raise GrammarError(factor, f"the load factor must be from {LOAD.least:g} to {LOAD.most:g}, not {factor}")
-        return values.SetLoad(float(factor))
+        return model.SetLoad(float(factor))
 
     # ------------------------------------------------------------ conditions
 
-    def either(self, *parts: conditions.Condition) -> conditions.Condition:
+    def either(self, *parts: model.Condition) -> model.Condition:
         """Build `A or B`."""
-        return conditions.Either(parts)
+        return model.Either(parts)
 
-    def both(self, *parts: conditions.Condition) -> conditions.Condition:
+    def both(self, *parts: model.Condition) -> model.Condition:
         """Build `A and B`."""
-        return conditions.Both(parts)
+        return model.Both(parts)
 
-    def negated(self, part: conditions.Condition) -> conditions.Condition:
+    def negated(self, part: model.Condition) -> model.Condition:
         """Build `not A`."""
-        return conditions.Negation(part)
+        return model.Negation(part)
 
-    def compared(self, left: conditions.Term, operator: Token, right: conditions.Term) -> conditions.Condition:
+    def compared(self, left: model.Term, operator: Token, right: model.Term) -> model.Condition:
         """Build a comparison such as `term(n1) > 3`."""
-        if conditions.Word("null") in (left, right):
+        if model.Word("null") in (left, right):
             advice = 'quote it to compare with a string, or test for a missing value with "not value(x)"'
             raise GrammarError(operator, f"null is a reserved word and cannot be compared; {advice}")
 
         is_equality = operator in ("==", "!=")
         left_operand = _interpret_operand(left, right, is_equality)
         right_operand = _interpret_operand(right, left, is_equality)
-        return conditions.ValueComparison(str(operator), left_operand, right_operand)
+        return model.ValueComparison(str(operator), left_operand, right_operand)
 
-    def sum(self, left: conditions.Term, sign: Token, right: conditions.Term) -> conditions.Term:
+    def sum(self, left: model.Term, sign: Token, right: model.Term) -> model.Term:
         """Build `A + B` or `A - B`."""
-        return conditions.Sum(left, 1 if sign == "+" else -1, right)
+        return model.Sum(left, 1 if sign == "+" else -1, right)
 
     def function(self, token: Token) -> Token:
         """Keep a function's name as a token, so that `call` can report errors at its column."""
         return token
 
-    def call(self, function: Token, *given: conditions.Term | None) -> conditions.Term:
+    def call(self, function: Token, *given: model.Term | None) -> model.Term:
         """Build a function call such as `term(n1)` or `leader(raft)`, and check its name and arguments."""
         arguments = [argument for argument in given if argument is not None]
         words = [_text_of_word(argument) for argument in arguments]
@@ -349,11 +345,11 @@ class Builder(Words):
             # This raises, unless the name is a role or a question of an installed plug-in.
             self._known(function, "function", known=service_function_names(), words=suggestions, listed=question_names)
 
-        return conditions.Call(qualified_name, self._check_arguments(function, question, arguments))
+        return model.Call(qualified_name, self._check_arguments(function, question, arguments))
 
     def _check_arguments(
-        self, function: Token, question: Question | None, arguments: list[conditions.Term]
-    ) -> tuple[conditions.Term, ...]:
+        self, function: Token, question: Question | None, arguments: list[model.Term]
+    ) -> tuple[model.Term, ...]:
         """Check the number of arguments and the names among them, and return the arguments with canonical names.
 
         Without a `question`, the function takes only a service, as a role does.
@@ -371,7 +367,7 @@ class Builder(Words):
         trailing_service = []
         if question in language().of_systems and len(arguments) > min_count:
             last = arguments[-1]
-            if isinstance(last, conditions.Word) and (len(arguments) == max_count + 1 or self._is_service(last.text)):
+            if isinstance(last, model.Word) and (len(arguments) == max_count + 1 or self._is_service(last.text)):
                 trailing_service.append(self._check_argument(function, last.text, "SERVICE"))
                 positional.pop()
 
@@ -381,7 +377,7 @@ class Builder(Words):
         _, _, parameter_list = usage.partition("(")
         placeholders = _PLACEHOLDER.findall(parameter_list)
         for index, (argument, placeholder) in enumerate(zip(positional, placeholders, strict=False)):
-            if isinstance(argument, conditions.Word):
+            if isinstance(argument, model.Word):
                 positional[index] = self._check_argument(function, argument.text, placeholder)
         return (*positional, *trailing_service)
 
@@ -398,14 +394,14 @@ class Builder(Words):
         is_other_name = word in names.nodes or system_called(word)
         return bool(names.topics) and not is_other_name
 
-    def _check_argument(self, function: Token, word: str, placeholder: str) -> conditions.Word:
+    def _check_argument(self, function: Token, word: str, placeholder: str) -> model.Word:
         """Return an argument of `function`. Raise GrammarError if it names a node or the like that does not exist."""
         if self._names is None:
-            return conditions.Word(word)
+            return model.Word(word)
 
         if placeholder == SERVICE_OR_TOPIC:
             if self._may_be_topic(word, self._names):
-                return conditions.Word(word)
+                return model.Word(word)
             placeholder = "SERVICE"
 
         nodes = (*self._names.nodes, IT)  # `it` stands for the nodes of the previous command.
@@ -425,154 +421,154 @@ class Builder(Words):
         if valid_names is not None and word not in valid_names:
             noun = placeholder.lower().replace("|", "or")
             raise GrammarError(function, no_such(noun, word, valid_names, valid_names))
-        return conditions.Word(word)
+        return model.Word(word)
 
-    def word(self, token: Token) -> conditions.Term:
+    def word(self, token: Token) -> model.Term:
         """Build a bare word, such as a node name or a role."""
-        return conditions.Word(str(token))
+        return model.Word(str(token))
 
-    def path_word(self, token: Token) -> conditions.Term:
+    def path_word(self, token: Token) -> model.Term:
         """Build a bare word from a path such as `/a`."""
-        return conditions.Word(str(token))
+        return model.Word(str(token))
 
-    def text(self, token: Token) -> conditions.Term:
+    def text(self, token: Token) -> model.Term:
         """Build a constant from a quoted string."""
-        return conditions.Constant(self.quoted(token))
+        return model.Constant(self.quoted(token))
 
-    def number(self, token: Token) -> conditions.Term:
+    def number(self, token: Token) -> model.Term:
         """Build an integer or floating-point constant."""
-        return conditions.Constant(int(token) if token.type == "INTEGER" else float(token))
+        return model.Constant(int(token) if token.type == "INTEGER" else float(token))
 
-    def milliseconds(self, time: int) -> conditions.Term:
+    def milliseconds(self, time: int) -> model.Term:
         """Build a duration constant. Conditions compare durations in milliseconds."""
-        return conditions.Constant(time / 1_000, write_duration(time))
+        return model.Constant(time / 1_000, write_duration(time))
 
-    def size_in_bytes(self, size: int) -> conditions.Term:
+    def size_in_bytes(self, size: int) -> model.Term:
         """Build a size constant, such as `2MB`, whose value is in bytes."""
-        return conditions.Constant(size, write_size(size))
+        return model.Constant(size, write_size(size))
 
-    def percentage(self, token: Token) -> conditions.Term:
+    def percentage(self, token: Token) -> model.Term:
         """Build a percentage constant. The value of `20%` is 20, not 0.2."""
         fraction = self._share(token, MOST_PERCENT)
         percent = round(fraction * 100, 9)  # Without rounding, 7% would be 7.000000000000001.
-        return conditions.Constant(percent, write_share(fraction))
+        return model.Constant(percent, write_share(fraction))
 
-    def cause(self, *words: Token) -> conditions.Term:
+    def cause(self, *words: Token) -> model.Term:
         """Build a cause of packet loss that consists of keywords: `cut` or `full queue`."""
-        return conditions.Word(" ".join(words))
+        return model.Word(" ".join(words))
 
-    def yes(self) -> conditions.Term:
+    def yes(self) -> model.Term:
         """Build the constant `true`."""
-        return conditions.Constant(True)
+        return model.Constant(True)
 
-    def no(self) -> conditions.Term:
+    def no(self) -> model.Term:
         """Build the constant `false`."""
-        return conditions.Constant(False)
+        return model.Constant(False)
 
     # ------------------------------------------------------------ steps
 
-    def step_actions(self, *actions: steps.StepAction) -> steps.StepActions:
+    def step_actions(self, *actions: model.StepAction) -> model.StepActions:
         """Collect the actions of one step, which the line joins with `then`."""
         return actions
 
-    def step_action(self, command: values.Command) -> steps.StepAction:
+    def step_action(self, command: model.Command) -> model.StepAction:
         """Build an action from a command without modifiers."""
-        return steps.StepAction(command)
+        return model.StepAction(command)
 
-    def refused(self, command: values.Command) -> steps.StepAction:
+    def refused(self, command: model.Command) -> model.StepAction:
         """Build `COMMAND refused`, which expects the command to be rejected."""
-        return steps.StepAction(command, refused=True)
+        return model.StepAction(command, refused=True)
 
     @v_args(inline=True, meta=True)
-    def lasting(self, meta: Meta, command: values.Command, duration: int) -> steps.StepAction:
+    def lasting(self, meta: Meta, command: model.Command, duration: int) -> model.StepAction:
         """Build `FAULT for TIME`, which undoes the fault after `duration`."""
-        if isinstance(command, values.Ask) and isinstance(command.request, values.PluginRequest):
+        if isinstance(command, model.Ask) and isinstance(command.request, model.PluginRequest):
             # A system's own command interprets `for TIME` itself, so the two words become its arguments.
             arguments = (*command.request.arguments, "for", self.time_in_words(duration))
             request = replace(command.request, arguments=arguments)
-            return steps.StepAction(replace(command, request=request))
+            return model.StepAction(replace(command, request=request))
 
         # A `shut down` without a service or a client is a fault of the whole node, and so can be undone.
         command = as_node_shutdown(command) or command
-        is_reversible = isinstance(command, values.SetLoad) or undoing(command) is not None
+        is_reversible = isinstance(command, model.SetLoad) or undoing(command) is not None
         if not is_reversible:
             raise GrammarError(meta, '"for" applies only to reversible faults, as in "kill n1 for 2s"')
         if not duration:
             raise GrammarError(meta, 'the fault duration must be greater than 0, as in "kill n1 for 2s"')
-        return steps.StepAction(command, lasts=duration)
+        return model.StepAction(command, lasts=duration)
 
-    def later(self, action: steps.StepAction, delay: int | None) -> steps.StepAction:
+    def later(self, action: model.StepAction, delay: int | None) -> model.StepAction:
         """Apply the optional `after TIME` to an action that follows `then`."""
         return replace(action, delay=delay or 0)
 
-    def now(self, actions: steps.StepActions) -> steps.Step:
+    def now(self, actions: model.StepActions) -> model.Step:
         """Build a step that runs its actions immediately."""
-        return steps.Now(actions)
+        return model.Now(actions)
 
-    def at(self, at: int, actions: steps.StepActions) -> steps.Step:
+    def at(self, at: int, actions: model.StepActions) -> model.Step:
         """Build `at TIME COMMAND`."""
-        return steps.At(at, actions)
+        return model.At(at, actions)
 
-    def after(self, delay: int, actions: steps.StepActions) -> steps.Step:
+    def after(self, delay: int, actions: model.StepActions) -> model.Step:
         """Build `after TIME COMMAND`."""
-        return steps.After(delay, actions)
+        return model.After(delay, actions)
 
     @v_args(inline=True, meta=True)
-    def every(self, meta: Meta, period: int, duration: int, actions: steps.StepActions) -> steps.Step:
+    def every(self, meta: Meta, period: int, duration: int, actions: model.StepActions) -> model.Step:
         """Build `every TIME for TIME COMMAND`, which repeats the actions with the given period."""
         if period not in PERIOD:
             minimum = write_duration(int(PERIOD.least))
             raise GrammarError(meta, f"the interval {write_duration(period)} is too short; the minimum is {minimum}")
-        return steps.Every(period, duration, actions)
+        return model.Every(period, duration, actions)
 
     @v_args(inline=True, meta=True)
-    def changes(self, meta: Meta, always: bool, who: values.Who, actions: steps.StepActions) -> steps.Step:
+    def changes(self, meta: Meta, always: bool, who: model.Who, actions: model.StepActions) -> model.Step:
         """Build `when SELECTOR changes COMMAND`, or its `whenever` form if `always` is set."""
         match who:
-            case values.PlaceSelector() | values.InRole(role="leader"):
-                return steps.Changes(who, actions, always=always)
+            case model.PlaceSelector() | model.InRole(role="leader"):
+                return model.Changes(who, actions, always=always)
             case _:
                 raise GrammarError(meta, '"changes" requires a single-node selector such as leader(SERVICE)')
 
-    def rolling_restart(self, nodes: values.Group | None) -> steps.Step:
+    def rolling_restart(self, nodes: model.Group | None) -> model.Step:
         """Build `rolling restart [NODES]`. The default is all servers."""
-        return steps.RollingRestart(nodes or (values.Some(values.Choice.ALL),))
+        return model.RollingRestart(nodes or (model.Some(model.Choice.ALL),))
 
-    def wait(self, duration: int) -> steps.Step:
+    def wait(self, duration: int) -> model.Step:
         """Build `wait TIME`."""
-        return steps.Wait(duration)
+        return model.Wait(duration)
 
-    def wait_until(self, condition: conditions.Condition, within: int) -> steps.Step:
+    def wait_until(self, condition: model.Condition, within: int) -> model.Step:
         """Build `wait until CONDITION within TIME`."""
-        return steps.WaitUntil(condition, within)
+        return model.WaitUntil(condition, within)
 
-    def expect(self, condition: conditions.Condition) -> steps.Step:
+    def expect(self, condition: model.Condition) -> model.Step:
         """Build `expect CONDITION`."""
-        return steps.Expect(condition)
+        return model.Expect(condition)
 
-    def sometimes(self, condition: conditions.Condition) -> steps.Step:
+    def sometimes(self, condition: model.Condition) -> model.Step:
         """Build `sometimes CONDITION`."""
-        return steps.Sometimes(condition)
+        return model.Sometimes(condition)
 
-    def expect_for(self, condition: conditions.Condition, duration: int) -> steps.Step:
+    def expect_for(self, condition: model.Condition, duration: int) -> model.Step:
         """Build `expect CONDITION for TIME`."""
-        return steps.ExpectFor(condition, duration)
+        return model.ExpectFor(condition, duration)
 
-    def let(self, name: Token, who: values.Who) -> steps.Step:
+    def let(self, name: Token, who: model.Who) -> model.Step:
         """Build `let NAME = NODE`. The name must be neither in use nor reserved."""
         if self._names is not None and name in self._names.taken:
             raise GrammarError(name, f'"{name}" is already in use; choose another name')
         if name in RESERVED:
             raise GrammarError(name, f'"{name}" is a reserved word; choose another name')
-        return steps.Let(str(name), who)
+        return model.Let(str(name), who)
 
-    def show(self, what: conditions.Term, label: Token | None) -> steps.Step:
+    def show(self, what: model.Term, label: Token | None) -> model.Step:
         """Build `show TERM ["LABEL"]`."""
         label_text = "" if label is None else self.quoted(label)
-        return steps.Show(what, label_text)
+        return model.Show(what, label_text)
 
-    def shown(self, what: Token) -> conditions.Term:
+    def shown(self, what: Token) -> model.Term:
         """Build the bare word after `show`, which must be `holdings` (the data distribution across nodes)."""
         if what != HOLDINGS:
             raise GrammarError(what, f'cannot show "{what}"; expected "{HOLDINGS}" or a function such as term(n1)')
-        return conditions.Word(str(what))
+        return model.Word(str(what))

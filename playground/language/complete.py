@@ -14,20 +14,18 @@ from typing import TYPE_CHECKING
 from lark import Token
 
 from nodes.world import World
-from playground.config.zones import zone_names
+from playground.config import zone_names
 from playground.language.grammar import is_bare, lexed, literals, parser
 from playground.language.keywords import classify_keywords
 from playground.language.quoting import write_place
 from playground.language.table import COMMANDS, STEPS, language, roles
 from playground.language.validity import messages_of
+from playground.model import HOLDINGS, WIRE_COMMANDS, ZONE
 from playground.model.catalogue import all_forms
-from playground.model.steps import HOLDINGS
-from playground.model.values import ZONE
-from playground.model.wire import WIRE_COMMANDS
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import Spec
+    from playground.model import Spec
 
 WORD = re.compile(r"[^\s()|,:]*$")
 
@@ -62,7 +60,7 @@ VERBS = tuple(dict.fromkeys(form.verb for form in (*COMMANDS, *STEPS)))
 REQUEST_VERBS = tuple(dict.fromkeys(form.verb for form in COMMANDS if "SERVICE:" in form.form))
 
 
-def complete(text: str, cursor: int, spec: Spec, world: World | None = None, start: str = "command") -> list[str]:
+def complete_word(text: str, cursor: int, spec: Spec, world: World | None = None, start: str = "command") -> list[str]:
     """Completions for the word before `cursor` (an offset in characters), most likely first.
 
     `start` is the kind of sentence: `command`, `step` or `condition`. With `world`, the keys in its stores are

@@ -10,9 +10,7 @@ from collections.abc import Sequence
 from urllib.parse import quote, unquote
 
 from nodes.draws import POWER_LOSS, Draw, Occasion
-from playground.io.amounts import read_duration, write_duration
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
+from playground.io import BadInput, brief, nearest, read_duration, write_duration
 from playground.language.names import no_such
 
 FORMS = {

@@ -29,9 +29,7 @@ from typing import Any, Literal
 from lark import Lark, Token, Tree
 from lark.exceptions import UnexpectedCharacters, UnexpectedInput, UnexpectedToken, VisitError
 
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.problems import Problem, problem_of
+from playground.io import BadInput, Problem, brief, problem_of
 from playground.language.build import Builder
 from playground.language.keywords import NAME, RESERVED, TokenizedLine, classify_keywords
 from playground.language.names import Names, kinds_in
@@ -39,10 +37,8 @@ from playground.language.namesakes import verbs_of_plugins
 from playground.language.parser_tables import load_parser
 from playground.language.syntax_errors import RejectedLine, explain_unexpected_token, explain_unreadable
 from playground.language.words import GrammarError
+from playground.model import Command, Condition, Step
 from playground.model.catalogue import cached_per_language
-from playground.model.conditions import Condition
-from playground.model.steps import Step
-from playground.model.values import Command
 
 LONGEST_SENTENCE = 65_536
 """The maximum length of a line, in characters. Parsing can take a kilobyte of memory per character.

@@ -9,12 +9,10 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.io.errors import LONGEST, closest, did_you_mean, valid_values
-from playground.io.escaping import brief
-from playground.io.problems import Problem
+from playground.io import LONGEST, Problem, brief, closest, did_you_mean, valid_values
 
 if TYPE_CHECKING:
-    from playground.model.values import Ask, InRole, PlaceSelector
+    from playground.model import Ask, InRole, PlaceSelector
 
     Saying = Ask | InRole | PlaceSelector
     """Verbs, roles and places that only some services have."""

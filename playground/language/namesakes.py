@@ -14,9 +14,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from playground.language.table import BUILT_IN, STEPS
-from playground.model import catalogue
-from playground.model.forms import Forms
-from playground.model.requests import verb_of
+from playground.model import Forms, catalogue, verb_of
 
 Kinds = Mapping[str, str]
 """The system of each service of a cluster. It is empty if a line is read without its cluster."""

@@ -20,9 +20,10 @@ from lark.exceptions import GrammarError, LexError
 from lark.grammar import Rule
 from lark.lexer import TerminalDef
 
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.language.faults import BY_RULE
 from playground.language.namesakes import set_apart
+from playground.model import Forms
 from playground.model.catalogue import (
     all_forms,
     cached_per_language,
@@ -31,7 +32,6 @@ from playground.model.catalogue import (
     package_of,
     plugins_in_use,
 )
-from playground.model.forms import Forms
 
 GRAMMAR = Path(__file__).with_name("language.lark")
 TABLES = Path(__file__).with_name("language.json")

@@ -6,7 +6,7 @@ import json
 import re
 
 from algorithms import kv
-from playground.io.escaping import as_literal
+from playground.io import as_literal
 from playground.language.grammar import is_bare
 
 PATH = re.compile(r"/([^\s\"()]|\([^\s\"()]*\))*(?<![,;])")

@@ -6,7 +6,7 @@ only names, so it means the same whenever it runs, and the session can record it
 
 - `bind` runs first. It substitutes the names that a scenario defines: those from `let`, and `it` for the nodes of the
   previous command, which `affected_nodes` returns.
-- `resolve` then evaluates the selectors, using one `Resolution` per command. It draws from the caller's random stream,
+- `resolve_command` then evaluates the selectors, with one `Resolution`. It draws from the caller's random stream,
   and uses only its `random()` method. What each selector means is defined in `selection`.
 
 A command is either a fault or an `Ask`: a request that a client sends to a *service*, which is a named instance of a
@@ -29,9 +29,7 @@ from algorithms.machine import Record
 from nodes.agenda import Arrival
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.io.browser import hint
-from playground.io.errors import BadInput
-from playground.io.ranges import NODES
+from playground.io import NODES, BadInput, hint
 from playground.language.faults import description_of
 from playground.language.names import IT, next_name, no_such
 from playground.language.selection import NodeSelection, as_group
@@ -42,10 +40,8 @@ from playground.language.validity import (
     resizing_service,
     service_to_change,
 )
-from playground.model.load import NO_CAPACITY, busy_clients, why_too_heavy
-from playground.model.requests import nodes_of, request_of, with_nodes
-from playground.model.sockets import is_socket_request
-from playground.model.values import (
+from playground.model import (
+    NO_CAPACITY,
     AnyOf,
     Ask,
     But,
@@ -65,19 +61,25 @@ from playground.model.values import (
     Several,
     Some,
     Who,
+    busy_clients,
+    is_socket_request,
+    is_wire_request,
     names_in,
+    nodes_of,
+    request_of,
+    why_too_heavy,
+    with_nodes,
 )
-from playground.model.wire import is_wire_request
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
+    from playground.model import ServiceSpec, Spec
 
 LISTED = 8
 """The maximum number of in-flight messages, or of names on a disk, that an error message lists as alternatives."""
 
 
-def resolve(command: Command, world: World, spec: Spec, rng: RandomStream) -> Command:
+def resolve_command(command: Command, world: World, spec: Spec, rng: RandomStream) -> Command:
     """Return the command with its selectors replaced by names, and its omitted parts filled in. Raises BadInput."""
     return Resolution(world, spec, rng).command(command)
 

@@ -18,13 +18,13 @@ from typing import TYPE_CHECKING, assert_never
 
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.config.zones import nodes_in, zone_names
-from playground.io.errors import BadInput
+from playground.config import nodes_in, zone_names
+from playground.io import BadInput
 from playground.language.names import IT, no_such, no_such_zone
 from playground.language.table import language, no_such_node
 from playground.language.validity import refusal
 from playground.language.write import write_who
-from playground.model.values import (
+from playground.model import (
     CONSUMERS,
     ZONE,
     AnyOf,
@@ -39,13 +39,13 @@ from playground.model.values import (
     Who,
     with_zones,
 )
-from playground.system_api.registry import system_of
-from playground.text.values import join_with_and
+from playground.system_api import system_of
+from playground.text import join_with_and
 
 if TYPE_CHECKING:
     from playground.language.names import Saying
-    from playground.model.spec import Spec
-    from playground.system_api.system import System
+    from playground.model import Spec
+    from playground.system_api import System
 
 
 class NoLeader(BadInput):

@@ -14,10 +14,17 @@ from collections.abc import Callable, Iterator, Sequence
 from decimal import Decimal
 from typing import NamedTuple
 
-from playground.io.amounts import DURATION_UNITS, GROUPED_NUMBER, PER_SECOND, without_separators, write_duration
-from playground.io.full_width import FULL_WIDTH, to_ascii
+from playground.io import (
+    DURATION_UNITS,
+    FULL_WIDTH,
+    GROUPED_NUMBER,
+    PER_SECOND,
+    to_ascii,
+    without_separators,
+    write_duration,
+)
 from playground.language.keywords import NAME
-from playground.model.metrics import BY_QUESTION
+from playground.model import BY_QUESTION
 
 LONGEST_LINE = 1_000
 """A longer line is left as it is; some patterns take a time that grows with the square of its length."""

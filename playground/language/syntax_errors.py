@@ -20,10 +20,7 @@ from typing import NamedTuple
 from lark import Token
 from lark.exceptions import UnexpectedToken
 
-from playground.io.amounts import DURATION_UNITS
-from playground.io.errors import closest, did_you_mean, nearest, valid_values
-from playground.io.escaping import brief
-from playground.io.problems import Problem, problem_of
+from playground.io import DURATION_UNITS, Problem, brief, closest, did_you_mean, nearest, problem_of, valid_values
 from playground.language.keywords import TokenizedLine
 from playground.language.names import IT, Names, typo_of
 from playground.language.table import STEPS, language

@@ -19,14 +19,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.io.problems import Problem
+from playground.io import Problem
 from playground.language.faults import DESCRIPTIONS
 from playground.language.names import no_such
-from playground.model import wire
+from playground.model import CONSUMERS, DECLARED, FORMS, LATENCY, NUMBER, RECOVERY, TRUTH, Form, Forms, Gives, Question
 from playground.model.catalogue import all_forms, cached_per_language, forms, package_of, plugins
-from playground.model.forms import NUMBER, TRUTH, Form, Forms, Gives, Question
-from playground.model.metrics import DECLARED, LATENCY, RECOVERY
-from playground.model.values import CONSUMERS
 
 _COMMON_ROLES = ("leader", "follower", "candidate", "pre_candidate")
 
@@ -373,7 +370,7 @@ class Language:
             system_questions += system.questions
 
         # The forms of `wire` are the faults on the connections of real client programs.
-        self.commands = (*_COMMON_COMMANDS, *system_commands, *wire.FORMS)
+        self.commands = (*_COMMON_COMMANDS, *system_commands, *FORMS)
         """All commands, in the order in which help lists them.
 
         In their usage texts, NODES are names or selectors, and LINKS are `NODES -> NODES` or `NODES -- NODES`. A `*` at

@@ -9,18 +9,17 @@ from functools import partial
 from itertools import chain
 from typing import TYPE_CHECKING
 
-from playground.config.zones import zone_names
-from playground.io.problems import Problem
+from playground.config import zone_names
+from playground.io import Problem
 from playground.language.names import IT, Names
 from playground.language.table import language
+from playground.model import Ask, InRole, as_node_shutdown, verb_of
 from playground.model.catalogue import names
-from playground.model.requests import as_node_shutdown, verb_of
-from playground.model.values import Ask, InRole
-from playground.system_api.registry import load_system, system_of
+from playground.system_api import load_system, system_of
 
 if TYPE_CHECKING:
     from playground.language.names import Saying
-    from playground.model.spec import ServiceSpec, Spec
+    from playground.model import ServiceSpec, Spec
 
 ADD_NODE = "add node"
 REMOVE_NODE = "remove node"

@@ -15,14 +15,11 @@ from typing import TYPE_CHECKING, Any
 from lark import Token, Transformer, v_args
 from lark.tree import Meta
 
-from playground.io.amounts import read_drift, read_duration, read_share, read_size, read_whole
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.ranges import Range
+from playground import model
+from playground.io import BadInput, Range, brief, read_drift, read_duration, read_share, read_size, read_whole
 from playground.language.names import IT, Names, kinds_in, no_such, no_such_zone
 from playground.language.namesakes import is_role_of
 from playground.language.table import language, no_such_node, roles
-from playground.model import values
 from playground.model.catalogue import service_called
 
 if TYPE_CHECKING:
@@ -158,25 +155,25 @@ class Words(Transformer[Token, Any]):
 
     # ------------------------------------------------------------ nodes
 
-    def named(self, name: Token) -> values.Who:
+    def named(self, name: Token) -> model.Who:
         """A role without a service stays a name, since only the cluster says whether a node is called that."""
         if self._names is not None and name in language().roles and name not in self._names.nodes:
-            refusals = [self._names.refusal(values.InRole(str(name), service)) for service in self._names.services]
+            refusals = [self._names.refusal(model.InRole(str(name), service)) for service in self._names.services]
             if refusals and all(refusals):
                 raise GrammarError(name, refusals[0])
-            return values.Named(str(name))
-        if self._names is not None and name == values.CONSUMERS and name not in self._names.nodes:
-            if self._names.refusal(values.PlaceSelector("coordinator", "", 1)):
+            return model.Named(str(name))
+        if self._names is not None and name == model.CONSUMERS and name not in self._names.nodes:
+            if self._names.refusal(model.PlaceSelector("coordinator", "", 1)):
                 raise GrammarError(name, '"consumers" requires a broker service, but this cluster has none')
             self._consumers_token = name
-            return values.Named(str(name))
+            return model.Named(str(name))
         can_stand_alone = name in (*language().places_of_services, *language().places_of_groups)
         if self._names is not None and can_stand_alone and name not in self._names.nodes:
-            self._must_be_possible(name, values.PlaceSelector(str(name), "", 1))
-            return values.Named(str(name))
-        return values.Named(self._node(name))
+            self._must_be_possible(name, model.PlaceSelector(str(name), "", 1))
+            return model.Named(str(name))
+        return model.Named(self._node(name))
 
-    def picked(self, what: Token, whose: Token, number: Token | None) -> values.Who:
+    def picked(self, what: Token, whose: Token, number: Token | None) -> model.Who:
         """A role in a service, or the node responsible for a key."""
         what = what.update(value=role_in_partition(what, whose))
         if what in language().places and not is_role_of(whose, what, kinds_in(self._names)):
@@ -185,11 +182,11 @@ class Words(Transformer[Token, Any]):
         role = self._known(what, "role", known, known)
         if number is not None or whose.type != "NAME":
             raise GrammarError(number or whose, f"{what} takes a service name; usage: {what}(SERVICE)")
-        selected = values.InRole(role, self._service(whose))
+        selected = model.InRole(role, self._service(whose))
         self._must_be_possible(what, selected)
         return selected
 
-    def _placed(self, place: Token, key: Token, number: Token | None) -> values.Who:
+    def _placed(self, place: Token, key: Token, number: Token | None) -> model.Who:
         is_numbered = place in language().numbered
         has_plain_form = any(form.verb == place and "NUMBER" not in form.form for form in language().selectors)
         is_either = is_numbered and has_plain_form  # A plug-in's selector has the name of a built-in one.
@@ -198,51 +195,51 @@ class Words(Transformer[Token, Any]):
             raise GrammarError(number or place, f"wrong number of arguments for {place}; usage: {form}")
         if number is not None and int(number) < 1:
             raise GrammarError(number, f"replicas are numbered from 1, not {number}")
-        selected = values.PlaceSelector(
+        selected = model.PlaceSelector(
             str(place), self.quoted(key) if key.type == "STRING" else str(key), int(number or 1)
         )
         self._must_be_possible(place, selected)
         return selected
 
-    def in_zone(self, name: Token) -> values.Who:
+    def in_zone(self, name: Token) -> model.Who:
         zone = self.quoted(name) if name.type == "STRING" else str(name)
-        if self._names is not None and values.ZONE in self._names.nodes:
+        if self._names is not None and model.ZONE in self._names.nodes:
             self.named(name)  # See `values.without_zones`.
         elif self._names is not None and zone not in self._names.zones:
             raise GrammarError(name, no_such_zone(zone, self._names.zones))
-        return values.InZone(zone)
+        return model.InZone(zone)
 
-    def but(self, who: values.Who, without: values.Who) -> values.Who:
-        return values.But(who, without)
+    def but(self, who: model.Who, without: model.Who) -> model.Who:
+        return model.But(who, without)
 
-    def any_of(self, number: Token, who: values.Who) -> values.Who:
+    def any_of(self, number: Token, who: model.Who) -> model.Who:
         if int(number) < 1:
             raise GrammarError(number, f'the count after "any" must be at least 1, not {number}')
-        return values.AnyOf(int(number), who)
+        return model.AnyOf(int(number), who)
 
-    def some(self, word: Token) -> values.Who:
-        return values.Some(values.Choice(str(word)))
+    def some(self, word: Token) -> model.Who:
+        return model.Some(model.Choice(str(word)))
 
-    def everyone(self) -> values.Group:
-        return (values.Some(values.Choice.EVERYONE),)
+    def everyone(self) -> model.Group:
+        return (model.Some(model.Choice.EVERYONE),)
 
-    def nodes(self, *who: values.Who) -> values.Group:
-        if self._names is not None and values.CONSUMERS not in self._names.nodes:
+    def nodes(self, *who: model.Who) -> model.Group:
+        if self._names is not None and model.CONSUMERS not in self._names.nodes:
             who = self._without_quantifier(who)
-        return values.without_zones(who) if self._names is None or values.ZONE in self._names.nodes else who
+        return model.without_zones(who) if self._names is None or model.ZONE in self._names.nodes else who
 
-    def _without_quantifier(self, group: values.Group) -> values.Group:
+    def _without_quantifier(self, group: model.Group) -> model.Group:
         """Read `all consumers` as one selector. As two, it would also select all servers."""
-        kept: list[values.Who] = []
+        kept: list[model.Who] = []
         for who in group:
-            if who == values.Named(values.CONSUMERS) and kept and isinstance(kept[-1], values.Some):
+            if who == model.Named(model.CONSUMERS) and kept and isinstance(kept[-1], model.Some):
                 quantifier = kept.pop()
-                if quantifier != values.Some(values.Choice.ALL) and self._consumers_token is not None:
+                if quantifier != model.Some(model.Choice.ALL) and self._consumers_token is not None:
                     raise GrammarError(self._consumers_token, 'to choose among the consumers, use "any 1 of consumers"')
             kept.append(who)
         return tuple(kept)
 
-    def links(self, sources: values.Group, arrow: Token, targets: values.Group) -> tuple[Any, ...]:
+    def links(self, sources: model.Group, arrow: Token, targets: model.Group) -> tuple[Any, ...]:
         return sources, targets, arrow == "--"
 
     # ------------------------------------------------------------ texts and numbers

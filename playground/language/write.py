@@ -1,6 +1,6 @@
 """Formats commands, conditions and scenario steps as text: the inverse of `grammar`.
 
-The entry points are `write` for a command, `write_condition` and `write_step`. Each value has one canonical text, which
+The entry points are `write_command`, `write_condition` and `write_step`. Each value has one canonical text, which
 parses to a value with the same meaning. A session relies on this to store commands as text in its recording. It also
 seeds a command's random choices from that text, so changing a command's text here changes what a seed selects.
 
@@ -16,50 +16,50 @@ from __future__ import annotations
 from types import UnionType
 from typing import assert_never
 
-from playground.io.amounts import write_duration
+from playground import model
+from playground.io import write_duration
 from playground.language.faults import description_of
 from playground.language.keywords import RESERVED
 from playground.language.quoting import quote, write_key, write_number, write_place, write_value
 from playground.language.table import language
-from playground.model import conditions, steps, values
-from playground.model.requests import request_of
+from playground.model import request_of
 
 
-def write(command: values.Command) -> str:
+def write_command(command: model.Command) -> str:
     """Format a command as one line."""
     match command:
-        case values.OnNodes():
+        case model.OnNodes():
             return _write_fault(command, write_group(command.nodes))
-        case values.OnLinks():
+        case model.OnLinks():
             return _write_link_fault(command)
-        case values.OnMessage(fault, number, times):
+        case model.OnMessage(fault, number, times):
             return " ".join((fault, f"#{number}", *map(write_duration, times)))
-        case values.OnPoint(who, trigger, subject, inner_fault, always):
+        case model.OnPoint(who, trigger, subject, inner_fault, always):
             keyword = "whenever" if always else "when"
-            return f"{keyword} {write_who(who)} {trigger} {write_key(subject)} {write(inner_fault)}"
-        case values.Partition(groups):
+            return f"{keyword} {write_who(who)} {trigger} {write_key(subject)} {write_command(inner_fault)}"
+        case model.Partition(groups):
             return "partition " + " | ".join(write_group(group) for group in groups)
-        case values.HealAll():
+        case model.HealAll():
             return "heal"
-        case values.Calm():
+        case model.Calm():
             return "calm"
-        case values.SetLoad(factor):
+        case model.SetLoad(factor):
             return f"load {write_number(factor)}"
-        case values.Ask():
+        case model.Ask():
             prefix = f"{command.service}: " if command.service else ""
             return prefix + _write_request(command)
         case _:
             assert_never(command)
 
 
-def write_briefly(command: values.Command) -> str:
+def write_briefly(command: model.Command) -> str:
     """Format a command as a script would have it, without the ending that its fault implies."""
-    fault = command.fault if isinstance(command, values.OnPoint) else command
-    implied = description_of(fault).implied if isinstance(fault, values.OnNodes | values.OnLinks) else ""
-    return write(command).removesuffix(implied)
+    fault = command.fault if isinstance(command, model.OnPoint) else command
+    implied = description_of(fault).implied if isinstance(fault, model.OnNodes | model.OnLinks) else ""
+    return write_command(command).removesuffix(implied)
 
 
-def _write_link_fault(command: values.OnLinks) -> str:
+def _write_link_fault(command: model.OnLinks) -> str:
     """Format a fault on links, as in `cut n1 -> n2 of AppendEntries`."""
     arrow = "--" if command.both else "->"
     links = f"{write_group(command.sources)} {arrow} {write_group(command.targets)}"
@@ -69,7 +69,7 @@ def _write_link_fault(command: values.OnLinks) -> str:
     return text
 
 
-def _write_fault(command: values.OnNodes | values.OnLinks, subject: str) -> str:
+def _write_fault(command: model.OnNodes | model.OnLinks, subject: str) -> str:
     """Format a fault from its description. `subject` is the text of the nodes or links that it affects."""
     description = description_of(command)
     arguments = command.arguments
@@ -86,7 +86,7 @@ def _takes_key(grammar: str) -> bool:
     return "key" in grammar.replace("[key]", "key").split()
 
 
-def _write_request(ask: values.Ask) -> str:
+def _write_request(ask: model.Ask) -> str:
     """Format a client request with its quorum flags and its client, but without the service prefix."""
     form = request_of(type(ask.request))
     assert form is not None, f"no command says {ask.request}"
@@ -107,30 +107,30 @@ def _write_request(ask: values.Ask) -> str:
     return text
 
 
-def write_group(group: values.Group) -> str:
+def write_group(group: model.Group) -> str:
     """Format a group of node names and selectors, separated by spaces."""
     return " ".join(write_who(who) for who in group)
 
 
-def write_who(who: values.Who) -> str:
+def write_who(who: model.Who) -> str:
     """Format one node name or selector. A name that is a reserved word is quoted."""
     match who:
-        case values.Named(name):
+        case model.Named(name):
             return quote(name) if name in RESERVED else name
-        case values.InRole(role, service):
+        case model.InRole(role, service):
             return f"{role}({service})"
-        case values.PlaceSelector(place, key, number):
+        case model.PlaceSelector(place, key, number):
             if place in language().numbered:  # As in `replica(x, 2)`, rather than `owner(x)`.
                 return f"{place}({write_place(key)}, {number})"
             return f"{place}({write_place(key)})"
-        case values.InZone(zone):
+        case model.InZone(zone):
             zone_name = quote(zone) if zone in RESERVED else write_key(zone)
             return f"zone {zone_name}"
-        case values.Some(choice):
+        case model.Some(choice):
             return choice.value
-        case values.But(inner, without):
+        case model.But(inner, without):
             return f"{write_who(inner)} but {write_who(without)}"
-        case values.AnyOf(number, inner):
+        case model.AnyOf(number, inner):
             return f"any {number} of {write_who(inner)}"
         case _:
             assert_never(who)
@@ -139,44 +139,44 @@ def write_who(who: values.Who) -> str:
 # ---------------------------------------------------------------- conditions
 
 
-def write_condition(condition: conditions.Condition) -> str:
+def write_condition(condition: model.Condition) -> str:
     """Format a condition, with parentheses only where the parser needs them to rebuild the same tree.
 
     `not` binds more tightly than `and` (`Both`), and `and` more tightly than `or` (`Either`).
     """
     match condition:
-        case conditions.Either(parts):
-            return " or ".join(_write_operand(part, conditions.Either) for part in parts)
-        case conditions.Both(parts):
-            return " and ".join(_write_operand(part, conditions.Either | conditions.Both) for part in parts)
-        case conditions.Negation(part):
-            return f"not {_write_operand(part, conditions.Either | conditions.Both)}"
-        case conditions.ValueComparison(operator, left, right):
+        case model.Either(parts):
+            return " or ".join(_write_operand(part, model.Either) for part in parts)
+        case model.Both(parts):
+            return " and ".join(_write_operand(part, model.Either | model.Both) for part in parts)
+        case model.Negation(part):
+            return f"not {_write_operand(part, model.Either | model.Both)}"
+        case model.ValueComparison(operator, left, right):
             return f"{write_term(left)} {operator} {write_term(right)}"
-        case conditions.Word() | conditions.Constant() | conditions.Call() | conditions.Sum():
+        case model.Word() | model.Constant() | model.Call() | model.Sum():
             return write_term(condition)
         case _:
             assert_never(condition)
 
 
-def write_term(term: conditions.Term) -> str:
+def write_term(term: model.Term) -> str:
     """Format a term of a condition: a word, a constant, a function call or a sum."""
     match term:
-        case conditions.Word(text):
+        case model.Word(text):
             return text
-        case conditions.Constant(value, with_unit):
+        case model.Constant(value, with_unit):
             return with_unit or write_value(value)
-        case conditions.Call(_, arguments):
+        case model.Call(_, arguments):
             argument_list = ", ".join(write_term(argument) for argument in arguments)
             return f"{term.name}({argument_list})"
-        case conditions.Sum(left, sign, right):
+        case model.Sum(left, sign, right):
             operator = "+" if sign > 0 else "-"
             return f"{write_term(left)} {operator} {write_term(right)}"
         case _:
             assert_never(term)
 
 
-def _write_operand(operand: conditions.Condition, types_to_parenthesize: type | UnionType) -> str:
+def _write_operand(operand: model.Condition, types_to_parenthesize: type | UnionType) -> str:
     """Format an operand of `and`, `or` or `not`, in parentheses if it has one of the given types."""
     text = write_condition(operand)
     if isinstance(operand, types_to_parenthesize):
@@ -187,49 +187,49 @@ def _write_operand(operand: conditions.Condition, types_to_parenthesize: type | 
 # ---------------------------------------------------------------- steps
 
 
-def write_step(step: steps.Step) -> str:
+def write_step(step: model.Step) -> str:
     """Format a step as one line of a scenario."""
-    if isinstance(step, steps.Acting):
+    if isinstance(step, model.Acting):
         return _write_acting_step(step)
     return _write_looking_step(step)
 
 
-def _write_acting_step(step: steps.Acting) -> str:
+def _write_acting_step(step: model.Acting) -> str:
     """Format a step that runs commands."""
     match step:
-        case steps.Now(actions):
+        case model.Now(actions):
             return _write_actions(actions)
-        case steps.At(at, actions):
+        case model.At(at, actions):
             return f"at {write_duration(at)} {_write_actions(actions)}"
-        case steps.After(delay, actions):
+        case model.After(delay, actions):
             return f"after {write_duration(delay)} {_write_actions(actions)}"
-        case steps.Every(period, duration, actions):
+        case model.Every(period, duration, actions):
             return f"every {write_duration(period)} for {write_duration(duration)} {_write_actions(actions)}"
-        case steps.Changes(who, actions, always):
+        case model.Changes(who, actions, always):
             keyword = "whenever" if always else "when"
             return f"{keyword} {write_who(who)} changes {_write_actions(actions)}"
-        case steps.RollingRestart(nodes):
+        case model.RollingRestart(nodes):
             return f"rolling restart {write_group(nodes)}"
         case _:
             assert_never(step)
 
 
-def _write_looking_step(step: steps.Looking) -> str:
+def _write_looking_step(step: model.Looking) -> str:
     """Format a step that only waits for the cluster or inspects it."""
     match step:
-        case steps.Wait(duration):
+        case model.Wait(duration):
             return f"wait {write_duration(duration)}"
-        case steps.WaitUntil(condition, within):
+        case model.WaitUntil(condition, within):
             return f"wait until {write_condition(condition)} within {write_duration(within)}"
-        case steps.Expect(condition):
+        case model.Expect(condition):
             return f"expect {write_condition(condition)}"
-        case steps.Sometimes(condition):
+        case model.Sometimes(condition):
             return f"sometimes {write_condition(condition)}"
-        case steps.ExpectFor(condition, duration):
+        case model.ExpectFor(condition, duration):
             return f"expect {write_condition(condition)} for {write_duration(duration)}"
-        case steps.Let(name, who):
+        case model.Let(name, who):
             return f"let {name} = {write_who(who)}"
-        case steps.Show(term, label):
+        case model.Show(term, label):
             if label:
                 return f"show {write_term(term)} {quote(label)}"
             return f"show {write_term(term)}"
@@ -237,14 +237,14 @@ def _write_looking_step(step: steps.Looking) -> str:
             assert_never(step)
 
 
-def _write_actions(actions: steps.StepActions) -> str:
+def _write_actions(actions: model.StepActions) -> str:
     """Format the commands of a step, joined by `then`."""
     return " then ".join(map(_write_action, actions))
 
 
-def _write_action(action: steps.StepAction) -> str:
+def _write_action(action: model.StepAction) -> str:
     """Format one command of a step with its modifiers, as in `kill n1 for 2s after 1s`."""
-    text = write(action.command)
+    text = write_command(action.command)
     if action.refused:
         text += " refused"
     if action.lasts:

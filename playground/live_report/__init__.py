@@ -3,3 +3,17 @@
 `so_far` reads the live recorder while the run is in progress. At the last step, `ending` takes what is needed from the
 run, and `conclusion` runs it again with all checks.
 """
+
+# mypy: implicit-reexport
+lazy from .conclusion import Conclusion, conclude
+lazy from .ending import Ending
+lazy from .so_far import (
+    count_actions,
+    groups_so_far,
+    incidents_since,
+    overview_so_far,
+    recent_steps,
+    record_since,
+    record_so_far,
+    step_entry,
+)

@@ -8,32 +8,39 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 from rich.text import Text
 
-from playground.checks.harm import Harm
-from playground.checks.verdict import CheckResult
-from playground.io.escaping import visible
+from playground import system_api
+from playground.checks import CheckResult, Harm
+from playground.io import visible
 from playground.live_report.ending import Cell, Ending
-from playground.model.line import Claim
-from playground.record.account import WalkBlock
-from playground.record.run_record import LIVENESS, STEPS, RunRecord, without_background
-from playground.report.document import assumption_list, caveats, remarks
-from playground.report.headline import broken_checks, lasting_harm
-from playground.report.report import RunReport, report_of
-from playground.report.results import results_of
-from playground.report.sections import GROUPS, OVER_TIME, SUMMARY, part_section, result_sections
-from playground.report.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
-from playground.report.shown_blocks import shown_blocks
-from playground.runner.evidence import ProgramWatcher, earned
-from playground.runner.expectations import expectations_for_replay, expected
-from playground.runner.run import Run
-from playground.runner.suspects import with_suspects_tested
-from playground.scripts.steps.show import VALUE_PLACEHOLDER
-from playground.system_api import followed
-from playground.text.console import lines_of
-from playground.text.document import Block, Paragraph, Tone, bullets
-from playground.text.phrases import as_sentence
+from playground.model import Claim
+from playground.record import LIVENESS, STEPS, RunRecord, WalkBlock, without_background
+from playground.report import (
+    GROUPS,
+    OVER_TIME,
+    SUMMARY,
+    RunReport,
+    assumption_list,
+    blocks_to_show,
+    brief_lines,
+    broken_checks,
+    caveats,
+    check_lines,
+    lasting_harm,
+    part_section,
+    remarks,
+    report_of,
+    result_sections,
+    results_of,
+    seconds,
+    unserved_line,
+    verdict_line,
+)
+from playground.runner import ProgramWatcher, Run, earned, expectations_for_replay, expected, with_suspects_tested
+from playground.scripts.steps import VALUE_PLACEHOLDER
+from playground.text import Block, Paragraph, Tone, as_sentence, bullets, lines_of
 
 LATE = "This includes the final checks, which clear all faults and send more requests off screen."
-TONES: dict[followed.Tone, Tone] = {"plain": Tone.PLAIN, "good": Tone.GOOD, "waiting": Tone.WARNING, "bad": Tone.BAD}
+TONES: dict[system_api.Tone, Tone] = {"plain": Tone.PLAIN, "good": Tone.GOOD, "waiting": Tone.WARNING, "bad": Tone.BAD}
 
 
 @dataclass
@@ -89,7 +96,7 @@ class Conclusion:
         # The systems' sections describe the servers after the final healing, which the picture does not show.
         yield bullets(map(visible, brief_lines(replace(self.result, sections=()), with_faults=False)))
         shown = tuple(block for block in self.result.shown if not isinstance(block, WalkBlock))
-        yield from shown_blocks(replace(self.result, shown=shown), verbose=False)  # The screen has walks of its own.
+        yield from blocks_to_show(replace(self.result, shown=shown), verbose=False)  # The screen has walks of its own.
         yield assumption_list(report.minor_assumptions, Tone.DIM)
 
 
@@ -169,7 +176,7 @@ def _sentence(report: RunReport) -> str:
     return f"{checks} {lasting_harm(result)}".rstrip()
 
 
-def _tone(report: RunReport) -> followed.Tone:
+def _tone(report: RunReport) -> system_api.Tone:
     """Choose green only if nothing was down, failed, lost or stale, because the sentence reports those.
 
     A guarantee that is broken on purpose is still broken.

@@ -7,15 +7,14 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.checks.harm import Harm
-from playground.cluster.origin import Origin
-from playground.cluster.recording import Recording
-from playground.config.default_cluster import DASHBOARD
-from playground.narration.captions.progress import unmet_caption
-from playground.record.run_record import LIVENESS, STEPS
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.script import Script
-from playground.system_api.followed import Tone
+from playground.checks import Harm
+from playground.cluster import Origin, Recording
+from playground.config import DASHBOARD
+from playground.narration import unmet_caption
+from playground.record import LIVENESS, STEPS
+from playground.scripts.files import Scenario
+from playground.scripts.steps import Script
+from playground.system_api import Tone
 
 LONGER = 3
 """A scenario's time to recover is measured for its own faults. After a user's, a service gets so many times that."""

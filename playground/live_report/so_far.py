@@ -7,19 +7,10 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from playground.health.slow_threshold import CLIENT_IDLE_TIME
-from playground.meters.recorder.base import Recorder
-from playground.meters.recorder.live import LiveRecorder
-from playground.record.incidents.building import incidents_of
-from playground.record.incidents.fault_index import FaultIndex
-from playground.record.incidents.group_building import group_records
-from playground.record.incidents.group_record import GroupRecord
-from playground.record.incidents.record import Incident
-from playground.record.overview import Overview
-from playground.record.run_record import RunRecord
-from playground.report.incident import Step, steps_of
-from playground.report.step_times import boundaries_of
-from playground.report.timeline import Entry, entries_of
+from playground.health import CLIENT_IDLE_TIME
+from playground.meters import LiveRecorder, Recorder
+from playground.record import FaultIndex, GroupRecord, Incident, Overview, RunRecord, group_records, incidents_of
+from playground.report import Entry, Step, boundaries_of, entries_of, steps_of
 
 
 class RecentSteps(NamedTuple):

@@ -14,3 +14,14 @@ Only the `recorder` creates these meters and connects them to a session:
 
 Start with `recorder`, then read `meter`.
 """
+
+# mypy: implicit-reexport
+lazy from .balance import BalanceMeter
+lazy from .meter import ServiceMeter
+lazy from .recorder.base import Recorder
+lazy from .recorder.full import LOOK, CheckedService, DeferredRecorder, FullRecorder, full_recorder_of
+lazy from .recorder.live import LiveRecorder, LiveService
+lazy from .recorder.second_run import SecondRun, breaks_something, second_run
+lazy from .recorder.statistics import Statistics, latencies, unserved
+lazy from .recorder.traffic import Traffic
+lazy from .recovery import kinds_of_work

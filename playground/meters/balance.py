@@ -10,14 +10,12 @@ from msgspec.structs import replace
 
 from algorithms.machine import Received
 from nodes.observation import Injected, Observation, Turn, Watch
-from playground.cluster.session import Session
-from playground.health.holdings import Held, Holders, Holding, Move, Shares
+from playground.cluster import Session
+from playground.health import Held, Holders, Holding, Move, Shares
 from playground.meters.meter import ServiceMeter
 from playground.meters.moves import MoveFinder, UnderReplicationTracker
 from playground.meters.outages.server_watch import LOOK
-from playground.record.figures import ServiceFigures
-from playground.record.measured.intervals import joined
-from playground.record.measured.requests import Request
+from playground.record import Request, ServiceFigures, joined
 
 MOST_MOVES = 300
 """So many of the latest moves are kept for each holding. The figures count all."""

@@ -10,8 +10,8 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
-from playground.health.backlog import LONG_UNREAD, Backlog, Unread, time_behind
-from playground.record.figures import GroupFigures, ServiceFigures
+from playground.health import LONG_UNREAD, Backlog, Unread, time_behind
+from playground.record import GroupFigures, ServiceFigures
 
 
 def longest_unread(backlog: Backlog | None, since: int, now: int) -> int | None:

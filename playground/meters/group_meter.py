@@ -6,10 +6,9 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.cluster.session import Session
-from playground.health.backlog import NEVER_READ, READ_TWICE, Backlog, Deliveries, DeliveryAnomaly, Misread
-from playground.health.group_history import GroupHistory
-from playground.record.figures import ServiceFigures
+from playground.cluster import Session
+from playground.health import NEVER_READ, READ_TWICE, Backlog, Deliveries, DeliveryAnomaly, GroupHistory, Misread
+from playground.record import ServiceFigures
 
 
 class GroupMeter:

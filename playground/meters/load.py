@@ -16,14 +16,22 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.config.default_cluster import is_screen_load
-from playground.health.gauges import Gauge, Gauges
-from playground.model.spec import LoadSpec
-from playground.record.figures import Overload, ServiceFigures
-from playground.record.measured.history import Spans
-from playground.record.measured.intervals import joined
-from playground.record.measured.load import FULL, TICK, Congestion, LoadLog, PresentLoad, Sample
-from playground.record.measured.summary import OutageLog
+from playground.config import is_screen_load
+from playground.health import Gauge, Gauges
+from playground.model import LoadSpec
+from playground.record import (
+    FULL,
+    TICK,
+    Congestion,
+    LoadLog,
+    OutageLog,
+    Overload,
+    PresentLoad,
+    Sample,
+    ServiceFigures,
+    Spans,
+    joined,
+)
 
 CERTAIN = 25
 """At a utilization of 80%, about one request in 25,000 finds so long a queue by chance (Kingman's approximation)."""

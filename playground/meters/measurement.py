@@ -15,18 +15,29 @@ from typing import Any
 from msgspec.structs import replace
 
 from nodes.observation import Observation
-from playground.checks.verdict import LINEARIZABLE, CheckResult
-from playground.health.backlog import Unread
+from playground.checks import LINEARIZABLE, CheckResult
+from playground.health import Unread
 from playground.meters.group_meter import GroupMeter
 from playground.meters.meter import ServiceMeter
-from playground.record import topics
-from playground.record.experience import Experience, unexplained_lags
-from playground.record.figures import ServiceFigures
-from playground.record.measured.history import PAUSE, RequestHistory, Spans, spans_of
-from playground.record.measured.intervals import joined
-from playground.record.measured.requests import End, Kind, Request
-from playground.record.measured.summary import OutageLog
-from playground.system_api.checking import Checker, Checking
+from playground.record import (
+    PAUSE,
+    End,
+    Experience,
+    Kind,
+    OutageLog,
+    Request,
+    RequestHistory,
+    ServiceFigures,
+    Spans,
+    joined,
+    log_of,
+    shards_by_client,
+    spans_of,
+    topic_figures,
+    unexplained_lags,
+    with_losses_by_topic,
+)
+from playground.system_api import Checker, Checking
 
 
 def _stale_read_counter(checkers: Sequence[object], meter: ServiceMeter) -> Any:
@@ -124,9 +135,9 @@ class Measurement:
     def _snapshot(self, now: int) -> Experience:
         log = self.meter.final_log(now)
         experience = self._without_strips(self.meter.figures(now), log, self._requests)
-        used = topics.shards_by_client(log, experience.requests) if log.of_clients else {}
+        used = shards_by_client(log, experience.requests) if log.of_clients else {}
         return experience._replace(
-            figures=replace(experience.figures, topics=topics.topic_figures(log, experience.requests)),
+            figures=replace(experience.figures, topics=topic_figures(log, experience.requests)),
             history=self._service_history(log),
             client_histories={client: self._client_history(client, log, used.get(client)) for client in log.of_clients},
         )
@@ -183,7 +194,7 @@ class Measurement:
         recorder = self._client_recorders.get(client)
         if recorder is None:  # None of its requests has ended yet.
             recorder = HistoryRecorder(self.meter.slow_threshold)
-        history = recorder.history(topics.log_of(shards, log) if shards else log, overdue)
+        history = recorder.history(log_of(shards, log) if shards else log, overdue)
         return history.with_outages(log.of_clients[client], log.as_seen_by(client))
 
     # ------------------------------------------------------------ what the checkers add
@@ -206,7 +217,7 @@ class Measurement:
             stale_reads = None
 
         figures = replace(experience.figures, lost_writes=lost_writes, stale_reads=stale_reads)
-        return topics.with_losses_by_topic(figures, experience.requests, checks)
+        return with_losses_by_topic(figures, experience.requests, checks)
 
     def _count_stale_reads(self, checkers: Sequence[Checker], checks: Sequence[CheckResult]) -> int | None:
         """Count the stale reads up to `hold`, by a checker if one counts them; None if that cannot be known."""

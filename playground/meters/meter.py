@@ -26,12 +26,8 @@ from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Record, SetTim
 from algorithms.units import SECOND
 from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Observer, Turn, Watch
-from playground.checks.stale_reads import READS, WRITES, StaleReads
-from playground.health.backlog import Unread
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG_WAIT_FACTOR
-from playground.health.timeline import Leadership, Timeline
-from playground.health.unavailability import Unavailability
-from playground.health.values import Health
+from playground.checks import READS, WRITES, StaleReads
+from playground.health import CLIENT_IDLE_TIME, LONG_WAIT_FACTOR, Health, Leadership, Timeline, Unavailability, Unread
 from playground.meters.consumer_lag import longest_held_back, longest_unread, with_consumer_lag
 from playground.meters.load import LoadMeter, is_worth_showing, with_load, with_throughput
 from playground.meters.outages.outages import Outages
@@ -40,18 +36,27 @@ from playground.meters.outages.server_watch import ServerWatch
 from playground.meters.outages.waits import with_latencies, with_longest_outages, with_longest_wait
 from playground.meters.startup import Startup
 from playground.meters.tally import Tally
-from playground.model.application_retries import first_attempt_of, retry_number_of, timer_after
-from playground.model.spec import LoadSpec
-from playground.model.workload import WorkloadSpec
-from playground.record.figures import Cost, Outage, ServiceFigures
-from playground.record.measured.diagnosis import Diagnosis
-from playground.record.measured.intervals import within
-from playground.record.measured.latencies import Latencies, Percentile
-from playground.record.measured.load import LoadLog
-from playground.record.measured.requests import End, Kind, OpenRequest, Request
-from playground.record.measured.summary import OutageLog, is_missing_from_outages, peak_of, present_outage, summary
-from playground.system_api.capacity import capacity_of
-from playground.system_api.registry import system_of
+from playground.model import LoadSpec, WorkloadSpec, first_attempt_of, retry_number_of, timer_after
+from playground.record import (
+    Cost,
+    Diagnosis,
+    End,
+    Kind,
+    Latencies,
+    LoadLog,
+    OpenRequest,
+    Outage,
+    OutageLog,
+    Percentile,
+    Request,
+    ServiceFigures,
+    is_missing_from_outages,
+    peak_of,
+    present_outage,
+    summary,
+    within,
+)
+from playground.system_api import capacity_of, system_of
 
 NO_LIMITS = LoadSpec()
 """The default load settings, in which servers have unlimited capacity."""
@@ -498,7 +503,7 @@ class ServiceMeter:
     def shards_down(self, now: int) -> frozenset[str]:
         """Return the shards with an ongoing outage, by the same rule that a report's timeline uses."""
         # Imported lazily, so that the dashboard starts without loading these modules.
-        from playground.record.explain.periods import lasting_shards
+        from playground.record import lasting_shards
 
         return lasting_shards(self.final_log(now, since=now - CLIENT_IDLE_TIME, with_clients=False))
 
@@ -634,7 +639,7 @@ def with_outage_causes(figures: ServiceFigures, log: OutageLog) -> ServiceFigure
     """Return the figures of a whole run with the causes of the outages in `log` added."""
     # Imported lazily, so that the dashboard starts without loading these modules.
     from playground.meters.released_fields import with_released_fields
-    from playground.record.explain.periods import gravest_periods
+    from playground.record import gravest_periods
 
     unavailabilities = (*figures.stayed_down, *figures.came_back)
     further = tuple(

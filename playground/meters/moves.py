@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from playground.health.holdings import HandOver, Held, Holders, Holding, Move, Placed, Shares, UnderReplication, gains
+from playground.health import HandOver, Held, Holders, Holding, Move, Placed, Shares, UnderReplication, gains
 
 MAX_PERIODS = 100
 

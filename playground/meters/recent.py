@@ -6,11 +6,10 @@ from collections import deque
 from itertools import takewhile
 
 from algorithms.machine import counted
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG_WAIT_FACTOR
-from playground.health.values import RequestCounts
+from playground.health import CLIENT_IDLE_TIME, LONG_WAIT_FACTOR, RequestCounts
 from playground.meters.meter import ServiceMeter
-from playground.record.measured.requests import End, Kind, Request
-from playground.text.phrases import lasting
+from playground.record import End, Kind, Request
+from playground.text import lasting
 
 BUCKET = 10_000
 """Requests that end within this time are counted together (us)."""

@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections import Counter
 
 from nodes.observation import Observation, Turn
-from playground.cluster.session import Session
-from playground.cluster.timelines import state_of
+from playground.cluster import Session, state_of
 from playground.meters.meter import ServiceMeter
-from playground.record.fault_spans import Removal
-from playground.system_api.inspection import Removed
-from playground.system_api.system import System
+from playground.record import Removal
+from playground.system_api import Removed, System
 
 
 def kinds_of_work(system: System) -> list[str]:

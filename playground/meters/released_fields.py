@@ -10,13 +10,18 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.health.cause_words import in_words
-from playground.health.phases import Phase
-from playground.health.slow_threshold import LONG, VERY_LONG
-from playground.record.explain.causes import main_cause, overloads_in, phases_of_outage
-from playground.record.figures import Outage, ServiceFigures
-from playground.record.measured.intervals import NEARLY_ALL
-from playground.record.measured.summary import OutageLog, down_throughout, longest_of
+from playground.health import LONG, VERY_LONG, Phase, in_words
+from playground.record import (
+    NEARLY_ALL,
+    Outage,
+    OutageLog,
+    ServiceFigures,
+    down_throughout,
+    longest_of,
+    main_cause,
+    overloads_in,
+    phases_of_outage,
+)
 
 MOST_FURTHER = 2
 

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from algorithms.machine import Asked
 from nodes.faults import LinkFault
 from nodes.observation import Injected, Observation, Turn
-from playground.health.timeline import Timeline
+from playground.health import Timeline
 from playground.meters.outages.server_watch import ServerWatch
 
 START_LOOK = 10_000

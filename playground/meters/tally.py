@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections import Counter, deque
 
 from algorithms.units import SECOND
-from playground.record.measured.history import Spans
-from playground.record.measured.latencies import Latencies
-from playground.record.measured.requests import DEADLINE, End, Request
+from playground.record import DEADLINE, End, Latencies, Request, Spans
 
 MOST_ERRORS = 100
 """How many different error messages are counted. Some name a key, so without a limit there could be any number."""

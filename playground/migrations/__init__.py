@@ -14,31 +14,8 @@ the run, it returns a *note*: one sentence, without a full stop, for the caller 
 To retire a setting or to change a default, add a row to `retired`.
 """
 
-from playground.migrations.pickles import read_pickled_result
-from playground.migrations.recordings import migrate_failure_recipe, migrate_origin, migrate_recording
-from playground.migrations.scenarios import migrate_scenario, migrate_step, was_saved_by_a_release
-from playground.migrations.settings import (
-    is_retired,
-    migrate_arguments,
-    migrate_link,
-    migrate_preset,
-    migrate_settings,
-)
-from playground.migrations.workloads import foreign_operation, without_foreign_fields
-
-__all__ = [
-    "foreign_operation",
-    "is_retired",
-    "migrate_arguments",
-    "migrate_failure_recipe",
-    "migrate_link",
-    "migrate_origin",
-    "migrate_preset",
-    "migrate_recording",
-    "migrate_scenario",
-    "migrate_settings",
-    "migrate_step",
-    "read_pickled_result",
-    "was_saved_by_a_release",
-    "without_foreign_fields",
-]
+# mypy: implicit-reexport
+lazy from .recordings import migrate_failure_recipe, migrate_origin, migrate_recording
+lazy from .scenarios import migrate_scenario, migrate_step, was_saved_by_a_release
+lazy from .settings import is_retired, migrate_arguments, migrate_link, migrate_preset, migrate_settings
+lazy from .workloads import foreign_operation, without_foreign_fields

@@ -15,10 +15,8 @@ from io import BytesIO
 from typing import Any
 
 from algorithms.units import SECOND
-from playground.checks.decision import decide
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible
-from playground.io.input_file import RECORDING, read_bytes
+from playground.checks import decide
+from playground.io import RECORDING, BadInput, brief, read_bytes, visible
 
 _UNAVAILABILITY = (
     "work lack cause shards shard_count group replicas needed design since until why has_fenced_leader cause_since"

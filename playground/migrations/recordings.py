@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from playground.io.release import RELEASE_0BE8155, RELEASE_F575810, Release
+from playground.io import RELEASE_0BE8155, RELEASE_F575810, Release
 from playground.migrations.retired import (
     LOAD_EDITION,
     PRODUCTION_EDITION,

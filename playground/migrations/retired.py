@@ -11,8 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
-from playground.io.escaping import brief
-from playground.io.release import Release
+from playground.io import Release, brief
 
 FAULT_EDITION = "fault_edition"
 LOAD_EDITION = "load_edition"

@@ -6,7 +6,7 @@ import re
 import shlex
 from typing import Any
 
-from playground.io.release import Release, writer_of
+from playground.io import Release, writer_of
 from playground.migrations.retired import (
     NO_BOUNDS,
     PIN,

@@ -14,8 +14,7 @@ from msgspec import defstruct
 from msgspec.structs import asdict
 
 from algorithms.machine import Record
-from playground.io.ranges import PERCENT, Range
-from playground.io.tables import Table
+from playground.io import PERCENT, Range, Table
 
 _OPERATIONS_AND_QUORUMS = (
     "get", "put", "cas", "append", "delete", "produce", "transact",

@@ -19,8 +19,7 @@ from functools import cache
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, cast, runtime_checkable
 
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
+from playground.io import BadInput, brief, nearest
 from playground.model.untrusted import BUDGET, Rejected, check_budget
 
 if TYPE_CHECKING:

@@ -10,8 +10,7 @@ from typing import TYPE_CHECKING
 from algorithms.machine import Save
 from algorithms.units import SECOND
 from nodes.lifted_faults import shorten_timer
-from playground.io.errors import BadInput
-from playground.io.ranges import TRAFFIC
+from playground.io import TRAFFIC, BadInput
 from playground.model.workload import LOAD, LOOP_TIMER, Load, Workload, WorkloadSpec
 
 if TYPE_CHECKING:

@@ -14,7 +14,7 @@ import msgspec
 
 from algorithms import kv
 from algorithms.machine import Record, counted
-from playground.io.escaping import as_literal
+from playground.io import as_literal
 from playground.model.catalogue import all_forms, cached_per_language, command_packages
 from playground.model.values import Ask, Command, Group, Named, OnNodes, PluginRequest, Several
 

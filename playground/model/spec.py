@@ -29,8 +29,8 @@ from algorithms.machine import Record
 from nodes.draws import Draw, typical
 from nodes.faults import Latency
 from nodes.world import USUAL_LATENCY
-from playground.io.errors import BadInput
-from playground.language.grammar import parse
+from playground.io import BadInput
+from playground.language import parse
 from playground.model.catalogue import BUILT_IN, in_use, kind_called
 from playground.model.values import Ask
 from playground.model.workload import WorkloadSpec

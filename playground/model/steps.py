@@ -143,7 +143,7 @@ def commands_in(step: Step) -> tuple[Command, ...]:
             return ()
 
 
-def requests(step: Step) -> tuple[Ask, ...]:
+def requests_in(step: Step) -> tuple[Ask, ...]:
     """The client requests in this step."""
     return tuple(command for command in commands_in(step) if isinstance(command, Ask))
 
@@ -152,14 +152,14 @@ def introduced(step: Step) -> tuple[str, ...]:
     """Node names that later lines may use: those given by `let` and those of new nodes."""
     if isinstance(step, Let):
         return (step.name,)
-    rows = ((ask.request, request_of(type(ask.request))) for ask in requests(step))
+    rows = ((ask.request, request_of(type(ask.request))) for ask in requests_in(step))
     made = (who for request, row in rows if row is not None and row.makes_node for who in nodes_of(request))
     return tuple(who.name for who in made if isinstance(who, Named) and who.name)
 
 
 def readers_of_input(step: Step) -> tuple[Request, ...]:
     """The requests in this step that read the run's input file."""
-    rows = ((ask.request, request_of(type(ask.request))) for ask in requests(step))
+    rows = ((ask.request, request_of(type(ask.request))) for ask in requests_in(step))
     return tuple(
         row for request, row in rows if row is not None and row.needs_input is not None and row.needs_input(request)
     )

@@ -12,10 +12,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 
 from algorithms.units import SECOND
-from playground.io.browser import IN_BROWSER
-from playground.io.errors import BadInput
-from playground.io.limits import size
-from playground.io.memory import peak_memory
+from playground.io import IN_BROWSER, BadInput, peak_memory, size
 
 MOST_EVENTS = 1_000_000
 """The turns, lost packets and faults of all runs together."""

@@ -41,8 +41,7 @@ from algorithms.machine import (
 from algorithms.units import SECOND
 from nodes.node import Factory
 from nodes.random_streams import RandomStream
-from playground.io.escaping import brief
-from playground.io.ranges import TIME_OR_NONE, Range, Ranges
+from playground.io import TIME_OR_NONE, Range, Ranges, brief
 from playground.model.application_retries import (
     RETRY_TIMER,
     ApplicationRetries,

@@ -12,26 +12,33 @@ from typing import NamedTuple
 
 from algorithms.machine import Failed, Record, Unknown, counted
 from nodes.faults import Fault
-from playground.cluster.commands.add_and_remove_nodes import (
+from playground.cluster import (
+    NOT_ADDED,
+    Delay,
+    FaultEffects,
+    Session,
+    StepWarning,
+    StepWarnings,
     adds_node,
     after_removal,
+    at_an_operators_pace,
     commands_to_add,
+    faults_to_log,
+    in_view,
+    kept_by,
+    leaving_nodes,
+    read_command,
     removed_nodes,
     removes_node,
+    run_until_accepted,
+    title_of,
 )
-from playground.cluster.commands.implied_targets import in_view, read
-from playground.cluster.commands.no_effect import faults_to_log
-from playground.cluster.commands.one_move_at_a_time import Delay, run_until_accepted
-from playground.cluster.commands.several import at_an_operators_pace, leaving_nodes
-from playground.cluster.commands.step_warnings import NOT_ADDED, FaultEffects, StepWarning, StepWarnings, kept_by
-from playground.cluster.session import Session
-from playground.cluster.timelines import title_of
-from playground.io.errors import BadInput
-from playground.language import Ask, Command, affected_nodes, faults_of, parse, write
-from playground.language.validity import is_left_to_cluster, service_to_change
-from playground.model.requests import as_node_shutdown, is_several, nodes_of, verb_of
-from playground.model.values import (
+from playground.io import BadInput
+from playground.language import affected_nodes, faults_of, is_left_to_cluster, parse, service_to_change, write_command
+from playground.model import (
+    Ask,
     Choice,
+    Command,
     InRole,
     Named,
     OnLinks,
@@ -40,14 +47,18 @@ from playground.model.values import (
     Partition,
     SetLoad,
     Some,
+    as_node_shutdown,
+    is_several,
     names_in,
+    nodes_of,
+    verb_of,
 )
 from playground.narration.captions.commands import command_clause
 from playground.narration.captions.naming import Naming
 from playground.narration.live.actions import action_lines
-from playground.scripts.hints.situation import Situation, capital, sentence
-from playground.system_api.running import Done
-from playground.text.phrases import lasting, listed, they
+from playground.scripts.hints import Situation, capital, sentence
+from playground.system_api import Done
+from playground.text import lasting, listed, they
 
 UNCHANGED = "Nothing changed"
 ANSWERED = ("no effect", "replaced partition")
@@ -86,7 +97,7 @@ def answer_to(situation: Situation, line: str, do: Do, run_to: RunTo | None = No
     `run_to` lets time pass while a membership change waits for its turn in production. By default, the session does.
     """
     run_to = run_to or situation.session.run_until
-    given = read(situation.session, line)
+    given = read_command(situation.session, line)
     delay = run_until_accepted(situation.session, given, run_to) if given else None
     answer = _several(situation, given, do, run_to) if given and is_several(given) else _single(situation, line, do)
     if delay is None:
@@ -97,11 +108,11 @@ def answer_to(situation: Situation, line: str, do: Do, run_to: RunTo | None = No
 def _single(situation: Situation, line: str, do: Do, leaving: Sequence[str] = ()) -> Answer:
     """The answer to a line without a count. The nodes that are `leaving` too get nothing from one that is removed."""
     session = situation.session
-    given = read(session, line)
+    given = read_command(session, line)
     if isinstance(given, Ask) and given.service is None and adds_node(given):
         return Answer("\n".join(_addition(situation, given, do)))
     if given and session.spec.services[1:] and (whole := as_node_shutdown(given)):
-        line = write(whole)
+        line = write_command(whole)
     aimed = in_view(session, line, situation.service)
     step_warnings = StepWarnings.after(session)
     before = {name: situation.condition(name) for name in session.world.names}
@@ -109,7 +120,7 @@ def _single(situation: Situation, line: str, do: Do, leaving: Sequence[str] = ()
         result = do(aimed)
         done = parse(result.text)
         step_warnings.standing.add(done, session.world.names, session.world.now)
-    typed = read(session, aimed) or done
+    typed = read_command(session, aimed) or done
     if isinstance(done, Ask) and is_left_to_cluster(session.spec, done) and not adds_node(done):
         (node,) = names_in(result.nodes)
         return Answer(
@@ -138,7 +149,7 @@ def _remark(situation: Situation, warning: StepWarning) -> str:
 def before_result(session: Session, ask: Ask, outcome: Record) -> str:
     """What stands before the result of a request: `Raft answers "get x"`, or `"get x" in Raft` if no server did."""
     title = title_of(session.spec, ask.service or "")
-    request = write(Ask(ask.request, reach=ask.reach)).replace('"', "'")
+    request = write_command(Ask(ask.request, reach=ask.reach)).replace('"', "'")
     if isinstance(outcome, Failed | Unknown) or getattr(outcome, "is_unconfirmed", False):
         return f'"{request}" in {title}'
     return f'{capital(title)} answers "{request}"'
@@ -233,7 +244,7 @@ def _several(situation: Situation, command: Command, do: Do, run_to: RunTo) -> A
                     f"The change was applied after {lasting(waited)} because members are changed one at a time."
                 )
             given_at = session.world.now
-            lines.append(_single(situation, write(part), do, leaving).text)
+            lines.append(_single(situation, write_command(part), do, leaving).text)
     except BadInput as obstacle:
         if not lines:
             raise

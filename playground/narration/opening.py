@@ -10,15 +10,15 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from algorithms.machine import Failed, Unknown
-from playground.cluster.recording import Intervention
-from playground.cluster.session import Session
-from playground.config.own_code import hosting, is_hosted, programs_of
-from playground.language import Ask, parse, verb_of
-from playground.meters.recorder.live import LiveRecorder
+from playground.cluster import Intervention, Session
+from playground.config import hosting, is_hosted, programs_of
+from playground.language import parse
+from playground.meters import LiveRecorder
+from playground.model import Ask, verb_of
 from playground.narration.live.monitor import Monitor
-from playground.scripts.conditions.evaluation import named
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.script import Script
+from playground.scripts.conditions import named
+from playground.scripts.files import Scenario
+from playground.scripts.steps import Script
 
 LOOK = 5_000
 """All times are microseconds. This one is between two looks at the cluster."""

@@ -9,9 +9,9 @@ from typing import NamedTuple
 
 from algorithms.machine import Answer, Asked, Failed, Invoke, Record, Send, TimerFired, Unknown
 from nodes.observation import Booted, Observation, Turn
-from playground.checks.histories.history import Key
-from playground.model.spec import Spec
-from playground.system_api.registry import system_of
+from playground.checks import Key
+from playground.model import Spec
+from playground.system_api import system_of
 
 READS = ("get", "read", "poll", "learn", "exists", "ls", "stat", "look")
 """The names in histories of operations that change nothing."""

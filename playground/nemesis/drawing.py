@@ -19,13 +19,10 @@ from msgspec.structs import replace
 from algorithms.machine import Record, counted
 from algorithms.units import SECOND
 from nodes.random_streams import RandomStream
-from playground.config.set_option import apply_set_options
-from playground.config.table_conversion import cluster_table, workload_table
-from playground.io.errors import BadInput
-from playground.language import write_duration
-from playground.language.names import words_in
-from playground.model.spec import Spec
-from playground.model.workload import WorkloadSpec
+from playground.config import apply_set_options, cluster_table, workload_table
+from playground.io import BadInput, write_duration
+from playground.language import words_in
+from playground.model import Spec, WorkloadSpec
 from playground.nemesis.fault_kinds import KINDS, LISTED
 from playground.nemesis.profiles import Chaos, profile_of
 from playground.nemesis.subject import (
@@ -37,8 +34,7 @@ from playground.nemesis.subject import (
     survives_full_restart,
 )
 from playground.nemesis.timescales import stated_timeouts
-from playground.system_api.faults import write_list
-from playground.system_api.registry import system_of
+from playground.system_api import system_of, write_list
 
 FAMILIES = (
     ([name for name, kind in KINDS.items() if kind.takes_out], 1.0),

@@ -13,9 +13,7 @@ from typing import Literal, NamedTuple
 
 from algorithms.units import MS
 from nodes.faults import Exponential, Uniform
-from playground.model.catalogue import PROGRAM
-from playground.model.requests import nodes_of, verb_of
-from playground.model.values import (
+from playground.model import (
     Argument,
     Ask,
     Command,
@@ -25,7 +23,10 @@ from playground.model.values import (
     OnLinks,
     OnNodes,
     Partition,
+    nodes_of,
+    verb_of,
 )
+from playground.model.catalogue import PROGRAM
 from playground.nemesis.choices import Choices
 
 Arguments = tuple[Argument, ...]

@@ -10,10 +10,8 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from playground.config.variation import key_of
-from playground.model.line import Line
-from playground.model.spec import Spec
-from playground.model.steps import Wait
+from playground.config import key_of
+from playground.model import Line, Spec, Wait
 from playground.nemesis.profiles import CHOICES, Chaos
 from playground.nemesis.subject import failover_time
 

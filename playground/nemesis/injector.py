@@ -16,11 +16,8 @@ from typing import NamedTuple
 
 from algorithms.units import MS
 from nodes.observation import Watch
-from playground.cluster.session import Session
-from playground.model.line import Line
-from playground.model.spec import Spec
-from playground.model.steps import At, StepAction
-from playground.model.values import Argument, Ask, Command, OnLinks, OnNodes, Partition
+from playground.cluster import Session
+from playground.model import Argument, Ask, At, Command, Line, OnLinks, OnNodes, Partition, Spec, StepAction
 from playground.nemesis.clients import ClientActivity
 from playground.nemesis.drawing import SwarmDraw, all_fixed, longest_fault
 from playground.nemesis.fault_kinds import BY_VERB, ending, named
@@ -29,7 +26,7 @@ from playground.nemesis.observing import ObservingFaults
 from playground.nemesis.picker import Names, Picker
 from playground.nemesis.profiles import Chaos, profile_of
 from playground.nemesis.timetable import Timetable
-from playground.system_api.faults import FaultDraws
+from playground.system_api import FaultDraws
 
 Lines = Iterator[Line]
 Outcome = Generator[Line, None, bool]

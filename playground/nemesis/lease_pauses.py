@@ -13,8 +13,7 @@ from collections.abc import Callable, Generator, Iterable, Sequence
 from typing import NamedTuple, Protocol, cast
 
 from algorithms.units import MS, SECOND
-from playground.model.line import Line
-from playground.model.values import OnNodes
+from playground.model import Line, OnNodes
 from playground.nemesis.choices import Choices
 from playground.nemesis.fault_kinds import named
 from playground.nemesis.injector import Injector, Lines, Outcome

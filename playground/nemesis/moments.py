@@ -15,7 +15,7 @@ from algorithms.machine import Save
 from algorithms.units import MS
 from nodes.agenda import Wake
 from nodes.world import World
-from playground.cluster.session import Session
+from playground.cluster import Session
 
 LOOK = 2 * MS
 """The least time between two looks."""

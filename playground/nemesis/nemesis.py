@@ -9,9 +9,7 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import Record
 from nodes.random_streams import RandomStream
-from playground.model.line import Line
-from playground.model.steps import At, StepAction, StepActions
-from playground.model.values import Command, Group, HealAll, Named, OnLinks, Partition
+from playground.model import At, Command, Group, HealAll, Line, Named, OnLinks, Partition, StepAction, StepActions
 
 
 class Nemesis(Record, frozen=True):

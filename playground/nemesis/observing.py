@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.cluster.session import Session
+from playground.cluster import Session
 
 
 class ObservingFaults:

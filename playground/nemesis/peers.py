@@ -21,7 +21,7 @@ from algorithms.units import MS, SECOND
 from nodes.observation import Observation, Turn, Watch
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.model.values import OnLinks
+from playground.model import OnLinks
 from playground.nemesis.choices import Choices
 from playground.nemesis.fault_kinds import KINDS, named
 from playground.nemesis.injector import NETWORK, Injector, Lines

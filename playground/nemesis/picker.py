@@ -5,17 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 
 from nodes.random_streams import RandomStream
-from playground.cluster.session import Session
+from playground.cluster import Session
+from playground.model import Ask, At, Line, Spec
 from playground.model.catalogue import HOSTS
-from playground.model.line import Line
-from playground.model.spec import Spec
-from playground.model.steps import At
-from playground.model.values import Ask
 from playground.nemesis.choices import Choices
 from playground.nemesis.drawing import SwarmDraw
 from playground.nemesis.profiles import Chaos, profile_of
 from playground.nemesis.subject import LEADING, ExtraRequests, service_faults, spared_clients
-from playground.system_api.faults import FaultDraws
+from playground.system_api import FaultDraws
 
 Names = tuple[str, ...]
 

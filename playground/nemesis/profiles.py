@@ -19,8 +19,8 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from algorithms.units import MS, SECOND
-from playground.io.errors import BadInput
-from playground.language.names import no_such
+from playground.io import BadInput
+from playground.language import no_such
 from playground.nemesis.fault_kinds import OF_ALL
 from playground.nemesis.nemesis import Nemesis
 

@@ -8,7 +8,7 @@ from typing import Protocol
 
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.evidence import Remark
+from playground.checks import Remark
 
 
 class Address(Protocol):

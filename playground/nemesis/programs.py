@@ -29,7 +29,7 @@ from algorithms.units import MS, SECOND
 from nodes.observation import Observation, Turn, Watch
 from nodes.random_streams import RandomStream
 from playground.language import parse
-from playground.model.values import Command, OnLinks, OnNodes
+from playground.model import Command, OnLinks, OnNodes
 from playground.nemesis.choices import Choices
 from playground.nemesis.fault_kinds import KINDS, LISTED, SHUT_DOWN, named
 from playground.nemesis.injector import Injector, Lines, Outcome

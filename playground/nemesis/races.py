@@ -21,12 +21,12 @@ from importlib import import_module
 
 from algorithms.machine import Received, TimerFired
 from algorithms.units import MS
-from playground.model.spec import Spec
+from playground.model import Spec
 from playground.nemesis.injector import NETWORK, Lines
 from playground.nemesis.picker import Names, Picker
 from playground.nemesis.read_back import read_with_two_clients
 from playground.nemesis.stage import GLANCE, MOMENT, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 
 class AimedDraws:

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from algorithms import kv
 from algorithms.units import MS
-from playground.cluster.session import Session
-from playground.model.values import Ask
+from playground.cluster import Session
+from playground.model import Ask
 from playground.nemesis.clients import Write
 from playground.nemesis.injector import Injector, Lines
 from playground.nemesis.picker import Names

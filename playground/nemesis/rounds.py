@@ -15,7 +15,7 @@ from itertools import permutations
 
 from algorithms.units import MS, SECOND
 from nodes.observation import Watch
-from playground.model.load import busy_clients
+from playground.model import busy_clients
 from playground.nemesis.injector import ECHO, NETWORK, Injector, Lines
 from playground.nemesis.picker import Names, minority_of
 from playground.nemesis.races import general_races, own_races

@@ -6,9 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from playground.model.line import Line
-from playground.model.spec import Spec
-from playground.model.values import Ask
+from playground.model import Ask, Line, Spec
 from playground.nemesis import sequences
 from playground.nemesis.drawing import SwarmDraw, as_stated
 from playground.nemesis.injector import Injector, Lines
@@ -16,11 +14,8 @@ from playground.nemesis.peers import at_peers
 from playground.nemesis.profiles import UNIFORM, Chaos, profile_of
 from playground.nemesis.programs import at_programs
 from playground.nemesis.rounds import in_rounds
-from playground.nemesis.subject import kinds_for
 from playground.nemesis.swarm import with_a_core
 from playground.nemesis.uniform import uniform
-
-__all__ = ["UNIFORM", "Chaos", "kinds_for", "random_faults", "uniform_faults"]
 
 SCHEDULES: dict[str, Callable[[Injector], Lines]] = {
     "uniform": uniform,

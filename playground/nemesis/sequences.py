@@ -31,7 +31,7 @@ from heapq import merge
 
 from algorithms.units import MS, SECOND
 from nodes.observation import Watch
-from playground.model.load import busy_clients
+from playground.model import busy_clients
 from playground.nemesis.injector import SLOW_POLL_INTERVAL, Injector, Lines, Outcome, time_of
 from playground.nemesis.picker import Names, minority_of
 from playground.nemesis.read_back import read_back

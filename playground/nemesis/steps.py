@@ -7,11 +7,10 @@ from collections.abc import Callable, Generator
 
 from algorithms.machine import Send
 from nodes.observation import Observation, Turn
-from playground.model.line import Line
-from playground.model.spec import Spec
+from playground.model import Line, Spec
 from playground.nemesis.injector import Injector
 from playground.nemesis.shapes import Shape, shape_of
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 Awaited = Generator[Line, None, Turn | None]
 """Lines that wait for a turn, and return it if it comes."""

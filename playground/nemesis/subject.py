@@ -8,13 +8,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from playground.language import names_of, parse_step
+from playground.model import Ask, Now, ServiceSpec, Spec, StepActions
 from playground.model.catalogue import HOSTS, names
-from playground.model.spec import ServiceSpec, Spec
-from playground.model.steps import Now, StepActions
-from playground.model.values import Ask
 from playground.nemesis.fault_kinds import LISTED, OF_ALL
-from playground.system_api.faults import FaultDraws, FaultModel, ServiceFaults
-from playground.system_api.registry import system_of
+from playground.system_api import FaultDraws, FaultModel, ServiceFaults, system_of
 
 LEADING = ("leader", "primary")
 """The roles that count as the leader."""

@@ -13,9 +13,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from algorithms.units import MS
-from playground.model.line import Line
-from playground.model.steps import At
-from playground.model.values import Calm, Command, OnLinks, OnNodes
+from playground.model import At, Calm, Command, Line, OnLinks, OnNodes
 from playground.nemesis.fault_kinds import KINDS, Arguments, Kind, ending, named, takes_out
 from playground.nemesis.injector import Injector, Lines, line_of
 from playground.nemesis.moments import Moment, Moments

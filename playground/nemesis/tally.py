@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 
-from playground.cluster.recording import Intervention
-from playground.model.spec import Spec
+from playground.cluster import Intervention
+from playground.model import Spec
 from playground.nemesis.fault_kinds import BY_VERB, KINDS, LISTED
 from playground.nemesis.subject import kinds_for, program_services, service_faults
 

@@ -9,7 +9,7 @@ from algorithms.machine import Microseconds, Record
 from algorithms.units import MS
 from nodes.agenda import TimerDue
 from nodes.world import World
-from playground.model.spec import Spec
+from playground.model import Spec
 
 SHORTEST = 500 * MS
 """Every profile has faults that outlast a shorter timeout."""

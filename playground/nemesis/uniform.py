@@ -10,19 +10,21 @@ from heapq import merge
 from itertools import chain
 
 from algorithms.units import MS
-from playground.language.names import IT
-from playground.model.line import Line
-from playground.model.steps import At, StepAction, StepActions
-from playground.model.values import (
+from playground.language import IT
+from playground.model import (
+    At,
     Choice,
     Command,
     Group,
     HealAll,
     InRole,
+    Line,
     OnLinks,
     OnNodes,
     Partition,
     Some,
+    StepAction,
+    StepActions,
 )
 from playground.nemesis.fault_kinds import KINDS, PARTITIONS, Kind, ending, named
 from playground.nemesis.injector import Injector, Lines, line_of, time_of

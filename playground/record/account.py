@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Record
 from playground.record.fault_spans import FaultSpan
-from playground.system_api.followed import Tone
+from playground.system_api import Tone
 
 COLUMNS = (
     "service", "no ok for", "reigns", "messages", "kB moved", "ok", "refused", "unknown", "p50", "p99",
@@ -27,7 +27,7 @@ class AnswerCaption(NamedTuple):
         return f"{self.gist}, {self.detail}" if self.detail else self.gist
 
 
-class Kind(Enum):
+class StepKind(Enum):
     FAULT = auto()
     REPAIR = auto()
     REQUEST = auto()
@@ -63,7 +63,7 @@ class Moment(NamedTuple):
     """One command or observation, at the true time `at` (us)."""
 
     at: int
-    kind: Kind
+    kind: StepKind
     text: str
     span: FaultSpan | None = None
     verb: str = ""

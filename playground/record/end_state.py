@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from playground.health.summary_rows import SummaryValue
-from playground.health.timeline import Leadership
+from playground.health import Leadership, SummaryValue
 
 UP = "up"
 """The state of a member that runs and can reach the majority."""

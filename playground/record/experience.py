@@ -11,10 +11,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.health.backlog import LONG_UNREAD, Unread, time_behind
-from playground.health.group_history import GroupHistory
-from playground.health.slow_threshold import LONG
-from playground.health.timeline import Leadership
+from playground.health import LONG, LONG_UNREAD, GroupHistory, Leadership, Unread, time_behind
 from playground.record import topics
 from playground.record.figures import ServiceFigures
 from playground.record.measured.history import RequestHistory

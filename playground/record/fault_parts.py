@@ -10,11 +10,9 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import Record
 from nodes.touches import Harm, Target
-from playground.cluster.commands.given_commands import GivenCommand
-from playground.cluster.commands.halts import Halt
-from playground.cluster.commands.standing_faults import Place, is_repair
-from playground.language import Command, faults_of
-from playground.model.values import OnNodes, SetLoad, names_in
+from playground.cluster import GivenCommand, Halt, Place, is_repair
+from playground.language import faults_of
+from playground.model import Command, OnNodes, SetLoad, names_in
 
 
 class FaultPart(Record, frozen=True):

@@ -11,18 +11,25 @@ from msgspec.structs import replace
 from algorithms.machine import Record
 from nodes.faults import Fault
 from nodes.touches import Target
-from playground.cluster.commands.descriptions import describe
-from playground.cluster.commands.given_commands import GivenCommand, given_commands
-from playground.cluster.commands.given_commands import resized_service as resized_service
-from playground.cluster.commands.halts import Halt
-from playground.cluster.recording import Intervention
-from playground.health.slow_threshold import CLIENT_IDLE_TIME
-from playground.io.errors import BadInput
-from playground.language import Ask, Command, faults_of, parse, write
-from playground.language.write import write_briefly
-from playground.model.requests import nodes_of, verb_of
-from playground.model.sockets import is_socket_line
-from playground.model.values import ZONE, Choice, OnLinks, OnNodes, OnPoint, Partition, Some, names_in
+from playground.cluster import GivenCommand, Halt, Intervention, describe, given_commands
+from playground.health import CLIENT_IDLE_TIME
+from playground.io import BadInput
+from playground.language import faults_of, parse, write_briefly, write_command
+from playground.model import (
+    ZONE,
+    Ask,
+    Choice,
+    Command,
+    OnLinks,
+    OnNodes,
+    OnPoint,
+    Partition,
+    Some,
+    is_socket_line,
+    names_in,
+    nodes_of,
+    verb_of,
+)
 from playground.record.fault_parts import FaultPart, part_of_halt, parts_of_command
 
 _CHANGES = ("consume stop", "group remove", "elect", "topic alter", "topic delete")
@@ -144,11 +151,11 @@ def long_enough_to_test(times: Sequence[range], has_workload: bool) -> list[rang
 
 
 def fault_times(commands: Sequence[GivenCommand], end: int) -> list[range]:
-    """Return only the times of the `fault_spans`. Their labels and parts cost far more."""
+    """Return only the times of the spans. Their labels and parts cost far more."""
     return [range(given.recorded.at, given.until(end)) for given in commands if has_span(given)]
 
 
-def fault_spans(
+def fault_spans_of(
     commands: Sequence[Intervention], end: int, nodes: Sequence[str] = (), halts: Sequence[Halt] = ()
 ) -> tuple[FaultSpan, ...]:
     """A span for each fault and each change of a cluster that began with these nodes. A repair has none."""
@@ -245,10 +252,12 @@ def command_label(recorded: Intervention, command: Command) -> str:
     """Format a recorded command as a script would have it: without its client or defaults."""
     if isinstance(command, Ask):
         if not verb_of(command.request).startswith("consume"):
-            return write(replace(command, client=None))
+            return write_command(replace(command, client=None))
         original = _as_typed(recorded)
         verb = verb_of(original.request) if isinstance(original, Ask) else ""
-        return f"{verb} {command.client}" if verb.endswith("consumer") else write(replace(command, service=None))
+        return (
+            f"{verb} {command.client}" if verb.endswith("consumer") else write_command(replace(command, service=None))
+        )
     return write_briefly(command)
 
 

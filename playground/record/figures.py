@@ -5,11 +5,7 @@ from __future__ import annotations
 from msgspec import field
 
 from algorithms.machine import Record
-from playground.health.backlog import LONG_UNREAD, Misread, Unread
-from playground.health.causes import Cause
-from playground.health.holdings import Move, Shares, UnderReplication
-from playground.health.phases import Phase
-from playground.health.unavailability import Unavailability
+from playground.health import LONG_UNREAD, Cause, Misread, Move, Phase, Shares, Unavailability, UnderReplication, Unread
 
 WHOLLY = 0.9
 """The shards of a service fail and return one by one, so it counts as wholly down from this share of the time on."""

@@ -8,10 +8,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from algorithms.machine import counted
-from playground.checks.verdict import CheckResult
-from playground.health.backlog import LONG_UNREAD, Unread
-from playground.health.faults import together
-from playground.io.escaping import visible
+from playground.checks import CheckResult
+from playground.health import LONG_UNREAD, Unread, together
+from playground.io import visible
 from playground.record.figures import ServiceFigures
 from playground.record.incidents.latency import LatencyRise, latency_rises
 from playground.record.overview import Overview
@@ -21,8 +20,7 @@ from playground.record.words.groups import group_title
 from playground.record.words.impact import ServiceImpact
 from playground.record.words.load import load_headline, overload_sentence
 from playground.record.words.sentences import what_stopped
-from playground.text.phrases import at_least, lasting, they
-from playground.text.values import join_with_and
+from playground.text import at_least, join_with_and, lasting, they
 
 OVERLOAD = "overload"
 OUTAGES = "outages"

@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from playground.health.holdings import Held, Move, Shares
-from playground.language import write_duration
-from playground.model.metrics import DECLARED, OF_LOAD, Topic
+from playground.health import Held, Move, Shares
+from playground.io import write_duration
+from playground.model import DECLARED, OF_LOAD, Topic
 from playground.record.fault_spans import FaultSpan
 from playground.record.figures import Outage, Period, ServiceFigures
 from playground.record.incidents.ranking import Impact, total_impact

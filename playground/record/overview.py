@@ -10,10 +10,10 @@ from msgspec import field
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.checks.verdict import CheckResult
-from playground.cluster.recording import Intervention
-from playground.config.production import product_names
-from playground.model.spec import Spec
+from playground.checks import CheckResult
+from playground.cluster import Intervention
+from playground.config import imitated_products
+from playground.model import Spec
 from playground.record.end_state import EndState
 from playground.record.experience import Experience
 from playground.record.fault_spans import FaultSpan
@@ -53,7 +53,7 @@ class Overview(Record, frozen=True, dict=True, gc=True):
     @cached_property
     def products(self) -> dict[str, str]:
         """In `production`: the real system that each service imitates, such as "etcd"."""
-        return product_names(self.spec)
+        return imitated_products(self.spec)
 
     @cached_property
     def incidents(self) -> dict[str, Incidents]:

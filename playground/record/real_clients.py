@@ -9,7 +9,7 @@ are not counted if one client id reads a partition for two groups.
 from __future__ import annotations
 
 from algorithms.machine import Record, counted
-from playground.language import write_duration
+from playground.io import write_duration
 
 
 class ClientReport(Record, frozen=True):

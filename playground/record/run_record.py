@@ -12,21 +12,17 @@ from msgspec import field
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.checks.decision import EXIT_CODES, Outcome, decide
-from playground.checks.evidence import Evidence, Remark
-from playground.checks.histories.history import NotDone
-from playground.checks.verdict import CheckResult
-from playground.cluster.commands.step_warnings import StepWarning
-from playground.cluster.recording import Intervention
-from playground.io.escaping import as_argument
-from playground.model.line import Claim
+from playground.checks import EXIT_CODES, CheckResult, Evidence, NotDone, Outcome, Remark, decide
+from playground.cluster import Intervention, StepWarning
+from playground.io import as_argument
+from playground.model import Claim
 from playground.record.account import Account, ReportBlock, RunSetup
 from playground.record.figures import ServiceFigures
 from playground.record.overview import Overview
 from playground.record.real_clients import ClientReport
 from playground.record.service_record import SERVICE, Labels, Metric, ServiceFinding
 from playground.record.weaknesses import DesignFinding
-from playground.system_api.system import Section
+from playground.system_api import Section
 
 if TYPE_CHECKING:
     from playground.record.incidents.group_record import GroupRecord

@@ -10,13 +10,13 @@ from importlib import import_module
 from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import Record
-from playground.checks.verdict import CheckResult
-from playground.health.summary_rows import SummaryValue
-from playground.model.spec import Spec
+from playground.checks import CheckResult
+from playground.health import SummaryValue
+from playground.model import Spec
 from playground.record.end_state import EndState
 from playground.record.experience import Experience
 from playground.record.figures import ServiceFigures
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 if TYPE_CHECKING:
     from playground.record.incidents.record import Incidents

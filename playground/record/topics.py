@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from msgspec.structs import replace
 
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult
 from playground.record.figures import ServiceFigures, TopicFigures
 from playground.record.measured.intervals import Interval
 from playground.record.measured.latencies import Latencies, Percentile

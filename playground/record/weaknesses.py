@@ -9,7 +9,7 @@ from typing import Literal
 from msgspec import field
 
 from algorithms.machine import Record, counted
-from playground.text.values import join_with_and
+from playground.text import join_with_and
 
 Syntax = Literal["toml", "script", "python"]
 """How a scenario was written, and therefore how a report spells the lines that it suggests."""

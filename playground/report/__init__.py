@@ -25,3 +25,47 @@ These modules provide its content:
 Its only input is a `RunRecord`. playground/export adds a replay for a page.
 The dashboard's report is in playground/live_report.
 """
+
+# mypy: implicit-reexport
+lazy from .check_entries import CheckEntry
+lazy from .cost_cells import TOO_EARLY, Fact, Present, cell_of, downtime_text
+lazy from .document import MARKS, assumption_list, caveats, print_report, remarks, run_document
+lazy from .figure_table import COPIED_KEYS, Spread, sweep_rows
+lazy from .headline import broken_checks, closing_words, lasting_harm, measured_sentences
+lazy from .holdings_table import HoldingHistory, by_hand_words, change_of, developments
+lazy from .incident import Step, steps_of
+lazy from .json_report import as_json, lanes_json, plain, report_facts
+lazy from .junit import Case, Suite, annotate, as_junit_xml, complaint_of, suite_of
+lazy from .lanes import MEANINGS, MOST_LANES, Ink, Panel, Row, Sign, Span, as_text, paint_lanes, window_of
+lazy from .phases import Phase, PhaseRow, fault_windows, phase_during, rebalance_windows
+lazy from .plots import fault_lanes
+lazy from .report import RunReport, report_of
+lazy from .results import results_of
+lazy from .sections import (
+    GROUPS,
+    OVER_TIME,
+    SUMMARY,
+    event_section,
+    lanes_drawing,
+    outage_section,
+    part_section,
+    phase_section,
+    result_sections,
+    summary_section,
+)
+lazy from .sentences import (
+    brief_lines,
+    check_lines,
+    seconds,
+    size_line,
+    summary_lines,
+    tally,
+    unserved_line,
+    verdict_line,
+)
+lazy from .setup_lines import setup_blocks
+lazy from .shown_blocks import blocks_to_show
+lazy from .step_times import boundaries_of
+lazy from .strips import Strips, histories_of, names_of_strips
+lazy from .summary import summary_grid
+lazy from .timeline import Entry, entries_of

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.checks.verdict import CheckResult
-from playground.io.escaping import visible
-from playground.model.line import Claim
-from playground.record.run_record import STEPS, RunRecord
+from playground.checks import CheckResult
+from playground.io import visible
+from playground.model import Claim
+from playground.record import STEPS, RunRecord
 from playground.report.sentences import check_lines, seconds
 
 MOST_STEPS = 5

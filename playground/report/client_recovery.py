@@ -15,11 +15,8 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from algorithms.units import MS
-from playground.health.slow_threshold import CLIENT_IDLE_TIME
-from playground.record.experience import Experience
-from playground.record.incidents.latency import LatencyRise, latency_rises
-from playground.record.incidents.record import Incident, Incidents
-from playground.record.measured.requests import Request
+from playground.health import CLIENT_IDLE_TIME
+from playground.record import Experience, Incident, Incidents, LatencyRise, Request, latency_rises
 from playground.report.incident import Step
 
 MIN_NORMAL_REQUESTS = 5

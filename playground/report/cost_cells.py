@@ -12,19 +12,22 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.health.backlog import LONG_UNREAD, Unread
-from playground.health.holdings import Held, Move
-from playground.health.slow_threshold import LONG, SLOW_THRESHOLD
-from playground.io.escaping import visible
-from playground.record.explain.step_load import SHORTEST
-from playground.record.figures import Period
-from playground.record.incidents.group_record import GroupIncident, GroupIncidentKind, has_open_pause, unread_times
-from playground.record.incidents.ranking import Weight as Weight
-from playground.record.incidents.ranking import total_impact
-from playground.record.measured.intervals import joined
-from playground.record.words.groups import unread_phrases
+from playground.health import LONG, LONG_UNREAD, SLOW_THRESHOLD, Held, Move, Unread
+from playground.io import visible
+from playground.record import (
+    SHORTEST,
+    GroupIncident,
+    GroupIncidentKind,
+    Period,
+    Weight,
+    has_open_pause,
+    joined,
+    total_impact,
+    unread_phrases,
+    unread_times,
+)
 from playground.report.incident import Reaction
-from playground.text.phrases import at_least, in_tenths, lasting, listed
+from playground.text import at_least, in_tenths, lasting, listed
 
 TOO_EARLY = LONG * SLOW_THRESHOLD
 """So soon after an action, a request that it has stopped may not even be slow yet."""

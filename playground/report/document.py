@@ -9,22 +9,31 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from rich.console import Console
 
-from playground.cluster.commands.step_warnings import StepWarning
-from playground.cluster.event_log.lines import TIME_WIDTH
-from playground.cluster.event_log.notation import Notations
-from playground.io.escaping import visible
-from playground.io.release import VERSION
-from playground.record.run_record import RunRecord
+from playground.cluster import StepWarning
+from playground.cluster.event_log import TIME_WIDTH, Notations
+from playground.io import VERSION, visible
+from playground.record import RunRecord
 from playground.report import sentences
 from playground.report.check_entries import EXPECTED, CheckEntry, featured_checks
 from playground.report.headline import closing_words
 from playground.report.report import RunReport, report_of
 from playground.report.sections import breakdown_section, part_section, result_sections
 from playground.report.setup_lines import script_delays, setup_blocks, topic_lines, zone_line
-from playground.report.shown_blocks import shown_blocks
-from playground.text.console import print_document
-from playground.text.document import Block, Bullets, Code, Command, Document, Paragraph, Section, Tone, Wrap, bullets
-from playground.text.phrases import as_sentence
+from playground.report.shown_blocks import blocks_to_show
+from playground.text import (
+    Block,
+    Bullets,
+    Code,
+    Command,
+    Document,
+    Paragraph,
+    Section,
+    Tone,
+    Wrap,
+    as_sentence,
+    bullets,
+    print_document,
+)
 
 MARKS = {
     "pass": ("✓", Tone.GOOD),
@@ -92,7 +101,7 @@ def run_document(
 
     details = [
         *remarks(report),
-        *shown_blocks(result, verbose=verbose),
+        *blocks_to_show(result, verbose=verbose),
         _statistics(report, wall_seconds, wrap, notations),
     ]
     blocks.append(Section("Details", details, is_spaced=False))

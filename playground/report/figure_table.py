@@ -16,12 +16,12 @@ from itertools import zip_longest
 from typing import Any, NamedTuple
 
 from algorithms.machine import counted
-from playground.health.holdings import Held
-from playground.model.metrics import OF_LOAD
-from playground.record.figures import ServiceFigures
-from playground.record.overview import Overview
-from playground.record.words.labels import (
+from playground.health import Held
+from playground.model import OF_LOAD
+from playground.record import (
     MEASURES,
+    Overview,
+    ServiceFigures,
     adds_nothing,
     are_only_late,
     has_load_row,
@@ -30,7 +30,7 @@ from playground.record.words.labels import (
     value_of,
     written,
 )
-from playground.text.document import Cell, Row
+from playground.text import Cell, Row
 
 TOLD_ELSEWHERE = ("total_outage", "latency_p99", "peak_lag", "stayed_down_for")
 """The figures without a row of their own: they share another's cell, or the timeline has them."""

@@ -11,34 +11,39 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.invariants import INVARIANTS
-from playground.checks.verdict import CheckResult
-from playground.health.holdings import Held
-from playground.io.escaping import visible
-from playground.record.figures import LoadWindow, ServiceFigures
-from playground.record.findings import (
+from playground.checks import INVARIANTS, CheckResult
+from playground.health import Held
+from playground.io import visible
+from playground.record import (
+    HANGING,
+    HARMS,
+    STEPS,
+    LoadWindow,
+    Overview,
+    RunRecord,
+    ServiceFigures,
+    ServiceImpact,
     as_statement,
     consumer_sentences,
+    expired_sentence,
     findings_of,
     harm_sentence,
+    has_spare_consumers,
+    idle_words,
+    instant,
     is_risk,
     lasting_harm_in,
+    load_headline,
     loss_clauses,
+    moved_sentence,
     stale_reads_sentence,
     stuck_consumers,
+    unaffected_sentences,
 )
-from playground.record.overview import Overview
-from playground.record.run_record import STEPS, RunRecord
-from playground.record.weaknesses import HANGING, HARMS
-from playground.record.words.impact import ServiceImpact, unaffected_sentences
-from playground.record.words.load import load_headline
-from playground.record.words.moves import expired_sentence, has_spare_consumers, idle_words, moved_sentence
-from playground.record.words.outages import instant
 from playground.report.results import Results, results_of
 from playground.report.sentences import tally, verdict_line
-from playground.text.phrases import as_sentence, they
-from playground.text.phrases import listed as few_listed
-from playground.text.values import join_with_and
+from playground.text import as_sentence, join_with_and, they
+from playground.text import listed as few_listed
 
 MOST_JOINED = 3
 """Of more findings on one service than this, each gets a paragraph of its own."""

@@ -6,13 +6,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from playground.health.holdings import Held, Move, Shares
-from playground.io.escaping import visible
-from playground.record.figures import ServiceFigures
-from playground.record.words.moves import has_spare_consumers, idle_words
-from playground.text.console import WIDEST
-from playground.text.document import Paragraph, Table
-from playground.text.layout import grid
+from playground.health import Held, Move, Shares
+from playground.io import visible
+from playground.record import ServiceFigures, has_spare_consumers, idle_words
+from playground.text import WIDEST, Paragraph, Table, grid
 
 HEADING = "distribution"
 GAP = 2

@@ -15,21 +15,26 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.health.backlog import Unread
-from playground.health.holdings import Move
-from playground.health.timeline import Leadership
-from playground.health.unavailability import Unavailability
-from playground.record.experience import Experience
-from playground.record.explain.step_load import StepLoad, load_in
-from playground.record.fault_spans import FaultSpan
-from playground.record.figures import ServiceFigures
-from playground.record.incidents.group_record import GroupIncident, GroupIncidentKind
-from playground.record.incidents.ranking import Impact, total_impact
-from playground.record.incidents.record import Incident, Incidents, Trigger
-from playground.record.measured.intervals import Interval
-from playground.record.measured.requests import Kind, Request
-from playground.record.measured.summary import summary
-from playground.record.overview import Overview
+from playground.health import Leadership, Move, Unavailability, Unread
+from playground.record import (
+    Experience,
+    FaultSpan,
+    GroupIncident,
+    GroupIncidentKind,
+    Impact,
+    Incident,
+    Incidents,
+    Interval,
+    Kind,
+    Overview,
+    Request,
+    ServiceFigures,
+    StepLoad,
+    Trigger,
+    load_in,
+    summary,
+    total_impact,
+)
 from playground.report.lingering import step_that_raised_load
 from playground.report.moves_by_step import moves_by_boundary, step_behind
 from playground.report.step_times import Boundary, boundaries_of, times_between

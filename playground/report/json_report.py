@@ -11,14 +11,18 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
-from playground.checks.verdict import CheckResult
-from playground.health.cause_words import in_words
-from playground.record.fault_spans import FaultSpan
-from playground.record.incidents.group_record import GroupIncident, GroupRecord, unread_times
-from playground.record.incidents.record import Incident
-from playground.record.measured.summary import OutageLog
-from playground.record.overview import Overview
-from playground.record.run_record import RunRecord
+from playground.checks import CheckResult
+from playground.health import in_words
+from playground.record import (
+    FaultSpan,
+    GroupIncident,
+    GroupRecord,
+    Incident,
+    OutageLog,
+    Overview,
+    RunRecord,
+    unread_times,
+)
 from playground.report.outage_table import scope_text
 from playground.report.phases import Phase
 from playground.report.report import RunReport, report_of

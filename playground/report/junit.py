@@ -10,19 +10,23 @@ from html import escape
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.checks.verdict import CheckResult
-from playground.io.escaping import visible_lines
-from playground.io.terminal import WorkflowCommand
-from playground.language import write_duration
-from playground.model.line import Claim
-from playground.record.figures import Outage, Period, ServiceFigures
-from playground.record.metrics import longest_outage
-from playground.record.run_record import STEPS, RunRecord
-from playground.record.words.labels import MEASURES, numbers_of
-from playground.record.words.outages import extent_of
+from playground.checks import CheckResult
+from playground.io import WorkflowCommand, visible_lines, write_duration
+from playground.model import Claim
+from playground.record import (
+    MEASURES,
+    STEPS,
+    Outage,
+    Period,
+    RunRecord,
+    ServiceFigures,
+    extent_of,
+    longest_outage,
+    numbers_of,
+)
 from playground.report.sentences import check_lines, failed_lines
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.claims import which_step
+from playground.scripts.files import Scenario
+from playground.scripts.steps import which_step
 
 
 class Case(NamedTuple):
@@ -135,7 +139,7 @@ def _extent(outage: Period | Outage, noun: str) -> str:
 # ---------------------------------------------------------------- JUnit
 
 
-def junit(suites: Sequence[Suite]) -> Iterator[bytes]:
+def as_junit_xml(suites: Sequence[Suite]) -> Iterator[bytes]:
     """The file piece by piece, in the dialect of pytest, which Jenkins, GitLab and GitHub's actions read."""
     yield f'<?xml version="1.0" encoding="utf-8"?>\n<testsuites name="playground" {_numbers(suites)}>\n'.encode()
     for suite in suites:

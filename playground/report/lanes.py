@@ -24,12 +24,10 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
-from playground.health.group_history import LaneState, Pause, Stretch
-from playground.io.escaping import visible
-from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.record.measured.intervals import joined
-from playground.record.words.groups import unread_phrases
-from playground.text.phrases import fitted
+from playground.health import LaneState, Pause, Stretch
+from playground.io import visible
+from playground.record import GroupIncidentKind, GroupRecord, joined, unread_phrases
+from playground.text import fitted
 
 MOST_LANES = 12
 """Of more partitions than this, those with identical lanes share one."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.cluster.commands.step_warnings import UNTESTED, StepWarning
-from playground.record.overview import Overview
+from playground.cluster import UNTESTED, StepWarning
+from playground.record import Overview
 from playground.report.incident import Step
-from playground.text.phrases import listed
+from playground.text import listed
 
 DISABLING_VERBS = ("kill", "power-loss", "shut down", "pause", "isolate", "partition")
 """The commands that force a failover if they hit the leader."""

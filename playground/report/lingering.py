@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.model.values import SetLoad
-from playground.record.fault_spans import FaultSpan
+from playground.model import SetLoad
+from playground.record import FaultSpan
 from playground.report.step_times import Boundary
 
 QUEUE_BUILD_UP = 2_000_000

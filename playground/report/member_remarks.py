@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from playground.cluster.commands.step_warnings import NOT_ADDED, NOT_REMOVED, StepWarning
-from playground.io.escaping import visible
-from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.record.account import Moment
+from playground.cluster import NOT_ADDED, NOT_REMOVED, StepWarning
+from playground.io import visible
+from playground.language import ADD_NODE, REMOVE_NODE
+from playground.record import Moment
 
 _VERBS = {NOT_ADDED: ADD_NODE, NOT_REMOVED: REMOVE_NODE}
 """By kind of remark: the command that it is about."""

@@ -7,11 +7,10 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
-from playground.health.slow_threshold import SLOW_THRESHOLD
-from playground.io.escaping import brief, visible
-from playground.record.account import Kind, Moment, Reply
-from playground.record.words.outages import instant
-from playground.text.phrases import lasting
+from playground.health import SLOW_THRESHOLD
+from playground.io import brief, visible
+from playground.record import Moment, Reply, StepKind, instant
+from playground.text import lasting
 
 MOST_ALIKE = 3
 """More requests of one verb in a row are summed up, if they are of one client and have one kind of answer."""
@@ -34,7 +33,7 @@ class Aside(NamedTuple):
 
 def asides(moments: Sequence[Moment], told: Collection[int], verbose: bool) -> Iterator[Aside]:
     """The lines for all moments but those at the places that the steps have `told`."""
-    observed = (place for place, moment in enumerate(moments) if moment.kind not in (Kind.FAULT, Kind.REPAIR))
+    observed = (place for place, moment in enumerate(moments) if moment.kind not in (StepKind.FAULT, StepKind.REPAIR))
     last_observed = max(observed, default=0)
     for _, group in groupby(range(len(moments)), lambda place: _likeness(moments[place])):
         places = [place for place in group if place not in told]
@@ -42,17 +41,19 @@ def asides(moments: Sequence[Moment], told: Collection[int], verbose: bool) -> I
         if not alike:
             continue
         first = alike[0]
-        if first.kind is Kind.CONFIRMED:
+        if first.kind is StepKind.CONFIRMED:
             yield from (Aside(first.at, places[0], visible(f"✓ {text}")) for text in _confirmations(alike))
-        elif first.kind is Kind.REPAIR:
+        elif first.kind is StepKind.REPAIR:
             if places[0] < last_observed:  # Otherwise the duration of its fault says enough.
                 yield Aside(first.at, places[0], visible("; ".join(moment.text for moment in alike)))
-        elif first.kind is Kind.REQUEST and _are_too_many(alike) and not verbose:
+        elif first.kind is StepKind.REQUEST and _are_too_many(alike) and not verbose:
             yield _summed_up(alike, places[0])
         else:
             for place, moment in zip(places, alike, strict=True):
-                if moment.kind is not Kind.FAULT or shown_answer(moment):
-                    text = brief(moment.text, LONGEST_REQUEST) if moment.kind is Kind.REQUEST else visible(moment.text)
+                if moment.kind is not StepKind.FAULT or shown_answer(moment):
+                    text = (
+                        brief(moment.text, LONGEST_REQUEST) if moment.kind is StepKind.REQUEST else visible(moment.text)
+                    )
                     yield Aside(moment.at, place, text, _answer(moment.reply) if moment.reply else "")
 
 
@@ -79,7 +80,7 @@ def _confirmations(moments: Sequence[Moment]) -> list[str]:
     return [joined] if len(joined) <= LONGEST_JOINED else clauses
 
 
-def _likeness(moment: Moment) -> tuple[Kind, str]:
+def _likeness(moment: Moment) -> tuple[StepKind, str]:
     return moment.kind, moment.verb or instant(moment.at)
 
 

@@ -5,12 +5,9 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Collection, Sequence
 
-from playground.health.holdings import Held, MemberChange, Move, Shares
-from playground.model.requests import verb_of
-from playground.model.values import Ask, OnLinks, OnNodes, Partition, names_in
-from playground.record.fault_spans import FaultSpan
-from playground.record.measured.moves import part_of
-from playground.record.words.moves import AT_ONCE
+from playground.health import Held, MemberChange, Move, Shares
+from playground.model import Ask, OnLinks, OnNodes, Partition, names_in, verb_of
+from playground.record import AT_ONCE, FaultSpan, part_of
 from playground.report.step_times import Boundary
 
 _SILENCING = ("kill", "power-loss", "shut down", "pause", "stop", "isolate", "mute", "deafen")

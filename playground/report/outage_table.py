@@ -7,22 +7,30 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.health.cause_words import in_words
-from playground.health.unavailability import Work
-from playground.io.escaping import visible
-from playground.record.explain.causes import main_cause
-from playground.record.fault_spans import FaultSpan
-from playground.record.figures import CausePhase, Period, ServiceFigures
-from playground.record.incidents.record import Incident, IncidentKind, worst_first
-from playground.record.measured.service_context import MANY
-from playground.record.overview import Overview
-from playground.record.words.impact import topics_of
-from playground.record.words.labels import AT_LEAST
-from playground.record.words.outages import NO_CAUSE, NOTICEABLE, instant, main_phases, of_period
-from playground.record.words.sentences import format_unavailability
+from playground.health import Work, in_words
+from playground.io import visible
+from playground.record import (
+    AT_LEAST,
+    MANY,
+    NO_CAUSE,
+    NOTICEABLE,
+    CausePhase,
+    FaultSpan,
+    Incident,
+    IncidentKind,
+    Overview,
+    Period,
+    ServiceFigures,
+    format_unavailability,
+    instant,
+    main_cause,
+    main_phases,
+    of_period,
+    topics_of,
+    worst_first,
+)
 from playground.report.request_notes import error_counts, error_sentence
-from playground.text.phrases import at_least, capitalized, in_tenths, lasting, listed
-from playground.text.values import join_with_and
+from playground.text import at_least, capitalized, in_tenths, join_with_and, lasting, listed
 
 MOST_ROWS = 8
 """The most rows in a brief report. It keeps the worst of each service."""

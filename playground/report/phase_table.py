@@ -7,15 +7,10 @@ from functools import partial
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.io.escaping import visible
-from playground.record.overview import Overview
-from playground.record.request_stats import RequestStats
-from playground.record.words.labels import AT_LEAST, percent_text
-from playground.record.words.outages import instant
+from playground.io import visible
+from playground.record import AT_LEAST, Overview, RequestStats, instant, percent_text
 from playground.report.phases import Phase, PhaseOutage, PhaseRow
-from playground.text.document import Table
-from playground.text.layout import in_blocks
-from playground.text.phrases import at_least, fitted, in_tenths, lasting
+from playground.text import Table, at_least, fitted, in_blocks, in_tenths, lasting
 
 MIN_REQUESTS_FOR_P99 = 100
 """With fewer requests, the 99th percentile is just the maximum."""

@@ -17,20 +17,28 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
 from algorithms.units import SECOND
-from playground.health.slow_threshold import SLOW_THRESHOLD
-from playground.record.experience import Experience
-from playground.record.figures import Period, ServiceFigures
-from playground.record.incidents.record import Incidents
-from playground.record.measured.intervals import Interval, joined
-from playground.record.measured.requests import Request
-from playground.record.measured.summary import kind_of
-from playground.record.overview import Overview
-from playground.record.request_stats import MIN_LATENCY_GAP, RequestStats, differ, is_slower, stats_of
-from playground.record.topics import shards_by_client
-from playground.record.words.outages import instant
+from playground.health import SLOW_THRESHOLD
+from playground.record import (
+    MIN_LATENCY_GAP,
+    Experience,
+    Incidents,
+    Interval,
+    Overview,
+    Period,
+    Request,
+    RequestStats,
+    ServiceFigures,
+    differ,
+    instant,
+    is_slower,
+    joined,
+    kind_of,
+    shards_by_client,
+    stats_of,
+)
 from playground.report.incident import Step
 from playground.report.step_labels import phase_label
-from playground.text.values import join_with_and
+from playground.text import join_with_and
 
 MIN_STEADY_REQUESTS = 20
 MIN_STEADY_FRACTION = 0.25

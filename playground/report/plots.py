@@ -9,19 +9,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import ceil, log10
 
 from algorithms.units import MS, SECOND
-from playground.health.holdings import Held
-from playground.io.amounts import time_ticks
-from playground.record.experience import Experience
-from playground.record.fault_spans import FaultSpan
-from playground.record.incidents.group_record import GroupRecord
-from playground.record.measured.intervals import joined
-from playground.record.measured.load import LoadLog
-from playground.record.overview import Overview
+from playground.health import Held
+from playground.io import time_ticks
+from playground.record import Experience, FaultSpan, GroupRecord, LoadLog, Overview, joined
 from playground.report.holdings_table import HoldingHistory
 from playground.report.lanes import LEAST_LAG_SCALE, columns_of
 from playground.report.strips import STARTING
-from playground.text.phrases import lasting
-from playground.text.svg import Svg, element, picture
+from playground.text import Svg, element, lasting, picture
 
 LEFT = 60
 WIDTH = 1_060

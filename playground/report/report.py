@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from playground.cluster.commands.step_warnings import StepWarning
-from playground.record.account import traffic_rows
-from playground.record.run_record import RunRecord, without_background
+from playground.cluster import StepWarning
+from playground.record import RunRecord, traffic_rows, without_background
 from playground.report.check_entries import CheckEntry, check_entries
 from playground.report.headline import headline_sentences, lasting_harm, own_words
 from playground.report.leader_notes import untested_failover

@@ -7,10 +7,9 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 
 from algorithms.machine import counted
-from playground.io.escaping import brief
-from playground.record.measured.requests import End, Request
-from playground.record.words.outages import instant
-from playground.text.values import join_with_and
+from playground.io import brief
+from playground.record import End, Request, instant
+from playground.text import join_with_and
 
 MAX_QUOTED_ERRORS = 3
 MAX_ERROR_LENGTH = 400

@@ -8,9 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from playground.record.incidents.latency import LatencyRise, latency_rises
-from playground.record.overview import Overview
-from playground.record.run_record import RunRecord
+from playground.record import LatencyRise, Overview, RunRecord, latency_rises
 from playground.report.client_recovery import ClientRecovery, client_recovery
 from playground.report.incident import Step
 from playground.report.lanes import Panel, window_of

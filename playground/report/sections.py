@@ -12,11 +12,8 @@ from functools import partial
 
 from rich.text import Text
 
-from playground.io.escaping import visible
-from playground.record.overview import Overview
-from playground.record.run_record import RunRecord
-from playground.record.service_record import Metric, ServiceRecord, part_in
-from playground.record.words.labels import measure_of
+from playground.io import visible
+from playground.record import Metric, Overview, RunRecord, ServiceRecord, measure_of, part_in
 from playground.report.figure_table import run_rows
 from playground.report.holdings_table import developments, holdings_tables, idle_notes, token_notes
 from playground.report.lanes import Ink, Panel, paint_lanes
@@ -35,9 +32,21 @@ from playground.report.report import RunReport
 from playground.report.results import Results
 from playground.report.strips import LONGEST_NAME, Strips
 from playground.report.timeline import Timeline
-from playground.text.document import Block, Drawing, Legend, Paragraph, Section, Table, Tone, bullets
-from playground.text.layout import abreast, grid, pairs, with_notes
-from playground.text.phrases import fitted
+from playground.text import (
+    Block,
+    Drawing,
+    Legend,
+    Paragraph,
+    Section,
+    Table,
+    Tone,
+    abreast,
+    bullets,
+    fitted,
+    grid,
+    pairs,
+    with_notes,
+)
 
 LANE_STYLES = {Ink.LABEL: "dim", Ink.TITLE: "bold", Ink.ACTION: "magenta", Ink.PAUSE: "red", Ink.LAG: "yellow"}
 MEMBER_STYLES = ("cyan", "green", "bright_blue", "bright_magenta")

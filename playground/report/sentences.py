@@ -11,26 +11,28 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
-from playground.checks.verdict import CheckResult, in_total
-from playground.cluster.commands.step_warnings import StepWarning
-from playground.cluster.event_log.explanation import AT_START_UP
-from playground.cluster.recording import Intervention
-from playground.health.backlog import NEVER_READ, READ_TWICE
-from playground.health.slow_threshold import SLOW_THRESHOLD
-from playground.io.escaping import visible
-from playground.language import parse, write_duration
-from playground.model.line import Claim
-from playground.model.values import HealAll, OnLinks, Partition, names_in
-from playground.nemesis.drawing import AT_THE_BUDGET
-from playground.record.figures import ServiceFigures
-from playground.record.incidents.group_record import GroupIncidentKind
-from playground.record.overview import Overview
-from playground.record.run_record import IDLE_CORE, LIVENESS, STEPS, RunRecord
-from playground.record.words.labels import value_of
-from playground.record.words.sentences import of_misread
+from playground.checks import CheckResult, in_total
+from playground.cluster import Intervention, StepWarning
+from playground.cluster.event_log import AT_START_UP
+from playground.health import NEVER_READ, READ_TWICE, SLOW_THRESHOLD
+from playground.io import visible, write_duration
+from playground.language import parse
+from playground.model import Claim, HealAll, OnLinks, Partition, names_in
+from playground.nemesis import AT_THE_BUDGET
+from playground.record import (
+    IDLE_CORE,
+    LIVENESS,
+    STEPS,
+    GroupIncidentKind,
+    Overview,
+    RunRecord,
+    ServiceFigures,
+    of_misread,
+    value_of,
+)
 from playground.report.timeline import unused_nodes
-from playground.text.phrases import listed as few_listed
-from playground.text.values import join_with_and
+from playground.text import join_with_and
+from playground.text import listed as few_listed
 
 MOST_LEADERS = 6
 FEW = 3

@@ -6,12 +6,10 @@ from itertools import pairwise
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.io.escaping import visible
-from playground.record.account import Kind, RunSetup
-from playground.record.run_record import RunRecord
-from playground.scripts.steps.state import LONGEST_WAIT
-from playground.text.document import Block, Code, bullets
-from playground.text.phrases import capitalized, lasting, listed
+from playground.io import visible
+from playground.record import RunRecord, RunSetup, StepKind
+from playground.scripts.steps import LONGEST_WAIT
+from playground.text import Block, Code, bullets, capitalized, lasting, listed
 
 MAX_NODES_PER_ZONE = 8
 """A zone with more nodes is described by their number."""
@@ -53,7 +51,7 @@ def setup_blocks(setup: RunSetup) -> list[Block]:
 def script_delays(result: RunRecord) -> str:
     """Explain why the steps ran later than the script's `wait` lines suggest; empty if they did not."""
     for moment, following in pairwise(result.account.moments if result.account else ()):
-        if moment.kind is Kind.REQUEST and moment.reply:
+        if moment.kind is StepKind.REQUEST and moment.reply:
             wait = min(moment.reply.took, LONGEST_WAIT)
             if SECOND <= wait <= following.at - moment.at:
                 return f"After a request, the script waits up to {lasting(LONGEST_WAIT)} for the response."

@@ -6,15 +6,13 @@ import re
 from collections.abc import Iterable, Iterator
 
 from algorithms.machine import counted
-from playground.io.escaping import visible
-from playground.record.account import COLUMNS, WalkBlock
-from playground.record.run_record import RunRecord
+from playground.io import visible
+from playground.record import COLUMNS, RunRecord, WalkBlock
 from playground.report.sentences import seconds
-from playground.text.document import Block, Bullets, Paragraph, Table, Tone, Wrap, bullets
-from playground.text.layout import numbers
+from playground.text import Block, Bullets, Paragraph, Table, Tone, Wrap, bullets, numbers
 
 
-def shown_blocks(result: RunRecord, *, verbose: bool) -> Iterator[Block]:
+def blocks_to_show(result: RunRecord, *, verbose: bool) -> Iterator[Block]:
     """Yield the blocks whose content is not already in the report's timeline or summary."""
     for block in result.shown:
         if isinstance(block, WalkBlock):

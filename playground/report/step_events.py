@@ -7,17 +7,26 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.health.group_history import Takeover
-from playground.io.escaping import visible
-from playground.record.fault_spans import FaultSpan
-from playground.record.overview import Overview
-from playground.record.words.groups import dated_incidents
-from playground.record.words.load import busiest_sentence, step_sentences, transfer_sentences
-from playground.record.words.moves import FEW, REASSIGNMENT, Dated, MoveOptions, dated_moves, has_reassignment
-from playground.record.words.outages import instant
+from playground.health import Takeover
+from playground.io import visible
+from playground.record import (
+    FEW,
+    REASSIGNMENT,
+    Dated,
+    FaultSpan,
+    MoveOptions,
+    Overview,
+    busiest_sentence,
+    dated_incidents,
+    dated_moves,
+    has_reassignment,
+    instant,
+    step_sentences,
+    transfer_sentences,
+)
 from playground.report.incident import Reaction, Step
 from playground.report.member_remarks import MemberRemark
-from playground.text.phrases import lasting, they
+from playground.text import lasting, they
 
 MOST_NODE_EVENTS = 4
 """The most crashes and removals of nodes that are listed for one step. The others are counted."""

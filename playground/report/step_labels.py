@@ -6,11 +6,10 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.io.escaping import visible
-from playground.record.fault_parts import stopped_nodes
-from playground.record.fault_spans import FaultSpan
+from playground.io import visible
+from playground.record import FaultSpan, stopped_nodes
 from playground.report.incident import Step
-from playground.text.phrases import lasting
+from playground.text import lasting
 
 CUTTING_VERBS = ("isolate", "partition", "cut")
 """The commands that partition the network."""

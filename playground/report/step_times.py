@@ -9,10 +9,8 @@ from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence, Set
 from typing import NamedTuple
 
-from playground.health.slow_threshold import SLOW_THRESHOLD
-from playground.record.fault_spans import FaultSpan
-from playground.record.incidents.fault_index import repeated_faults
-from playground.record.overview import Overview
+from playground.health import SLOW_THRESHOLD
+from playground.record import FaultSpan, Overview, repeated_faults
 
 
 class Boundary(NamedTuple):

@@ -9,17 +9,22 @@ from msgspec.structs import replace
 from rich.text import Text
 
 from algorithms.units import MS
-from playground.health.state import WHOLE
-from playground.io.amounts import time_ticks
-from playground.io.escaping import visible
-from playground.record.fault_spans import FaultSpan
-from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.record.measured.history import Quality, RequestHistory
-from playground.record.measured.intervals import Interval
-from playground.record.measured.load import FULL, LoadLog
-from playground.record.overview import Overview
-from playground.record.words.labels import SIGNS, legend_of
-from playground.text.phrases import fitted
+from playground.health import WHOLE
+from playground.io import time_ticks, visible
+from playground.record import (
+    FULL,
+    SIGNS,
+    FaultSpan,
+    GroupIncidentKind,
+    GroupRecord,
+    Interval,
+    LoadLog,
+    Overview,
+    Quality,
+    RequestHistory,
+    legend_of,
+)
+from playground.text import fitted
 
 STYLES = {
     Quality.SERVED: "green",

@@ -13,32 +13,32 @@ from operator import attrgetter
 from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
-from playground.checks.verdict import CheckResult
-from playground.health.holdings import Held
-from playground.health.servers import CUT_OFF
-from playground.health.slow_threshold import CLIENT_IDLE_TIME
-from playground.health.summary_rows import SummaryValue
-from playground.io.escaping import visible
-from playground.model.metrics import OF_LOAD
-from playground.record.end_state import UP, EndState
-from playground.record.figures import ServiceFigures
-from playground.record.measured.moves import expired_sessions
-from playground.record.measured.requests import End
-from playground.record.metrics import metrics_of
-from playground.record.overview import Overview
-from playground.record.service_record import Metric, ServiceRecord, part_in
-from playground.record.topics import lost_by_shard
-from playground.record.words.labels import (
+from playground.checks import CheckResult
+from playground.health import CLIENT_IDLE_TIME, CUT_OFF, Held, SummaryValue
+from playground.io import visible
+from playground.model import OF_LOAD
+from playground.record import (
     MEASURES,
+    UP,
+    End,
+    EndState,
+    Metric,
+    Overview,
+    ServiceFigures,
+    ServiceRecord,
     adds_nothing,
+    expired_sessions,
     has_load_row,
+    instant,
+    lost_by_shard,
     measure_of,
+    metrics_of,
     numbers_of,
+    part_in,
     value_of,
 )
-from playground.record.words.outages import instant
 from playground.report.client_recovery import ClientRecovery, RecoveryState
-from playground.text.phrases import lasting, listed
+from playground.text import lasting, listed
 
 NOT_MEASURED = "not measured"
 ORDER = (

@@ -16,16 +16,21 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.cluster.commands.step_warnings import StepWarning
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, SLOW_THRESHOLD
-from playground.record.account import Kind, Moment
-from playground.record.fault_spans import FaultSpan
-from playground.record.overview import Overview
-from playground.record.run_record import RunRecord
-from playground.record.topics import acknowledged_at
-from playground.record.weaknesses import LOST, harm_of_check
-from playground.record.words.moves import Dated, with_time
-from playground.record.words.outages import instant
+from playground.cluster import StepWarning
+from playground.health import CLIENT_IDLE_TIME, SLOW_THRESHOLD
+from playground.record import (
+    LOST,
+    Dated,
+    FaultSpan,
+    Moment,
+    Overview,
+    RunRecord,
+    StepKind,
+    acknowledged_at,
+    harm_of_check,
+    instant,
+    with_time,
+)
 from playground.report.incident import Reaction, Step, steps_of
 from playground.report.leader_notes import leader_note
 from playground.report.member_remarks import member_remarks, place_of
@@ -33,7 +38,7 @@ from playground.report.moments import asides, shown_answer
 from playground.report.outage_table import incident_sentences, is_listed
 from playground.report.step_events import Event, EventWriter
 from playground.report.step_labels import step_heading
-from playground.text.phrases import listed
+from playground.text import listed
 
 MOST_STEPS = 8
 """The most steps with faults that a brief report of a run under load shows."""
@@ -131,7 +136,9 @@ class Course(NamedTuple):
         return self._timeline(placed, covered)
 
     def _event_entries(self) -> Iterator[_PlacedEntry]:
-        last_requests = {moment.at: index for index, moment in enumerate(self.moments) if moment.kind is Kind.REQUEST}
+        last_requests = {
+            moment.at: index for index, moment in enumerate(self.moments) if moment.kind is StepKind.REQUEST
+        }
         for worded in self.steps:
             # An event follows the commands of its own step, and precedes later faults of the same instant.
             index = max(worded.moment_indices, default=-1)
@@ -161,7 +168,7 @@ class Course(NamedTuple):
         moments = self.moments
         left_out = ""
         if self.omitted_faults:
-            covered = {*covered, *(index for index, moment in enumerate(moments) if moment.kind is Kind.REPAIR)}
+            covered = {*covered, *(index for index, moment in enumerate(moments) if moment.kind is StepKind.REPAIR)}
             others = counted(self.omitted_faults, "fault")
             left_out = f"Showing the {len(self.steps)} worst periods; use -v to see the other {others}."
         everything = [*placed, *_aside_entries(moments, covered, verbose=self.verbose)]
@@ -238,7 +245,7 @@ def _faults_after_asides(moments: Sequence[Moment]) -> Iterator[FaultSpan]:
     for moment in moments:
         if moment.span and follows_aside:
             yield moment.span
-        if moment.kind is not Kind.REPAIR:
+        if moment.kind is not StepKind.REPAIR:
             follows_aside = moment.span is None
 
 
@@ -285,7 +292,7 @@ def _moment_indices(step: Step, moments: Sequence[Moment]) -> Iterator[int]:
     """Yield the indices of the step's commands among the moments."""
     places = {fault.place for fault in step.faults}
     for index, moment in enumerate(moments):
-        is_own_repair = moment.kind is Kind.REPAIR and any(repair.since == moment.at for repair in step.repairs)
+        is_own_repair = moment.kind is StepKind.REPAIR and any(repair.since == moment.at for repair in step.repairs)
         if is_own_repair or (moment.span and moment.span.place in places):
             yield index
 

@@ -15,3 +15,23 @@
 
 Start with `run`.
 """
+
+# mypy: implicit-reexport
+lazy from .account import setup_of
+lazy from .assumptions import CLIENT_LINKS, first_of_each_topic
+lazy from .background import in_background
+lazy from .evidence import (
+    ProgramWatcher,
+    earned,
+    evidence_of,
+    refuse_gap,
+    refuse_gaps,
+    requires_evidence,
+    with_evidence_verdict,
+)
+lazy from .expectations import check_names, expectations_for_replay, expected, refuse_unknown_checks
+lazy from .leaving_out import Rerun, repeat_on_existing_nodes
+lazy from .run import Run, has_overview, is_simulated, played
+lazy from .shortcuts import may_end_early, may_lose_writes, needs_invariants
+lazy from .suspects import with_suspects_tested
+lazy from .weaknesses import reports_loss

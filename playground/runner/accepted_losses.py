@@ -15,12 +15,23 @@ import operator
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from playground.checks.verdict import CheckResult
-from playground.model.conditions import Both, Call, Condition, Constant, Negation, ValueComparison, Word
-from playground.model.steps import Expect, ExpectFor, Sometimes, WaitUntil
-from playground.record.weaknesses import LOST, harm_of_check
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.evaluated_steps import parts_of
+from playground.checks import CheckResult
+from playground.model import (
+    Both,
+    Call,
+    Condition,
+    Constant,
+    Expect,
+    ExpectFor,
+    Negation,
+    Sometimes,
+    ValueComparison,
+    WaitUntil,
+    Word,
+)
+from playground.record import LOST, harm_of_check
+from playground.scripts.files import Scenario
+from playground.scripts.steps import parts_of
 
 _OPERATORS: dict[str, Callable[[float, float], bool]] = {
     "==": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge,

@@ -9,33 +9,36 @@ from msgspec.structs import replace
 from algorithms.machine import Failed, Unknown
 from algorithms.units import SECOND
 from nodes.draws import typical
-from playground.cluster.commands.given_commands import GivenCommand
-from playground.cluster.session import Session
-from playground.cluster.subscriptions import received_by
-from playground.config.timings import cluster_line, short_timeouts
-from playground.config.zones import nodes_in, zone_names
-from playground.language import Ask, parse, write
-from playground.language.names import IT, words_in
-from playground.language.write import write_step
-from playground.model.conditions import Call, Condition, Term, ValueComparison, Word
-from playground.model.load import busy_clients, usual_rate
-from playground.model.requests import request_of, verb_of
-from playground.model.steps import Expect, ExpectFor, Let, Show, WaitUntil
-from playground.model.values import InRole, PlaceSelector, names_in
-from playground.narration.captions.answers import answer_caption
-from playground.narration.captions.conditions import condition_clause
-from playground.narration.captions.naming import Naming
-from playground.record.account import Account, AnswerCaption, Kind, Moment, Reply, RunSetup
-from playground.record.fault_spans import has_span, span_of
-from playground.scripts.conditions.evaluation import calls_in, with_any_unit
-from playground.scripts.conditions.inquiry import Nodes, Value
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.evaluated_steps import EvaluatedStep, open_questions, parts_of
-from playground.scripts.steps.script import Script
-from playground.scripts.steps.show import VALUE_PLACEHOLDER
-from playground.system_api.registry import system_of
-from playground.text.phrases import lasting
-from playground.text.values import join_with_and
+from playground.cluster import GivenCommand, Session, received_by
+from playground.config import cluster_line, nodes_in, short_timeouts, zone_names
+from playground.language import IT, parse, words_in, write_command, write_step
+from playground.model import (
+    Ask,
+    Call,
+    Condition,
+    Expect,
+    ExpectFor,
+    InRole,
+    Let,
+    PlaceSelector,
+    Show,
+    Term,
+    ValueComparison,
+    WaitUntil,
+    Word,
+    busy_clients,
+    names_in,
+    request_of,
+    usual_rate,
+    verb_of,
+)
+from playground.narration import Naming, answer_caption, condition_clause
+from playground.record import Account, AnswerCaption, Moment, Reply, RunSetup, StepKind, has_span, span_of
+from playground.scripts.conditions import Nodes, Value, calls_in, with_any_unit
+from playground.scripts.files import Scenario
+from playground.scripts.steps import VALUE_PLACEHOLDER, EvaluatedStep, Script, open_questions, parts_of
+from playground.system_api import system_of
+from playground.text import join_with_and, lasting
 
 OF_REQUESTS = ("answer", "reason", "refused", "file", "produced", "topics")
 """The questions whose answers stand beside the typed requests already."""
@@ -81,7 +84,7 @@ def _commands(
             span = span_of(given, end)
             is_own = not is_random or ids.get(given.place) in typed
             verb = verb_of(ask.request) if isinstance(ask := asks.get(given), Ask) else ""
-            moment = Moment(at, Kind.FAULT, span.command, span, verb)
+            moment = Moment(at, StepKind.FAULT, span.command, span, verb)
             if is_own:
                 if reply is not None and _is_typed_as(given, verb):  # `add consumer` is recorded as `consume`.
                     reply = _with_received(reply, session, ids[given.place], end)
@@ -91,15 +94,15 @@ def _commands(
             continue
         elif isinstance(ask := asks.get(given), Ask):
             service = ask.service if len(session.spec.services) > 1 else None
-            text = write(replace(ask, service=service, client=None if has_one_client else ask.client))
+            text = write_command(replace(ask, service=service, client=None if has_one_client else ask.client))
             if (row := request_of(type(ask.request))) and row.read_in:  # The recording adds the file's hash.
                 text = given.recorded.typed or text
             if reply is not None:
                 reply = _with_received(reply, session, ids[given.place], end)
             sender = ask.client, ask.service
-            yield given.place, Moment(at, Kind.REQUEST, text, verb=verb_of(ask.request), sender=sender, reply=reply)
+            yield given.place, Moment(at, StepKind.REQUEST, text, verb=verb_of(ask.request), sender=sender, reply=reply)
         else:
-            yield given.place, Moment(at, Kind.REPAIR, given.recorded.text)
+            yield given.place, Moment(at, StepKind.REPAIR, given.recorded.text)
 
 
 def _is_typed_as(given: GivenCommand, verb: str) -> bool:
@@ -155,13 +158,13 @@ def _readings(script: Script) -> Iterator[tuple[int, Moment]]:
         naming.meanings = {name: join_with_and(names_in(nodes)) for name, nodes in reading.names.items()}
         naming.it = naming.meanings.get(IT, "")
         if reading.shown:
-            yield reading.place, Moment(reading.at, Kind.SHOWN, reading.shown)
+            yield reading.place, Moment(reading.at, StepKind.SHOWN, reading.shown)
         elif reading.line.number not in failed:
             for clause in _clauses(reading, naming, shown):
                 is_known = clause in said_at and reading.at - said_at[clause] < SECOND
                 said_at[clause] = reading.at
                 if not (is_known and isinstance(reading.line.step, Let)):
-                    yield reading.place, Moment(reading.at, Kind.CONFIRMED, clause)
+                    yield reading.place, Moment(reading.at, StepKind.CONFIRMED, clause)
 
 
 def _clauses(reading: EvaluatedStep, naming: Naming, shown: Collection[tuple[int, int, Term]]) -> Iterator[str]:

@@ -10,15 +10,13 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.cluster.commands.step_warnings import ASSUMED, UNTESTED, StepWarning
-from playground.config.production import parts_of
-from playground.config.variation import as_options
-from playground.language import write_duration
-from playground.record.figures import ServiceFigures
+from playground.cluster import ASSUMED, UNTESTED, StepWarning
+from playground.config import as_options, parts_of
+from playground.io import write_duration
+from playground.record import ServiceFigures
 from playground.runner.run_facts import ProductionRun
-from playground.system_api.assumptions import CUTS, STARTS, STOPS, Assumption, Hit, ServiceFacts
-from playground.system_api.production import Production
-from playground.text.phrases import lasting, listed
+from playground.system_api import CUTS, STARTS, STOPS, Assumption, Hit, Production, ServiceFacts
+from playground.text import lasting, listed
 
 COMPARED = ("kill", "pause", "shut down", "restart", "add consumer", "remove consumer", "lose", *CUTS)
 """The kinds of fault that `tests/bench/beside_real.py` has applied to the real systems."""

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from playground.checks.verdict import CheckResult
-from playground.cluster.recording import Intervention
-from playground.config.default_cluster import DASHBOARD, TILES, named_cluster
-from playground.language.names import words_in
-from playground.language.write import write_step
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.files.script_comments import tiles_in
+from playground.checks import CheckResult
+from playground.cluster import Intervention
+from playground.config import DASHBOARD, TILES, named_cluster
+from playground.language import words_in, write_step
+from playground.scripts.files import Scenario, tiles_in
 
 
 def in_background(

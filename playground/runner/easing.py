@@ -8,10 +8,8 @@ see the load that the user asked for.
 from __future__ import annotations
 
 from nodes.work import NO_LIMIT
-from playground.cluster.session import Session
-from playground.model.load import busy_clients, load_of, usual_rate
-from playground.model.values import Named, OnNodes, SetLoad
-from playground.model.workload import IDLE_LOAD_FACTOR
+from playground.cluster import Session
+from playground.model import IDLE_LOAD_FACTOR, Named, OnNodes, SetLoad, busy_clients, load_of, usual_rate
 
 AFTER_EARLY_END = 0.1
 """The load after a comparison has ended a run early. The ring may wait 20 s for its hints then."""

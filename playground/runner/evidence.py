@@ -8,21 +8,15 @@ from typing import Any
 from msgspec.structs import replace
 
 from nodes.observation import Observation, Turn, Watch
-from playground.checks.decision import decide
-from playground.checks.evidence import Evidence, Remark
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult
-from playground.config.own_code import node_of, programs_of
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible
-from playground.model.load import busy_clients
-from playground.model.spec import Spec
-from playground.nemesis.subject import program_services
-from playground.nemesis.tally import countable, injected
-from playground.record.run_record import EXERCISED, RunRecord
+from playground.checks import CheckResult, Evidence, Remark, decide, never
+from playground.config import node_of, programs_of
+from playground.io import BadInput, brief, visible
+from playground.model import Spec, busy_clients
+from playground.nemesis import countable, injected, program_services
+from playground.record import EXERCISED, RunRecord
 from playground.runner.accepted_losses import required_conditions
 from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
+from playground.scripts.files import Scenario
 
 FAIR_TIME = 1_000_000
 """Some request of a workload should have succeeded by then (us)."""

@@ -10,22 +10,16 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from playground.checks.holds import Verdict
-from playground.checks.invariants import INVARIANTS
-from playground.checks.verdict import CheckResult
-from playground.config.timings import time_to_settle
-from playground.io.errors import BadInput, nearest
-from playground.language.table import FIGURES
-from playground.language.validity import checks_of
-from playground.model.line import Line
-from playground.model.spec import Spec
-from playground.model.steps import Expect, ExpectFor, Show
-from playground.record.run_record import EXERCISED, LIVENESS, STEPS
-from playground.record.weaknesses import DesignFinding
+from playground.checks import INVARIANTS, CheckResult, Verdict
+from playground.config import time_to_settle
+from playground.io import BadInput, nearest
+from playground.language import FIGURES, checks_of
+from playground.model import Expect, ExpectFor, Line, Show, Spec
+from playground.record import EXERCISED, LIVENESS, STEPS, DesignFinding
 from playground.runner.accepted_losses import required_conditions
-from playground.scripts.conditions.evaluation import calls_in
-from playground.scripts.files.scenario import SETTLE, Expectations, Scenario
-from playground.scripts.steps.evaluated_steps import parts_of
+from playground.scripts.conditions import calls_in
+from playground.scripts.files import SETTLE, Expectations, Scenario
+from playground.scripts.steps import parts_of
 
 FAILS = "fails, as it"
 """How the `preface` of an expected failure begins. To recognise one, ask `CheckResult.is_expected_failure`."""

@@ -10,15 +10,21 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.cluster.commands.add_and_remove_nodes import behind_the_wall
-from playground.cluster.commands.given_commands import GivenCommand, added_node
-from playground.cluster.commands.standing_faults import StandingFault, StandingFaults, is_repair
-from playground.cluster.recording import Intervention, Recording
-from playground.cluster.session import Session
-from playground.io.errors import BadInput
-from playground.language import Command, faults_of, parse, write
-from playground.model.values import Group, OnLinks, OnNodes, OnPoint, Partition, name_of
-from playground.record.fault_spans import FaultSpan
+from playground.cluster import (
+    GivenCommand,
+    Intervention,
+    Recording,
+    Session,
+    StandingFault,
+    StandingFaults,
+    added_node,
+    behind_the_wall,
+    is_repair,
+)
+from playground.io import BadInput
+from playground.language import faults_of, parse, write_command
+from playground.model import Command, Group, OnLinks, OnNodes, OnPoint, Partition, name_of
+from playground.record import FaultSpan
 from playground.runner.run import Run
 
 WHERE = "the run without a fault"
@@ -83,7 +89,7 @@ def repeat_on_existing_nodes(session: Session, recorded: Intervention) -> Comman
         return None
     if command is None:
         raise BadInput(f'"{recorded.text}" applies only to nodes that do not exist')
-    session.repeat(recorded if command == original else replace(recorded, text=write(command)), WHERE)
+    session.repeat(recorded if command == original else replace(recorded, text=write_command(command)), WHERE)
     return command
 
 

@@ -12,8 +12,6 @@ The `Run` of a scenario has three phases:
 
 A *claim* is the result of a step that can fail, such as an `expect`. An *intervention* is a command as it was executed
 and recorded. A *chaos script* is a scenario in plain text, on whose cluster `spec.script_rules` is set.
-
-The imports of the form `import X as X` re-export those names from this module.
 """
 
 from __future__ import annotations
@@ -27,53 +25,48 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from nodes.observation import Observer, Watch
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult
-from playground.cluster.commands.step_warnings import StepWarning
-from playground.cluster.digest import Digest
-from playground.cluster.failure import crash_handler
-from playground.cluster.recording import Intervention, Recording
-from playground.cluster.session import Session
-from playground.config.timings import cluster_line, short_timeouts
-from playground.io.errors import BadInput
+from playground.checks import CheckResult, never
+from playground.cluster import Digest, Intervention, Recording, Session, StepWarning, crash_handler
+from playground.config import cluster_line, short_timeouts
+from playground.io import BadInput
 from playground.language import parse
-from playground.meters.recorder.full import LOOK as LOOK
-from playground.meters.recorder.full import CheckedService, FullRecorder
-from playground.meters.recorder.statistics import Statistics, unserved
+from playground.meters import CheckedService, FullRecorder, Statistics, unserved
+from playground.model import Claim, Line, Spec, is_wire_line, readers_of_input
 from playground.model.catalogue import HOSTS
-from playground.model.line import Claim, Line
-from playground.model.spec import Spec
-from playground.model.steps import readers_of_input
-from playground.model.wire import is_wire_line
-from playground.nemesis.drawing import AT_THE_BUDGET
-from playground.record.account import ReportBlock
-from playground.record.experience import Experience
-from playground.record.figures import ServiceFigures
-from playground.record.overview import Overview
-from playground.record.run_record import LIVENESS, STEPS, LeaderTerm, RunRecord, Stats
-from playground.record.weaknesses import DesignFinding
+from playground.nemesis import AT_THE_BUDGET
+from playground.record import (
+    LIVENESS,
+    STEPS,
+    DesignFinding,
+    Experience,
+    LeaderTerm,
+    Overview,
+    ReportBlock,
+    RunRecord,
+    ServiceFigures,
+    Stats,
+)
 from playground.runner.accepted_losses import accepts_loss
 from playground.runner.account import account_of, setup_of
 from playground.runner.assumptions import assumptions
 from playground.runner.background import in_background
 from playground.runner.easing import ease_after_early_end, lift_capacity, lower_load
-from playground.runner.expectations import against_expectations, allowed_to_fail, closing_expectations, has_overtime
-from playground.runner.expectations import check_names as check_names
-from playground.runner.expectations import refuse_unknown_checks as refuse_unknown_checks
+from playground.runner.expectations import (
+    against_expectations,
+    allowed_to_fail,
+    closing_expectations,
+    has_overtime,
+    refuse_unknown_checks,
+)
 from playground.runner.run_facts import ProductionRun
 from playground.runner.scoreboard import Tally, scoreboard
 from playground.runner.settling import wait_until_settled, with_majority_check
 from playground.runner.shortcuts import SteadyStateDetector
 from playground.runner.weaknesses import ExposedWeaknesses, reports_loss, with_weaknesses
-from playground.scripts.files.estimate import reject_oversized
-from playground.scripts.files.scenario import Expectations, Scenario
-from playground.scripts.hints.for_load import load_lines
-from playground.scripts.steps.claims import expectations, failed_steps
-from playground.scripts.steps.script import Script
-from playground.scripts.steps.show import VALUE_PLACEHOLDER
-from playground.system_api.adapter import WithWarnings
-from playground.system_api.registry import system_of
-from playground.system_api.system import Section
+from playground.scripts.files import Expectations, Scenario, reject_oversized
+from playground.scripts.hints import load_lines
+from playground.scripts.steps import VALUE_PLACEHOLDER, Script, expectations, failed_steps
+from playground.system_api import Section, WithWarnings, system_of
 
 Source = Scenario | Recording | Spec
 """The inputs from which a run can be created. A `Spec` describes a cluster without any steps."""
@@ -499,7 +492,7 @@ class Run(FullRecorder):
 
         if self._script.followed:
             # Imported lazily, because most scripts do not use `follow`.
-            from playground.narration.follow.in_report import walks_in
+            from playground.narration.follow import walks_in
 
             recording = self.recording_before_settling if self._last_step else self.recording
             blocks += walks_in(self.session, recording, list(self._script.followed.values()))

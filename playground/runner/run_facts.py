@@ -8,23 +8,29 @@ from typing import Any
 
 from msgspec.structs import asdict
 
-from playground.cluster.commands.given_commands import GivenCommand, given_commands
-from playground.cluster.recording import Intervention
-from playground.config.real_names import read_setting
-from playground.config.variation import values_by_key
-from playground.config.zones import zone_names
-from playground.health.unavailability import MissingResource
-from playground.io.errors import BadInput
-from playground.language import Command, parse
-from playground.language.names import words_in
-from playground.model.requests import nodes_of, verb_of
-from playground.model.spec import ServiceSpec, Spec
-from playground.model.values import Ask, OnLinks, OnMessage, OnNodes, OnPoint, Partition, SetLoad, names_in
-from playground.model.wire import is_wire_line
-from playground.record.figures import ServiceFigures
-from playground.system_api.assumptions import STARTS, Hit, ServiceFacts
-from playground.system_api.production import Production, values_of
-from playground.system_api.spelling import CLIENT
+from playground.cluster import GivenCommand, Intervention, given_commands
+from playground.config import read_setting, values_by_key, zone_names
+from playground.health import MissingResource
+from playground.io import BadInput
+from playground.language import parse, words_in
+from playground.model import (
+    Ask,
+    Command,
+    OnLinks,
+    OnMessage,
+    OnNodes,
+    OnPoint,
+    Partition,
+    ServiceSpec,
+    SetLoad,
+    Spec,
+    is_wire_line,
+    names_in,
+    nodes_of,
+    verb_of,
+)
+from playground.record import ServiceFigures
+from playground.system_api import CLIENT, STARTS, Hit, Production, ServiceFacts, values_of
 
 
 class ProductionRun:

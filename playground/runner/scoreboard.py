@@ -13,11 +13,10 @@ from algorithms.machine import Record, Send
 from algorithms.units import MS
 from nodes.network import size_of
 from nodes.observation import Observation, Turn
-from playground.health.timeline import Timeline
-from playground.io.amounts import write_duration
-from playground.record.account import COLUMNS, ReportBlock
-from playground.record.figures import ServiceFigures
-from playground.system_api.system import System
+from playground.health import Timeline
+from playground.io import write_duration
+from playground.record import COLUMNS, ReportBlock, ServiceFigures
+from playground.system_api import System
 
 KILO = 1_000
 

@@ -5,17 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Hashable, Mapping, Sequence
 
 from algorithms.units import SECOND
-from playground.checks.histories.history import Operation
-from playground.checks.verdict import CheckResult, Finding
-from playground.cluster.session import Session
-from playground.config.capacity import under_load
-from playground.config.own_code import is_hosted
-from playground.language import write_duration
-from playground.nemesis.drawing import CORE_TIMEOUTS
-from playground.nemesis.observing import ObservingFaults
-from playground.record.run_record import IDLE_CORE, LIVENESS
+from playground.checks import CheckResult, Finding, Operation
+from playground.cluster import Session
+from playground.config import is_hosted, under_load
+from playground.io import write_duration
+from playground.nemesis import CORE_TIMEOUTS, ObservingFaults
+from playground.record import IDLE_CORE, LIVENESS
 from playground.runner import easing
-from playground.system_api.checking import NeverIdle, Settling, WithOvertime
+from playground.system_api import NeverIdle, Settling, WithOvertime
 
 GRID = 5_000
 """Virtual time between two checks whether the cluster has settled, microseconds."""

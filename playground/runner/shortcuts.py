@@ -5,18 +5,16 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Mapping
 
 from algorithms.units import SECOND
-from playground.checks.invariants import INVARIANTS
-from playground.checks.verdict import LINEARIZABLE
-from playground.cluster.session import Session
-from playground.health.slow_threshold import LONG_WAIT_FACTOR
-from playground.meters.meter import ServiceMeter
+from playground.checks import INVARIANTS, LINEARIZABLE
+from playground.cluster import Session
+from playground.health import LONG_WAIT_FACTOR
+from playground.meters import ServiceMeter
+from playground.model import commands_in
 from playground.model.catalogue import IMITATIONS
-from playground.model.steps import commands_in
-from playground.record.weaknesses import HARMS
+from playground.record import HARMS
 from playground.runner.weaknesses import reports_loss, weaknesses_of
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.files.single_fault import NO_FAULT, SHUT_DOWN, SingleFault
-from playground.system_api.checking import Weakness, injects
+from playground.scripts.files import NO_FAULT, SHUT_DOWN, Scenario, SingleFault
+from playground.system_api import Weakness, injects
 
 STEADY = 3 * SECOND
 """An outcome is steady once it has not changed for so long, or for longer on a slow network."""

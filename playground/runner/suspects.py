@@ -10,12 +10,10 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.io.errors import BadInput
-from playground.record.run_record import RunRecord
-from playground.record.weaknesses import DesignFinding, Suspect, explanation_of
+from playground.io import BadInput
+from playground.record import DesignFinding, RunRecord, Suspect, explanation_of
 from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.files.what_if import edited
+from playground.scripts.files import Scenario, edited
 
 MUCH_SMALLER = 0.25
 """A setting helps if at most this share of the violations is left."""

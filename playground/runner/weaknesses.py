@@ -13,24 +13,11 @@ from itertools import product
 
 from msgspec.structs import replace
 
-from playground.checks.verdict import LINEARIZABLE, CheckResult, in_total
-from playground.language.validity import checks_of
-from playground.model.conditions import Word
-from playground.model.line import Claim
-from playground.model.spec import Spec
-from playground.model.values import Ask, Command
-from playground.record.figures import ServiceFigures
-from playground.record.weaknesses import (
-    LOST,
-    STALE,
-    DesignFinding,
-    Suspect,
-    Syntax,
-    explanation_of,
-    harm_of_check,
-)
-from playground.system_api.checking import Checker, Weakness
-from playground.system_api.registry import system_of
+from playground.checks import LINEARIZABLE, CheckResult, in_total
+from playground.language import checks_of
+from playground.model import Ask, Claim, Command, Spec, Word
+from playground.record import LOST, STALE, DesignFinding, ServiceFigures, Suspect, Syntax, explanation_of, harm_of_check
+from playground.system_api import Checker, Weakness, system_of
 
 ASKED_BY = {"lost-writes": LOST, "stale-reads": STALE}
 

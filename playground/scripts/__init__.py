@@ -7,3 +7,6 @@
 
 Start with `files`. `playground.runner` adds the checks and the verdict. Nothing here imports a system.
 """
+
+# mypy: implicit-reexport
+lazy from . import conditions, files, hints, steps

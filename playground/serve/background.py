@@ -20,15 +20,13 @@ from typing import Any, overload
 
 from msgspec.structs import replace
 
-from playground.cluster.session import Session
-from playground.config.variation import varied
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.ranges import NODES
-from playground.model.spec import Spec, with_gateways
-from playground.record.run_record import RunRecord
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
+from playground.cluster import Session
+from playground.config import varied
+from playground.io import NODES, BadInput, brief
+from playground.model import Spec, with_gateways
+from playground.record import RunRecord
+from playground.runner import Run
+from playground.scripts.files import Scenario
 from playground.serve.chaos import chaos_for
 from playground.serve.cluster import (
     allowing,
@@ -41,7 +39,7 @@ from playground.serve.control_port import ControlPort
 from playground.serve.ports import Binding, Limits, Ports
 from playground.serve.remote import HasEnded, NotYet, Remote
 from playground.serve.server import Server, script_check, warm_up, with_checks
-from playground.system_api.running import Done
+from playground.system_api import Done
 
 
 class Served:

@@ -5,15 +5,21 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.config.timings import has_real_timings
-from playground.io.errors import BadInput
-from playground.model.spec import Spec
-from playground.nemesis.drawing import draw
-from playground.nemesis.fitting import ALL_BUT_FAULTS, LONGEST_FAULT
-from playground.nemesis.profiles import Chaos, profile_of, with_profile
-from playground.nemesis.schedule import random_faults
-from playground.nemesis.subject import failover_time, survived_kinds
-from playground.runner.run import Run
+from playground.config import has_real_timings
+from playground.io import BadInput
+from playground.model import Spec
+from playground.nemesis import (
+    ALL_BUT_FAULTS,
+    LONGEST_FAULT,
+    Chaos,
+    draw,
+    failover_time,
+    profile_of,
+    random_faults,
+    survived_kinds,
+    with_profile,
+)
+from playground.runner import Run
 
 GAP = SECOND
 """The mean time between two faults, if the servers notice a fault quickly."""

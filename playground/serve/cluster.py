@@ -8,18 +8,15 @@ from collections.abc import Callable, Sequence
 from msgspec.structs import replace
 
 from playground.checks.log_anomalies import consequences_of
-from playground.config.set_option import apply_set_options
-from playground.config.timings import time_to_settle
-from playground.debugger.time_travel.comparison import with_settings
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
+from playground.config import apply_set_options, time_to_settle
+from playground.debugger.time_travel import with_settings
+from playground.io import BadInput, brief, nearest
+from playground.model import ServiceSpec, Spec, service_of, with_gateways
 from playground.model.catalogue import names, other_names, system_called
-from playground.model.spec import ServiceSpec, Spec, service_of, with_gateways
-from playground.record.run_record import EXERCISED
-from playground.runner.run import check_names
-from playground.scripts.files.built_in import all_names, built_in, is_built_in
-from playground.scripts.files.scenario import Scenario, load
-from playground.system_api.registry import system_of
+from playground.record import EXERCISED
+from playground.runner import check_names
+from playground.scripts.files import Scenario, all_names, built_in_scenarios, is_built_in, load
+from playground.system_api import system_of
 
 NODES = 3
 
@@ -81,7 +78,7 @@ def allowing(scenario: Scenario, checks: Sequence[str]) -> Scenario:
 
 def names_a_cluster(word: str) -> bool:
     """Whether the word is a system, a built-in scenario or the file of a scenario."""
-    return word in names() or word in built_in() or word.endswith(".toml")
+    return word in names() or word in built_in_scenarios() or word.endswith(".toml")
 
 
 def _system_for(word: str, notice: Callable[[str], None]) -> str:

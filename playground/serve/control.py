@@ -12,13 +12,11 @@ import msgspec
 import trio
 
 from algorithms.units import SECOND
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.language import read_duration
+from playground.io import BadInput, brief, read_duration
 from playground.serve.http_server import Refused
 from playground.serve.remote import HasEnded, Remote
 from playground.serve.running import WITHIN
-from playground.system_api.running import Done
+from playground.system_api import Done
 
 LONGEST_REQUEST = 60.0
 """Seconds for which `/do` waits for the outcome of a client's request."""

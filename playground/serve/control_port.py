@@ -7,7 +7,7 @@ import selectors
 import socket
 import threading
 
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.serve.remote import Remote
 from playground.serve.running import CONTROL, HOST, TOKEN
 

@@ -6,11 +6,10 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 
-from playground.checks.verdict import CheckResult
-from playground.nemesis.schedule import Chaos
-from playground.record.run_record import RunRecord
-from playground.runner.evidence import evidence_of, with_evidence_verdict
-from playground.runner.run import Run
+from playground.checks import CheckResult
+from playground.nemesis import Chaos
+from playground.record import RunRecord
+from playground.runner import Run, evidence_of, with_evidence_verdict
 from playground.serve.control_port import ControlPort
 from playground.serve.program import Program
 from playground.serve.remote import Remote

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Sequence
 
-from playground.health.slow_threshold import CLIENT_IDLE_TIME
-from playground.model.wire import RequestFault
+from playground.health import CLIENT_IDLE_TIME
+from playground.model import RequestFault
 
 MOST_CLIENTS = 200
 """The most clients of one gateway. Further ones are counted together."""

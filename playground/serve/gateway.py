@@ -28,18 +28,10 @@ from algorithms.machine import (
     TimerFired,
     counted,
 )
-from playground.checks.evidence import Remark
-from playground.cluster.event_log import common_sentences as sentences
-from playground.language import read_duration
-from playground.model.sockets import (
-    SocketClock,
-    SocketData,
-    SocketEnded,
-    SocketListens,
-    SocketOpened,
-    SocketReset,
-)
-from playground.model.wire import (
+from playground.checks import Remark
+from playground.cluster.event_log import CLOSED, CUT_REPLY, DELAYED_REPLY, INJECTED_ERROR, RESET
+from playground.io import read_duration
+from playground.model import (
     ANY,
     CutNext,
     DelayNext,
@@ -48,6 +40,12 @@ from playground.model.wire import (
     RequestFault,
     ResetConnections,
     ResetNext,
+    SocketClock,
+    SocketData,
+    SocketEnded,
+    SocketListens,
+    SocketOpened,
+    SocketReset,
 )
 from playground.serve.experience import UNNAMED, Admitted, Experience, Experiences, Progress
 from playground.serve.intake import Intake
@@ -258,7 +256,7 @@ class Gateway[C: Connection](ABC):
         slot = self.expect(connection)
         if isinstance(fault, FailNext) and refusal is not None:
             request.error = fault.error.upper()
-            words = sentences.INJECTED_ERROR.words(request=kind, client=connection.client, error=request.error)
+            words = INJECTED_ERROR.words(request=kind, client=connection.client, error=request.error)
             self.effects.append(Note(f"answers {kind} of {connection.client} with {request.error}", words=words))
             self.reply(connection, slot, refusal(request.error))
         else:
@@ -325,7 +323,7 @@ class Gateway[C: Connection](ABC):
 
     def note_closing(self, connection: Connection, why: str) -> None:
         """Tell the event log why the connection is about to be closed."""
-        words = sentences.CLOSED.words(number=connection.number, failure=why)
+        words = CLOSED.words(number=connection.number, failure=why)
         self.effects.append(Note(f"closes connection {connection.number}: {why}", words=words))
 
     # ------------------------------------------------------------ faults at the wire
@@ -337,14 +335,14 @@ class Gateway[C: Connection](ABC):
             delay = read_duration(fault.time)
             arrives += delay
             connection.delayed = connection.delayed or bytearray()
-            words = sentences.DELAYED_REPLY.words(client=connection.client, time=fault.time)
+            words = DELAYED_REPLY.words(client=connection.client, time=fault.time)
             self.effects.append(Note(f"delays a reply to {connection.client} by {fault.time}", words=words))
             self.effects.append(SetTimer(f"{DELAYED}{connection.number}", delay, delay))
         request.has_failed = request.has_failed or type(fault) is CutNext or self.is_failure(data)
         request.note_error()
         connection.progress.answer(request, arrives, connection.has_ended)
         if type(fault) is CutNext:
-            words = sentences.CUT_REPLY.words(client=connection.client)
+            words = CUT_REPLY.words(client=connection.client)
             self.effects.append(Note(f"cuts a reply to {connection.client} short", words=words))
             self.write(connection, data[: len(data) // 2])
             connection.progress.is_broken = True
@@ -360,7 +358,7 @@ class Gateway[C: Connection](ABC):
             self.resume(connection)
 
     def _abort(self, connection: C) -> None:
-        words = sentences.RESET.words(number=connection.number, client=connection.client)
+        words = RESET.words(number=connection.number, client=connection.client)
         self.effects.append(Note(f"resets connection {connection.number} of {connection.client}", words=words))
         self.effects.append(Answer(OUTSIDE, Aborted(connection.number)))
         connection.delayed = None

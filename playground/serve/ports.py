@@ -21,18 +21,9 @@ from typing import Any, NamedTuple
 
 from algorithms.machine import Answer, Machine
 from nodes.observation import Observation, Turn, Watch
-from playground.cluster.session import Session
-from playground.io.errors import BadInput
-from playground.io.memory import peak_memory
-from playground.model.sockets import (
-    SocketClock,
-    SocketData,
-    SocketEnded,
-    SocketEvent,
-    SocketListens,
-    SocketOpened,
-    SocketReset,
-)
+from playground.cluster import Session
+from playground.io import BadInput, peak_memory
+from playground.model import SocketClock, SocketData, SocketEnded, SocketEvent, SocketListens, SocketOpened, SocketReset
 from playground.serve.gateway import OUTSIDE, Aborted, Gateway, HungUp, Written
 from playground.serve.peers import CHUNK, Peer, Port
 

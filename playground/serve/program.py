@@ -12,9 +12,8 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import IO
 
-from playground.checks.verdict import CheckResult
-from playground.io.errors import BadInput
-from playground.io.escaping import as_command, brief
+from playground.checks import CheckResult
+from playground.io import BadInput, as_command, brief
 
 GRACE = 5.0
 """Seconds between asking a program to end and killing it."""

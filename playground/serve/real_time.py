@@ -14,8 +14,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.checks.verdict import CheckResult, Finding
-from playground.io.amounts import duration
+from playground.checks import CheckResult, Finding
+from playground.io import duration
 
 LONGEST_STRIDE = 100_000
 """How far the world runs without a look at the sockets, microseconds."""

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from playground.checks.verdict import CheckResult
-from playground.model.spec import Spec
-from playground.system_api.registry import system_of
+from playground.checks import CheckResult
+from playground.model import Spec
+from playground.system_api import system_of
 
 
 def remedy_for(check: CheckResult, spec: Spec) -> str:

@@ -11,18 +11,15 @@ from functools import cache
 from typing import Any
 
 from algorithms.machine import Failed, Ok, Record, Unknown
-from playground.cluster.commands.one_move_at_a_time import until_accepted
-from playground.cluster.commands.several import one_by_one
-from playground.cluster.session import Session
-from playground.language.names import IT
-from playground.model.requests import is_several
-from playground.model.values import Group
-from playground.record.run_record import RunRecord
-from playground.report.json_report import as_json
-from playground.runner.run import Run
-from playground.scripts.conditions.asked_by_tests import TextQuestion
+from playground.cluster import Session, one_by_one, until_accepted
+from playground.language import IT
+from playground.model import Group, is_several
+from playground.record import RunRecord
+from playground.report import as_json
+from playground.runner import Run
+from playground.scripts.conditions import TextQuestion
 from playground.serve.server import Server, real_now
-from playground.system_api.running import Done
+from playground.system_api import Done
 
 Submitted = tuple[Callable[[], Any], Future[Any]]
 

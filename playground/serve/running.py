@@ -17,9 +17,7 @@ from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 from typing import Any
 
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.folders import state_folder
+from playground.io import BadInput, brief, state_folder
 
 CONTROL = "PLAYGROUND_CONTROL"
 """The environment variable with the URL of the control API."""

@@ -11,17 +11,14 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from nodes.observation import Watch
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult
-from playground.config.timings import time_to_start
-from playground.health.slow_threshold import slow_threshold_for
+from playground.checks import CheckResult, never
+from playground.config import time_to_start
+from playground.health import slow_threshold_for
 from playground.language import write_step
-from playground.model.sockets import is_socket_line
-from playground.model.wire import target_of_fault, verb_of_fault
-from playground.nemesis.schedule import Chaos
-from playground.record.real_clients import ClientReport
-from playground.record.run_record import LIVENESS, RunRecord
-from playground.runner.run import Run
+from playground.model import is_socket_line, target_of_fault, verb_of_fault
+from playground.nemesis import Chaos
+from playground.record import LIVENESS, ClientReport, RunRecord
+from playground.runner import Run
 from playground.serve.chaos import begin_chaos
 from playground.serve.experience import Experience
 from playground.serve.ports import Ports

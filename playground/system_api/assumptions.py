@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from algorithms.machine import Record
-from playground.health.unavailability import MissingResource
+from playground.health import MissingResource
 
 CUTS = ("cut", "isolate", "partition", "mute", "deafen")
 STARTS = ("restart", "start")

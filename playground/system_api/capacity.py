@@ -7,12 +7,11 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 from nodes.work import Prices
-from playground.health.gauges import Gauges
+from playground.health import Gauges
 from playground.system_api.registry import system_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import LoadSpec, ServiceSpec, Spec
-    from playground.model.workload import WorkloadSpec
+    from playground.model import LoadSpec, ServiceSpec, Spec, WorkloadSpec
 
 IN_TIME = 0.8
 """By default, a server drops a request that would wait for more than this share of its sender's timeout."""

@@ -7,13 +7,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, runtime_checkable
 
 from nodes.observation import Observation, Observer
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
-from playground.checks.invariants import INVARIANTS, ProtocolInvariants
-from playground.checks.verdict import CheckResult, Finding
-from playground.model.values import Command, OnNodes, OnPoint, Who
+from playground.checks import INVARIANTS, CheckResult, Finding, HistoryRecorder, ProtocolInvariants
+from playground.model import Command, OnNodes, OnPoint, Who
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
     from playground.system_api.running import Running
 
 

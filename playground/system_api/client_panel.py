@@ -12,10 +12,9 @@ from typing import Literal, NamedTuple
 from algorithms import kv
 from algorithms.machine import Ok, Record
 from nodes.world import World
-from playground.checks.harm import TRACED_KEY
-from playground.language.quoting import write_key
-from playground.model.spec import ServiceSpec
-from playground.model.values import Ask
+from playground.checks import TRACED_KEY
+from playground.language import write_key
+from playground.model import Ask, ServiceSpec
 from playground.system_api.registry import system_of
 
 KEY = TRACED_KEY

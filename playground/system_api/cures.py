@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from algorithms.machine import Record
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 
 class Exposure(NamedTuple):

@@ -6,17 +6,16 @@ import json
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, Protocol
 
-from playground.model.steps import StepActions
-from playground.model.values import Ask
+from playground.model import Ask, StepActions
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
 
     from algorithms.machine import Record
     from nodes.world import World
-    from playground.checks.histories.history import Key
-    from playground.health.unavailability import Work
-    from playground.model.spec import ServiceSpec, Spec
+    from playground.checks import Key
+    from playground.health import Work
+    from playground.model import ServiceSpec, Spec
     from playground.system_api.cures import Cure, Exposure
 
 

@@ -16,11 +16,10 @@ from typing import Any
 from algorithms.machine import Append, Erase, Note, Record, Rule, Save, Send, Trim, Words
 from nodes.observation import Turn
 from nodes.world import World
-from playground.io.escaping import brief, is_legible
-from playground.model.workload import Workload
+from playground.io import brief, is_legible
+from playground.model import Workload
 from playground.system_api.followed import Remark, Step, Tone
-from playground.text.phrases import listed
-from playground.text.values import format_value
+from playground.text import format_value, listed
 
 ONLY_SENT = "sent"
 """The answer that a tracer's `success` gives for a write that nobody acknowledges."""

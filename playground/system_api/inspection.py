@@ -10,18 +10,23 @@ from algorithms.machine import Record
 from nodes.observation import Observation, Turn
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.health.backlog import Backlog, Deliveries
-from playground.health.group_history import GroupHistory
-from playground.health.holdings import Holders
-from playground.health.state import Member, Past, ServiceState
-from playground.health.story import Narrator
-from playground.health.summary_rows import SummaryValue
-from playground.io.errors import BadInput
-from playground.model.values import PlaceSelector
+from playground.health import (
+    Backlog,
+    Deliveries,
+    GroupHistory,
+    Holders,
+    Member,
+    Narrator,
+    Past,
+    ServiceState,
+    SummaryValue,
+)
+from playground.io import BadInput
+from playground.model import PlaceSelector
 from playground.system_api.service_log import ServiceNotes
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
+    from playground.model import ServiceSpec, Spec
 
 
 class Ledger(Protocol):

@@ -10,16 +10,13 @@ from algorithms.machine import Append, Record, Save, Trim
 from algorithms.zoning import Zoning
 from nodes.node import Factory
 from nodes.world import World
-from playground.io.errors import BadInput
-from playground.io.ranges import Ranges
-from playground.io.tables import Table
+from playground.io import BadInput, Ranges, Table
 
 if TYPE_CHECKING:
     from pathlib import Path
 
     from nodes.host import Host
-    from playground.model.spec import PresetSpec, ServiceSpec, Spec
-    from playground.model.workload import WorkloadSpec
+    from playground.model import PresetSpec, ServiceSpec, Spec, WorkloadSpec
 
 
 class NoSettings(Record, frozen=True):

@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from algorithms.connections import ChannelOf
-from playground.model.workload import WorkloadSpec
+from playground.model import WorkloadSpec
 from playground.system_api.assumptions import Assumption
 from playground.system_api.spelling import Spelling
 
 if TYPE_CHECKING:
     from nodes.world import World
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 
 class Default(NamedTuple):

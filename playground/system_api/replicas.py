@@ -10,8 +10,8 @@ from algorithms import kv
 from algorithms.machine import Answer, Asked, Failed, Invoke, Received, Record, Send, Unknown
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.io.escaping import visible
-from playground.model.spec import ServiceSpec
+from playground.io import visible
+from playground.model import ServiceSpec
 from playground.system_api.followed import Tone
 
 Extra = Literal["versions", "replaces", "clocks", "quorums", "timeline"]

@@ -11,16 +11,12 @@ from msgspec.structs import replace
 from algorithms import kv
 from algorithms.machine import Record
 from nodes.world import World
-from playground.checks.histories.history import KvTranslator, OperationTranslator
-from playground.io.problems import unsupported
-from playground.io.tables import Table
-from playground.model.forms import Form, Forms
-from playground.model.requests import verb_of
-from playground.model.values import Ask
-from playground.model.workload import KvOperations, KvWorkload, Operations, WorkloadSpec
+from playground.checks import KvTranslator, OperationTranslator
+from playground.io import Table, unsupported
+from playground.model import Ask, Form, Forms, KvOperations, KvWorkload, Operations, WorkloadSpec, verb_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
+    from playground.model import ServiceSpec, Spec
     from playground.system_api.running import Running
 
 

@@ -7,10 +7,8 @@ from typing import Any, Protocol
 
 from algorithms.machine import Record
 from nodes.world import World
-from playground.health.state import ServiceState
-from playground.health.timeline import Timeline
-from playground.model.spec import Spec
-from playground.model.values import Command, Group
+from playground.health import ServiceState, Timeline
+from playground.model import Command, Group, Spec
 from playground.system_api.inspection import Ledger
 
 

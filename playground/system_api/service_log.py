@@ -7,8 +7,7 @@ from typing import Any, ClassVar, NamedTuple
 
 from algorithms.machine import Append, Invoke, Note, Received, Record, Rule, Save, Send, SetTimer, Words
 from nodes.observation import Turn
-from playground.model.chapter import Chapter
-from playground.model.log_line import Sort
+from playground.model import Chapter, Sort
 
 WAITS = "election"
 """A leader has no timer whose name ends so."""

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from playground.model.workload import WorkloadSpec
+from playground.model import WorkloadSpec
 
 
 class Showing(msgspec.Struct, frozen=True, kw_only=True):

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from algorithms.machine import Record
 from playground.system_api.followed import Tone
 from playground.system_api.following import Reaction, Trail
-from playground.text.phrases import lasting
+from playground.text import lasting
 
 
 class SparingReaction(Reaction):

@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 
 from algorithms.machine import Record, counted, type_name
 from algorithms.wording import join_with_and
-from playground.io.escaping import brief, visible
-from playground.text.values import fields_of, format_value, stated_fields
+from playground.io import brief, visible
+from playground.text import fields_of, format_value, stated_fields
 
 LONGEST_VALUE = 21
 LONGEST_PHRASE = 72
@@ -163,7 +163,7 @@ UNKNOWN = Saying(spelled_out, answers=is_named_response)
 # ---------------------------------------------------------------- parts of phrases
 
 
-def shown(name: str) -> str:
+def shortened_name(name: str) -> str:
     """A key or a name, short enough for a sentence. It loses its middle, as generated ones differ in their ends."""
     kept = (LONGEST_VALUE - len("...")) // 2
     return name if len(name) <= LONGEST_VALUE else f"{name[:kept]}...{name[-kept:]}"
@@ -173,7 +173,7 @@ def literal(value: object) -> str:
     """A user's value. A text has quotation marks, or it would be read as a part of the sentence."""
     if isinstance(value, str) and PADDED.fullmatch(value):
         value = value.rstrip(".")
-    return shown(format_value(value))
+    return shortened_name(format_value(value))
 
 
 def few(items: Iterable[str], noun: str, most: int = 2) -> str:
@@ -181,7 +181,7 @@ def few(items: Iterable[str], noun: str, most: int = 2) -> str:
     found = list(items)
     if not found:
         return f"no {noun}s"
-    return join_with_and([shown(item) for item in found]) if len(found) <= most else counted(len(found), noun)
+    return join_with_and([shortened_name(item) for item in found]) if len(found) <= most else counted(len(found), noun)
 
 
 def numbered(first: int, count: int, noun: str, plural: str = "") -> str:

@@ -26,21 +26,17 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from algorithms.machine import Record, type_name
-from playground.io.errors import BadInput, closest, how_to_install
-from playground.io.problems import unsupported
-from playground.language.namesakes import is_namesake_for
+from playground.io import BadInput, closest, how_to_install, unsupported
+from playground.language import is_namesake_for
+from playground.model import SOCKET_COMMANDS, WIRE_COMMANDS, Ask, PluginRequest, usage, verb_of, wire_arguments
 from playground.model.catalogue import API_VERSION
-from playground.model.requests import verb_of
-from playground.model.sockets import SOCKET_COMMANDS
-from playground.model.values import Ask, PluginRequest
-from playground.model.wire import WIRE_COMMANDS, usage, wire_arguments
-from playground.system_api.checking import AllUp, Checker, Checking, Settling, Watcher
+from playground.system_api.checking import Checking
 from playground.system_api.faults import FaultModel
-from playground.system_api.inspection import Consumer, Holdings, Inspection, Ledger, Messaging, Section, Welcome
+from playground.system_api.inspection import Inspection, Messaging
 from playground.system_api.machines import Machines, UserCode
 from playground.system_api.production import Production
-from playground.system_api.requests import AtServer, NoWorkloads, Requests, Unanswered, Workloads
-from playground.system_api.showing import Demo, Showing
+from playground.system_api.requests import NoWorkloads, Requests, Unanswered, Workloads
+from playground.system_api.showing import Demo
 from playground.system_api.timings import RealTimings
 
 if TYPE_CHECKING:
@@ -48,11 +44,6 @@ if TYPE_CHECKING:
     from playground.system_api.running import Running
     from playground.system_api.speech import Speech
 
-__all__ = [
-    "API_VERSION", "AllUp", "AtServer", "Checker", "Checking", "Consumer", "Demo", "FaultModel", "Holdings",
-    "Inspection", "Ledger", "Machines", "Messaging", "NoWorkloads", "Requests", "Section", "Settling", "Showing",
-    "System", "Unanswered", "UserCode", "Watcher", "Welcome", "Workloads",
-]  # fmt: skip
 
 _TYPO_SIMILARITY = 0.8
 """How similar (from 0 to 1) an unknown verb must be to a wire command to be reported as a typo of that command."""

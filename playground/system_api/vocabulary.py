@@ -6,10 +6,8 @@ from collections.abc import Callable, Collection
 from typing import NamedTuple
 
 from algorithms.machine import Record
-from playground.io.amounts import read_duration
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
-from playground.model.wire import ANY, DelayNext, FailNext, RequestFault
+from playground.io import BadInput, brief, nearest, read_duration
+from playground.model import ANY, DelayNext, FailNext, RequestFault
 
 MOST_LISTED = 40
 """A message about an unknown name lists the known ones, unless there are more."""

@@ -40,3 +40,6 @@ A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-i
 | `typed_client.py` | its client for tests, as in `cluster.raft`; `playground/__init__.py` declares the attribute |
 | `language/`, `checks/`, `faults/` | commands and questions; checkers, models and planted bugs; faults and races |
 """
+
+# mypy: implicit-reexport
+lazy from . import broker, keeper, raft, replicated, ring, servers, synod

@@ -4,3 +4,8 @@ Start with `lessons`: texts with questions that a cluster answers. `walkthroughs
 `practice` asks about fresh cases, and `first_steps` says what a newcomer is offered first. Nothing here knows the
 screen. The labs are in `playground.labs`.
 """
+
+# mypy: implicit-reexport
+lazy from . import lessons, practice, walkthroughs
+lazy from .first_steps import FIRST_STEPS, SECOND_HOUR, UNLISTED, WHOLE_COURSE
+lazy from .topics import WORD, Document, TopicIndex, keywords

@@ -9,3 +9,9 @@ scenario, and `protocol` has pytest run it and shrinks a failure. `properties` g
 trial, and `tracebacks` leaves the user's frames of an error. `served` is behind the fixtures for real clients.
 `other_plugins` keeps pytest-asyncio and anyio from running our tests.
 """
+
+# mypy: implicit-reexport
+lazy from .other_plugins import for_trio
+lazy from .programs.marker import call_as_program
+lazy from .protocol import call, run_and_report, set_up
+lazy from .served import factory_for, served_for

@@ -9,13 +9,12 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.health import holdings
-from playground.health.holdings import Held, Holding
-from playground.io.errors import BadInput
-from playground.meters.balance import BalanceMeter
-from playground.meters.recorder.full import FullRecorder
-from playground.record.measured.moves import added_up, by_holding, net_hand_overs
-from playground.text.values import join_with_and
+from playground import health
+from playground.health import Held, Holding
+from playground.io import BadInput
+from playground.meters import BalanceMeter, FullRecorder
+from playground.record import added_up, by_holding, net_hand_overs
+from playground.text import join_with_and
 
 
 @dataclass(frozen=True)
@@ -92,20 +91,20 @@ def holdings_of(run: FullRecorder, service: str, kind: str | None, group: str | 
         items=items,
         down=down,
         unheld=shares.unheld,
-        imbalance=shares.imbalance if shares.kind.has_imbalance else holdings.imbalance(loads),
+        imbalance=shares.imbalance if shares.kind.has_imbalance else health.imbalance(loads),
     )
 
 
 def moves_of(meter: BalanceMeter, kind: str | None, now: int) -> list[Move]:
     """The moves of this kind, or of all. Raises BadInput."""
     wanted = _held(kind) if kind else None
-    found: list[holdings.Move] = []
+    found: list[health.Move] = []
     for moves in by_holding(move for move in meter.fields()["moves"] if wanted in (None, move.kind)):
         found += _whole(moves, now) if moves[0].kind in (Held.LEADERS, Held.PARTITIONS) else moves
     return [_in_seconds(move) for move in sorted(found, key=lambda move: move.until)]
 
 
-def _whole(steps: Sequence[holdings.Move], now: int) -> Iterator[holdings.Move]:
+def _whole(steps: Sequence[health.Move], now: int) -> Iterator[health.Move]:
     """Join the steps of each fail-over or rebalance. It lasts until every partition has a holder again."""
     taken = []
     for step in (move for move in steps if move.hand_overs):
@@ -117,7 +116,7 @@ def _whole(steps: Sequence[holdings.Move], now: int) -> Iterator[holdings.Move]:
         yield replace(_joined(taken), until=now, is_open=True)
 
 
-def _joined(steps: Sequence[holdings.Move]) -> holdings.Move:
+def _joined(steps: Sequence[health.Move]) -> health.Move:
     move = added_up(steps)
     changes = tuple(transfer for transfer in net_hand_overs(move) if transfer.old != transfer.new)
     return replace(move, hand_overs=changes, gained=Counter(change.new for change in changes if change.new))
@@ -137,7 +136,7 @@ def _choices(present: Sequence[Holding]) -> str:
     )
 
 
-def _in_seconds(move: holdings.Move) -> Move:
+def _in_seconds(move: health.Move) -> Move:
     return Move(
         kind=move.kind.value,
         group=move.after.group,

@@ -28,36 +28,31 @@ from algorithms.units import SECOND
 from nodes.host import Host, Pace, SteppingClock, open_host
 from nodes.host.batches import seeded_batches
 from nodes.world import World
-from playground.cluster.commands.add_and_remove_nodes import carry_out, is_shutting_down, removed_nodes
-from playground.cluster.commands.one_move_at_a_time import until_accepted
-from playground.cluster.session import Session
-from playground.config.timings import time_to_settle
-from playground.io.errors import BadInput
-from playground.language import STEPS, Command, bind, parse, parse_step
-from playground.language.names import IT, no_such
-from playground.meters.recorder.full import full_recorder_of
-from playground.model import catalogue
-from playground.model.steps import is_one_command
-from playground.model.values import Group
-from playground.runner.run import LOOK, Run
-from playground.scripts.conditions.asked_by_tests import TextQuestion, names_now
-from playground.scripts.conditions.inquiry import Inquiry
-from playground.scripts.files.chaos_script import read_steps, without_comments
-from playground.scripts.files.scenario import SETTLE
-from playground.scripts.steps.actions import until_elected
-from playground.scripts.steps.claims import failed_steps
-from playground.scripts.steps.script import Script
-from playground.scripts.steps.state import LONGEST_WAIT
-from playground.system_api.registry import load_system
+from playground.cluster import Session, carry_out, is_shutting_down, removed_nodes, until_accepted
+from playground.config import time_to_settle
+from playground.io import BadInput
+from playground.language import IT, STEPS, bind, no_such, parse, parse_step
+from playground.meters import LOOK, full_recorder_of
+from playground.model import Command, Group, catalogue, is_one_command
+from playground.runner import Run
+from playground.scripts.conditions import Inquiry, TextQuestion, names_now
+from playground.scripts.files import SETTLE, read_steps, without_comments
+from playground.scripts.steps import LONGEST_WAIT, Script, failed_steps, until_elected
+from playground.system_api import load_system
 from playground.testing.balance import Holdings, Move, holdings_of, moves_of
 from playground.testing.events import EventKind, EventSource, EventStream
 from playground.testing.on_demand import OnDemandRun
 from playground.testing.reports import HtmlReport, report_data, report_markdown, report_page, report_text
-from playground.typed_clients.blocks import block, block_use_in
-from playground.typed_clients.fault_blocks import FaultBlocks
-from playground.typed_clients.figures_in_seconds import Figures, in_seconds
-from playground.typed_clients.service_client import Caller, outcome_of
-from playground.typed_clients.typed_faults import TypedFaults
+from playground.typed_clients import (
+    Caller,
+    FaultBlocks,
+    Figures,
+    TypedFaults,
+    block,
+    block_use_in,
+    in_seconds,
+    outcome_of,
+)
 
 _NODE: ContextVar[str] = ContextVar("node")
 """The node on which the calling task was spawned."""

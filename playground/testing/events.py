@@ -13,15 +13,15 @@ from trio.lowlevel import ParkingLot
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.checks.harm import Harm
-from playground.cluster.session import Session
-from playground.health.values import Health, Line, LineKind
-from playground.io.errors import BadInput
-from playground.meters.recorder.live import LiveRecorder
-from playground.narration.live.monitor import Monitor
-from playground.scripts.conditions.inquiry import Inquiry
-from playground.system_api.checking import NoWatcher
-from playground.typed_clients.service_client import microseconds
+from playground.checks import Harm
+from playground.cluster import Session
+from playground.health import Health, Line, LineKind
+from playground.io import BadInput
+from playground.meters import LiveRecorder
+from playground.narration import Monitor
+from playground.scripts.conditions import Inquiry
+from playground.system_api import NoWatcher
+from playground.typed_clients import microseconds
 
 EventKind = Literal[
     "fault",

@@ -11,17 +11,9 @@ from typing import Any
 import tomli_w
 from msgspec.structs import replace
 
-from playground.config.default_cluster import CLUSTERS, FOR_SCRIPTS
-from playground.config.real_tables import translate_products
-from playground.config.table_conversion import cluster_table, workload_table
-from playground.io import consent
-from playground.io.errors import BadInput, mistakes_in
-from playground.io.input_file import read_text
-from playground.io.tables import merged, read_toml
-from playground.language import read_duration
-from playground.scripts.files.built_in import is_built_in, source_of
-from playground.scripts.files.chaos_script import is_script
-from playground.scripts.files.scenario import Scenario, load, read_scenario
+from playground.config import CLUSTERS, FOR_SCRIPTS, cluster_table, translate_products, workload_table
+from playground.io import BadInput, consent, merged, mistakes_in, read_duration, read_text, read_toml
+from playground.scripts.files import Scenario, is_built_in, is_script, load, read_scenario, source_of
 from playground.usercode.hosts.maelstrom import hosting
 
 CHAOS_SETTINGS = {"profile": "swarm", "start": "0s", "duration": "10s", "longest": "2s"}

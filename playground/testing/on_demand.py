@@ -19,16 +19,15 @@ from nodes.agenda import Item, Wake
 from nodes.faults import StopService
 from nodes.observation import NO_SERVICE, Injected, Observation, Observer, Watch
 from nodes.world import World
-from playground.cluster.digest import Digest
-from playground.cluster.session import Session, play_again
-from playground.io.errors import BadInput
-from playground.language import parse, write
-from playground.meters.recorder.full import LOOK, DeferredRecorder
+from playground.cluster import Digest, Session, play_again
+from playground.io import BadInput
+from playground.language import parse, write_command
+from playground.meters import LOOK, DeferredRecorder
+from playground.model import Spec
 from playground.model.catalogue import SIDE_BY_SIDE
-from playground.model.spec import Spec
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.system_api.planted_bugs.mutation import planted_now
+from playground.runner import Run
+from playground.scripts.files import Scenario
+from playground.system_api import planted_now
 from playground.testing.same_state import are_equal, differing_node
 
 
@@ -125,7 +124,7 @@ class OnDemandRun(DeferredRecorder):
         commands = self.session.interventions[len(run.session.interventions) :]
         # A program makes thousands of requests, and to parse them again would take a quarter of the time.
         latest_requests = islice(reversed(self.session.answers.requests.values()), len(commands))
-        parsed = {write(request): request for request in latest_requests}
+        parsed = {write_command(request): request for request in latest_requests}
         for command in commands:
             self._repeat_direct_faults(run)
             self._play_before(run, command.at)

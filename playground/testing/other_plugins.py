@@ -13,7 +13,7 @@ from collections.abc import Iterator
 import pytest
 import trio
 
-from playground.io.errors import BadInput
+from playground.io import BadInput
 
 BACKEND = "anyio_backend"
 FOR_ASYNCIO = "for asyncio code, use the marker `simulated` or the fixture `served_cluster`"

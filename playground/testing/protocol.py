@@ -18,14 +18,11 @@ import pytest
 from _pytest.runner import runtestprotocol  # Not public, but what every plugin that repeats a test relies on.
 
 from algorithms.machine import counted
-from playground.cluster.saved_files import keep_new
-from playground.experiments.shrinking.halving import stretches
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument
-from playground.io.folders import state_folder
-from playground.io.input_file import read_text
+from playground.cluster import keep_new
+from playground.experiments.shrinking import stretches
+from playground.io import BadInput, as_argument, read_text, state_folder
 from playground.language import parse_step
-from playground.model.steps import At
+from playground.model import At
 from playground.testing import other_plugins, properties
 from playground.testing.markers import read_markers
 from playground.testing.trial import CheckedCluster, Schedule, Trial

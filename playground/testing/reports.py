@@ -8,10 +8,10 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from playground.io.errors import BadInput
-from playground.record.run_record import STEPS, RunRecord
-from playground.runner.run import Run
-from playground.text.document import Paragraph
+from playground.io import BadInput
+from playground.record import STEPS, RunRecord
+from playground.runner import Run
+from playground.text import Paragraph
 
 
 class ChecksFailed(AssertionError):
@@ -44,8 +44,8 @@ def report_text(running: Run, verbose: bool) -> str:
     """What `playground run` would write into a file."""
     from rich.console import Console  # Most tests ask for no report, and these imports take time.
 
-    from playground.report.document import print_report
-    from playground.text.console import PLAIN
+    from playground.report import print_report
+    from playground.text import PLAIN
 
     text = StringIO()
     console = Console(file=text, width=PLAIN, force_terminal=False, force_jupyter=False, color_system=None)
@@ -55,9 +55,8 @@ def report_text(running: Run, verbose: bool) -> str:
 
 def report_markdown(running: Run) -> str:
     """Return what `playground run --markdown` would write."""
-    from playground.report.document import run_document
-    from playground.report.report import report_of
-    from playground.text.markdown import as_markdown
+    from playground.report import report_of, run_document
+    from playground.text import as_markdown
 
     report = report_of(running.with_overview(_result(running)))
     return as_markdown([run_document(report, is_full=True, repeat=_how_to_repeat(running))])
@@ -65,8 +64,7 @@ def report_markdown(running: Run) -> str:
 
 def report_data(running: Run) -> dict[str, Any]:
     """Return what `playground run --json` would write into its field `report`."""
-    from playground.report.json_report import report_facts
-    from playground.report.report import report_of
+    from playground.report import report_facts, report_of
 
     result = running.with_overview(_result(running))
     return report_facts(report_of(replace(result, background=())))
@@ -74,11 +72,11 @@ def report_data(running: Run) -> dict[str, Any]:
 
 def report_page(running: Run) -> HtmlReport:
     """What `playground run --html` would write. Raises BadInput if the run cannot be played again."""
-    from playground.export.page import chapter, page
+    from playground.export import chapter, render_report_page
 
     if has_sockets(running):
         raise BadInput("a page is drawn from a replay, which would lack what your sockets have sent; use `report`")
-    return HtmlReport(page([chapter(running, _result(running), repeat=_how_to_repeat(running))]).decode())
+    return HtmlReport(render_report_page([chapter(running, _result(running), repeat=_how_to_repeat(running))]).decode())
 
 
 def _how_to_repeat(running: Run) -> Paragraph:

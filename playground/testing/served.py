@@ -10,14 +10,13 @@ from typing import Any
 
 import pytest
 
-from playground.checks.evidence import Evidence
-from playground.debugger.saved_runs.saving import how_to_replay
-from playground.io.errors import BadInput, mistakes_in
-from playground.record.run_record import RunRecord
-from playground.report.sentences import summary_lines
-from playground.runner.evidence import evidence_of, with_evidence_verdict
-from playground.serve.background import Served, serving
-from playground.serve.remedies import ways_out
+from playground.checks import Evidence
+from playground.debugger.saved_runs import how_to_replay
+from playground.io import BadInput, mistakes_in
+from playground.record import RunRecord
+from playground.report import summary_lines
+from playground.runner import evidence_of, with_evidence_verdict
+from playground.serve import Served, serving, ways_out
 from playground.testing.markers import beside
 
 OPTIONS = ("nodes", "settings", "chaos", "seed", "real_timings", "may_fail", "allow")

@@ -15,17 +15,17 @@ from algorithms.units import SECOND
 from nodes.host import SteppingClock, Stuck
 from nodes.host.batches import CAN_SEED_BATCHES
 from nodes.observation import Observer
-from playground.config.timings import time_to_settle
-from playground.io.errors import BadInput
-from playground.model.spec import Spec
-from playground.runner.run import Run, check_names
-from playground.scripts.files.scenario import SETTLE, Scenario
+from playground.config import time_to_settle
+from playground.io import BadInput
+from playground.model import Spec
+from playground.runner import Run, check_names
+from playground.scripts.files import SETTLE, Scenario
 from playground.testing.cluster import Cluster
 from playground.testing.markers import read_markers
 from playground.testing.on_demand import OnDemandRun, can_measure_later
 from playground.testing.reports import require_checks
-from playground.typed_clients.blocks import block
-from playground.usercode.hosts.program.failures import TESTED_TRIO
+from playground.typed_clients import block
+from playground.usercode.hosts.program import TESTED_TRIO
 
 
 @block

@@ -9,8 +9,8 @@ from types import TracebackType
 import trio
 
 from nodes.host import Stuck
-from playground.io.errors import BadInput
-from playground.typed_clients.service_client import RequestError
+from playground.io import BadInput
+from playground.typed_clients import RequestError
 
 OURS = ("playground", "nodes", "algorithms", "trio", "pytest_trio", "outcome", "contextlib")
 """The packages that run a test, or that it calls."""

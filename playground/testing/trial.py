@@ -14,17 +14,18 @@ from msgspec.structs import replace
 from nodes.host import SteppingClock
 from nodes.host.batches import seeded_batches
 from nodes.observation import Observer, Watch
-from playground.checks.verdict import CheckResult, Finding
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session
-from playground.debugger.why.graph import Graph
-from playground.language import parse_step, write_duration
-from playground.model.line import Line
-from playground.nemesis.profiles import profile_of
-from playground.record.run_record import LIVENESS, STEPS, RunRecord
-from playground.runner.run import LOOK, Run
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.script import Script
+from playground.checks import CheckResult, Finding
+from playground.cluster import Recording, Session
+from playground.debugger.why import Graph
+from playground.io import write_duration
+from playground.language import parse_step
+from playground.meters import LOOK
+from playground.model import Line
+from playground.nemesis import profile_of
+from playground.record import LIVENESS, STEPS, RunRecord
+from playground.runner import Run
+from playground.scripts.files import Scenario
+from playground.scripts.steps import Script
 from playground.testing.cluster import Cluster
 from playground.testing.reports import ChecksFailed, has_sockets, require_checks
 from playground.testing.standalone import warn_of_unseeded_tasks
@@ -70,7 +71,7 @@ class Trial:
         # A graph cannot watch a head start, which is played before it has the session. Such a cluster runs no tasks
         # with sockets, so its page is made from a replay.
         if observed and not scenario.spec.head_start:
-            from playground.export.trace import RunTrace
+            from playground.export import RunTrace
 
             self.observed = RunTrace(Recording(self.scenario.spec, scenario.seed, (), 0), self._begin)
         else:
@@ -152,14 +153,16 @@ class Trial:
 
     def page(self, repeat: str) -> bytes:
         """The page of a trial that was observed. `repeat` is the command that repeats it."""
-        from playground.export.page import chapter, page
-        from playground.text.document import Command
+        from playground.export import chapter, render_report_page
+        from playground.text import Command
 
         recording = self.running.recording
         if self.observed is not None:
             self.observed.graph.recording = recording
         is_replayable = not has_sockets(self.running)
-        return page([chapter(self.running, self._result(), self.observed, Command("repeat:", repeat), is_replayable)])
+        return render_report_page(
+            [chapter(self.running, self._result(), self.observed, Command("repeat:", repeat), is_replayable)]
+        )
 
     def _result(self) -> RunRecord:
         """The verdict, in which the test's exception is a check."""

@@ -13,7 +13,7 @@ from rich.console import Console, ConsoleOptions, RenderableType
 from rich.segment import Segment
 from rich.text import Text
 
-from playground.io.escaping import visible_lines
+from playground.io import visible_lines
 from playground.text.document import (
     Block,
     Bullets,

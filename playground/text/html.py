@@ -9,7 +9,7 @@ from typing import assert_never
 
 from rich.text import Text
 
-from playground.io.escaping import visible_lines
+from playground.io import visible_lines
 from playground.text.document import (
     Block,
     Bullets,

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import assert_never
 
-from playground.io.escaping import visible, visible_lines
+from playground.io import visible, visible_lines
 from playground.text.document import (
     Block,
     Bullets,

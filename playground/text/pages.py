@@ -19,7 +19,7 @@ from typing import Any
 
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 
-from playground.io.escaping import visible_lines
+from playground.io import visible_lines
 
 _ROOT = Path(__file__).parent.parent
 

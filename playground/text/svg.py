@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from html import escape
 
-from playground.io.escaping import visible
+from playground.io import visible
 
 
 class Svg(str):

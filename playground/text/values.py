@@ -14,7 +14,7 @@ import msgspec
 
 from algorithms.wording import display_form
 from algorithms.wording import join_with_and as join_with_and
-from playground.io.escaping import as_literal, brief, is_legible
+from playground.io import as_literal, brief, is_legible
 
 LONGEST = 60
 """The most characters of each side of a difference."""

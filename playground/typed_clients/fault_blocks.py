@@ -6,13 +6,11 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
 from nodes import faults
-from playground.cluster.commands.standing_faults import DOWN, Part, StandingFault, StandingFaults, restarting_halted
-from playground.cluster.session import Session
-from playground.io.errors import BadInput
-from playground.language import Command, parse, write
-from playground.language.faults import undoing
-from playground.model.values import Group
-from playground.scripts.steps.script import Script
+from playground.cluster import DOWN, Part, Session, StandingFault, StandingFaults, restarting_halted
+from playground.io import BadInput
+from playground.language import parse, undoing, write_command
+from playground.model import Command, Group
+from playground.scripts.steps import Script
 
 
 class FaultBlocks:
@@ -29,7 +27,9 @@ class FaultBlocks:
     def holding(self, command: Command, names: Mapping[str, Group]) -> Iterator[None]:
         """Keep a fault in force during the block. Nothing here waits, so a cancellation cannot skip its end."""
         if undoing(command) is None:
-            raise BadInput(f'"{write(command)}" is not a lasting fault, so a block cannot end it; use cluster.do')
+            raise BadInput(
+                f'"{write_command(command)}" is not a lasting fault, so a block cannot end it; use cluster.do'
+            )
         own = self._begin(command, names)
         self._open += 1
         try:

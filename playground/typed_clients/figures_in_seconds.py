@@ -7,8 +7,7 @@ from typing import Any, NamedTuple
 from msgspec.structs import asdict
 
 from algorithms.units import SECOND
-from playground.record.figures import ServiceFigures
-from playground.record.words.labels import TIMES
+from playground.record import TIMES, ServiceFigures
 
 # As in typeshed, Any stands for a None that callers need not rule out. `longest_outage < 1` is meant to fail on None.
 Measured = float | Any

@@ -14,16 +14,14 @@ import trio
 from algorithms.kv import Value
 from algorithms.machine import Failed, Record, Unknown
 from algorithms.units import MS, SECOND
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.ranges import TIME_OR_NONE, WHOLE, Range
-from playground.language import Ask, write
-from playground.model.values import Reach
+from playground.io import TIME_OR_NONE, WHOLE, BadInput, Range, brief
+from playground.language import write_command
+from playground.model import Ask, Reach
 from playground.typed_clients.blocks import block_use_in
 
 if TYPE_CHECKING:
     from nodes.host import Host
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
 LEADER_WAIT = 30.0
 """How long a client waits for a leader, in seconds. A fail-over takes up to a third of that in production."""
@@ -114,7 +112,7 @@ class Caller(NamedTuple):
         if self.host.now == began:
             await self.host.sleep(SHORTEST_FAILURE)
         error = RequestFailed if is_read or isinstance(outcome, Failed) else UnknownOutcome
-        raise error(write(self.session.answers.requests[request_id]), outcome.reason)
+        raise error(write_command(self.session.answers.requests[request_id]), outcome.reason)
 
 
 class ServiceClient:

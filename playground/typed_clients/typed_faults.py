@@ -10,8 +10,7 @@ from collections.abc import Awaitable, Iterable
 from contextlib import AbstractAsyncContextManager
 from typing import Any
 
-from playground.io.errors import BadInput
-from playground.language import write_duration, write_share
+from playground.io import BadInput, write_duration, write_share
 from playground.typed_clients.service_client import microseconds
 
 Nodes = str | Iterable[str]

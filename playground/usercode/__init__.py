@@ -5,3 +5,6 @@ searches for a failure, and reports it.
 
 The core does not import this package. It finds a host by its name, when a scenario needs one.
 """
+
+# mypy: implicit-reexport
+lazy from . import hosts, testing

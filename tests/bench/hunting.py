@@ -28,7 +28,7 @@ from figures import Figure
 
 from playground.experiments.sweeps import batch
 from playground.scripts.files.what_if import load_edited
-from playground.system_api.planted_bugs.catalogue import planted_bugs
+from playground.system_api.planted_bugs.catalogue import all_planted_bugs
 from playground.system_api.planted_bugs.mutation import Mutation, planted
 
 TREE = Path(__file__).resolve().parents[2]
@@ -73,7 +73,7 @@ def bugs_of(file: str) -> dict[str, tuple[str, Mutation]]:
     if not file:
         return {
             name: (each.chaos_scenario, each.mutation)
-            for name, each in planted_bugs().items()
+            for name, each in all_planted_bugs().items()
             if not each.mutation.equivalent
         }
     found = {}

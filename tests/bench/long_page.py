@@ -14,7 +14,7 @@ from time import process_time
 from figures import Figure
 from memory import resident
 
-from playground.export.page import chapter, page
+from playground.export.page import chapter, render_report_page
 from playground.io.garbage import with_lazy_collector
 from playground.runner.run import Run
 from playground.scripts.files.scenario import script_scenario
@@ -39,7 +39,7 @@ def main() -> int:
         began = process_time()
         result = running.play().result()
         ran = process_time()
-        size = len(page([chapter(running, result)]))
+        size = len(render_report_page([chapter(running, result)]))
         ended = process_time()
     figures = [
         Figure("the run", ran - began, "s"),

@@ -6,12 +6,14 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from playground.language import parse_step, write, write_step
+from playground.language import parse_step, write_command, write_step
 from playground.model.line import Line
 from playground.model.spec import Spec, service_of
 from playground.model.steps import At
 from playground.model.values import Ask, Command, Named, OnNodes
-from playground.nemesis.schedule import Chaos, kinds_for, uniform_faults
+from playground.nemesis.profiles import Chaos
+from playground.nemesis.schedule import uniform_faults
+from playground.nemesis.subject import kinds_for
 
 SERVERS = ("n1", "n2", "n3", "n4", "n5")
 CLIENTS = ("c1", "c2")
@@ -47,7 +49,7 @@ def concerned(lines: tuple[Line, ...], fault: str) -> set[str]:
 def must_be_one_fault_kind(lines: tuple[Line, ...]) -> None:
     """Check that there are many lines, with one verb that begins the fault and one that ends it."""
     assert len(lines) > 20
-    assert len({write(each).split()[0] for each in commands(lines)}) <= 2
+    assert len({write_command(each).split()[0] for each in commands(lines)}) <= 2
 
 
 def must_be_sentences(lines: tuple[Line, ...]) -> None:

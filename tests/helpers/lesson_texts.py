@@ -9,7 +9,7 @@ from playground.teaching.lessons import Lesson, LessonPlayer
 from playground.teaching.lessons.library import released
 from playground.teaching.lessons.parser import read_lesson
 from playground.teaching.lessons.plain import spoken
-from playground.teaching.lessons.sheet import sheet
+from playground.teaching.lessons.sheet import sheet_of
 
 ELECT = "```run\nwait until leader(raft) within 3s\n```\n"
 ASK = """```predict
@@ -50,7 +50,7 @@ def lesson(body: str, front: str = "") -> Lesson:
 
 def on_the_page(player: LessonPlayer) -> list[str]:
     """What the reader sees, a line for each passage."""
-    return [spoken(each) for part in sheet(player) for each in part if each.tone != "gap"]
+    return [spoken(each) for part in sheet_of(player) for each in part if each.tone != "gap"]
 
 
 def as_released(name, commit):

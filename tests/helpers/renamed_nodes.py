@@ -20,7 +20,7 @@ from playground.debugger.sequence.arranging import arranged
 from playground.debugger.sequence.formats import as_text
 from playground.debugger.sequence.reasons import of_answer
 from playground.debugger.why.graph import Graph
-from playground.debugger.why.why import of_line, why
+from playground.debugger.why.why import explain_subject, of_line
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario
 
@@ -116,7 +116,9 @@ def outputs(source):
     recording = run.recording_before_settling
     graph = Graph.of(recording)
     found = {"turns": " ".join(f"{point.at}:{point.node}" for point in graph.points)}
-    answers = {f"why {node}": why(recording, node, graph=graph) for node in (graph.nodes[0], graph.nodes[-1])}
+    answers = {
+        f"why {node}": explain_subject(recording, node, graph=graph) for node in (graph.nodes[0], graph.nodes[-1])
+    }
     for line in _questions(log.lines):
         answers[f"why line {line.number}"] = of_line(graph, line)
     for title, answer in answers.items():

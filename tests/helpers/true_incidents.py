@@ -7,9 +7,10 @@ from collections import Counter
 
 from playground.health.state import WHOLE
 from playground.record.explain.periods import MOST_PERIODS
+from playground.record.incidents.ranking import Weight
 from playground.record.measured.intervals import covered
 from playground.record.measured.requests import Kind
-from playground.report.cost_cells import Present, Weight, cell_of
+from playground.report.cost_cells import Present, cell_of
 from playground.report.json_report import report_facts
 from playground.report.report import report_of
 from playground.runner.leaving_out import Rerun

@@ -1,6 +1,5 @@
 """Holds a run's report against the run. Each function yields what it finds untrue."""
 
-
 from algorithms.units import SECOND
 from nodes.observation import Turn, Watch
 from playground.health.state import WHOLE

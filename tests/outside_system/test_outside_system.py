@@ -16,7 +16,7 @@ import pytest
 from helpers.screen.boards import Watched
 
 from playground.cluster.session import Session
-from playground.language import complete, names_of, parse_condition
+from playground.language import complete_word, names_of, parse_condition
 from playground.model import catalogue as systems
 from playground.record.run_record import RunRecord
 from playground.runner.evidence import run_scenario as run
@@ -87,7 +87,7 @@ def test_conditions_selectors_and_completion_know_it() -> None:
     assert evaluate(count, session)
     assert evaluate(parse_condition("passed(token_ring) > 10"), session)
     text = "token_ring: "
-    assert complete(text, len(text), session.spec, session.world)[0] == "acquire"
+    assert complete_word(text, len(text), session.spec, session.world)[0] == "acquire"
     (holder,) = (name for name in session.spec.nodes if evaluate(parse_condition(f"role({name}) == holder"), session))
     assert session.do("pause holder(token_ring)").text == f"pause {holder}"
 

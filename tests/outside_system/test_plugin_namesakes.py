@@ -13,9 +13,10 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
-from playground.language import Form, Question, names_of, parse, parse_condition, write
+from playground.language import names_of, parse, parse_condition, write_command
 from playground.language.table import BUILT_IN
 from playground.model import catalogue
+from playground.model.forms import Form, Question
 from playground.model.requests import Request
 from playground.runner.evidence import run_scenario
 from playground.scripts.conditions.evaluation import explain, look_up
@@ -146,7 +147,7 @@ def test_a_command_with_a_grammar_is_the_plugins_unless_another_service_is_named
     with_verb(verb)
     session = started()
     recorded = done(f"{verb} x 2", session).text
-    assert recorded == write(parse(recorded)) == f"mine: {verb} x 2 on c1"
+    assert recorded == write_command(parse(recorded)) == f"mine: {verb} x 2 on c1"
     done(f"mine: {verb} x", session)
     done("raft: put x 7", session)
     for run in (session, replay(session.recording())):

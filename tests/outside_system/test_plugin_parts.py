@@ -17,10 +17,11 @@ from msgspec.structs import replace
 from playground.cluster import recording
 from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.language import Form, complete, names_of, parse, parse_condition, write
+from playground.language import complete_word, names_of, parse, parse_condition, write_command
 from playground.language.table import language
 from playground.meters.recorder.live import LiveRecorder
 from playground.model import catalogue
+from playground.model.forms import Form
 from playground.narration.live.monitor import Monitor
 from playground.runner.evidence import run_scenario as run
 from playground.scripts.conditions.evaluation import evaluate
@@ -109,7 +110,7 @@ def test_its_command_question_and_selector_work():
 
 def test_its_keywords_are_still_names():
     spec_with()
-    assert write(parse("put increment 1")) == "put increment 1"
+    assert write_command(parse("put increment 1")) == "put increment 1"
 
 
 def test_help_and_completion_have_both_kinds_of_command():
@@ -118,7 +119,7 @@ def test_help_and_completion_have_both_kinds_of_command():
     session.run_until(50 * MS)
 
     def offers(text, start="command"):
-        return complete(text, len(text), session.spec, session.world, start)
+        return complete_word(text, len(text), session.spec, session.world, start)
 
     assert offers("incr") == ["increment"]
     assert offers("increment ") == offers("kill home(") == ["visits"]
@@ -217,7 +218,7 @@ def test_forms_that_do_not_fit_are_refused_and_spoil_no_other_cluster(changes, s
     forget()
     with pytest.raises(BadInput, match=f"the commands of the plug-in counters cannot be added .*{sentence}"):
         spec_with()
-    assert write(parse("put x 1")) == "put x 1"
+    assert write_command(parse("put x 1")) == "put x 1"
 
 
 @pytest.mark.parametrize("command", cases(slow=["run", "shrink"]))

@@ -33,7 +33,7 @@ from playground.model.spec import ServiceSpec, Spec, service_of
 from playground.record.run_record import RunRecord
 from playground.runner.evidence import run_scenario as run
 from playground.scripts.files.scenario import load
-from playground.system_api.system import Ledger
+from playground.system_api.inspection import Ledger
 
 USUAL = RaftView(
     name="",

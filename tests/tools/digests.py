@@ -15,7 +15,8 @@ from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 from playground.runner.evidence import run_scenario as run
-from playground.scripts.files.scenario import built_in, load
+from playground.scripts.files.built_in import built_in_scenarios
+from playground.scripts.files.scenario import load
 
 TABLE = Path(__file__).parents[1] / "digests.json"
 OTHER_SEEDS = (2001, 2002)
@@ -38,14 +39,14 @@ def main() -> None:
     asked = parser.parse_args()
     before = json.loads(TABLE.read_text(encoding="utf-8")) if TABLE.exists() else {}
     chosen = tuple(asked.names)
-    table = _computed([name for name in built_in() if not chosen or name.startswith(chosen)])
+    table = _computed([name for name in built_in_scenarios() if not chosen or name.startswith(chosen)])
     changed = [name for name in table if table[name] != before.get(name)]
     print(f"{len(changed)} of {len(table)} scenarios have another history", *changed, sep="\n  ")
     if chosen and not asked.write:
         sys.exit(bool(changed))
     if chosen:
         merged = before | table
-        table = {name: merged[name] for name in built_in() if name in merged}
+        table = {name: merged[name] for name in built_in_scenarios() if name in merged}
     TABLE.write_text(json.dumps(table, indent=1) + "\n", encoding="utf-8", newline="\n")
 
 

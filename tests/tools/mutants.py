@@ -44,7 +44,7 @@ from nodes.random_streams import RandomStream
 from playground.experiments.hunt import Method, clean, hunt
 from playground.experiments.model_checking.catalogue import models_of
 from playground.experiments.model_checking.search import Search
-from playground.system_api.planted_bugs.catalogue import PlantedBug, planted_bugs
+from playground.system_api.planted_bugs.catalogue import PlantedBug, all_planted_bugs
 from playground.system_api.planted_bugs.mutation import Mutation, Probe, diff, edited, planted
 
 ROOT = Path(__file__).parents[2]
@@ -362,7 +362,9 @@ def by_tests(bugs: list[Mutation]) -> Iterator[str]:
 
 def _exhibit(bug: Mutation) -> PlantedBug:
     return PlantedBug(
-        _system(bug), next(each.chaos_scenario for each in planted_bugs().values() if each.system == _system(bug)), bug
+        _system(bug),
+        next(each.chaos_scenario for each in all_planted_bugs().values() if each.system == _system(bug)),
+        bug,
     )
 
 
@@ -450,7 +452,9 @@ def sum_up(bugs: list[Mutation], verdicts: dict[str, dict[str, str]]) -> None:
 def main() -> None:
     """Try what the file of results lacks, and sum up."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("packages", nargs="*", default=[*{each.system for each in planted_bugs().values()}, *SHARED])
+    parser.add_argument(
+        "packages", nargs="*", default=[*{each.system for each in all_planted_bugs().values()}, *SHARED]
+    )
     parser.add_argument("--count", type=int, default=300)
     parser.add_argument("--draw", type=int, default=0, help="each number draws other changes")
     parser.add_argument("--only", action="append", metavar="TEXT", help="only changes with such a text in their name")

@@ -11,8 +11,9 @@ import time
 
 from playground.experiments.sweeps.batch import SeedResult
 from playground.experiments.sweeps.sweep import Sweep
-from playground.io.processes import processes
-from playground.scripts.files.scenario import built_in, load
+from playground.io.processes import local_workers
+from playground.scripts.files.built_in import built_in_scenarios
+from playground.scripts.files.scenario import load
 
 FIRST = 2_000
 """The first seed, which no scenario was written for."""
@@ -25,11 +26,11 @@ def main() -> int:
     parser.add_argument("--seeds", type=int, default=50)
     parser.add_argument("--jobs", type=int, default=2)
     asked = parser.parse_args()
-    names = asked.names or built_in()
+    names = asked.names or built_in_scenarios()
     width = max(map(len, names))
     began, bad = time.monotonic(), 0
     for name in names:
-        with processes(asked.jobs) as workers:
+        with local_workers(asked.jobs) as workers:
             sweep = Sweep([load(name)], range(FIRST, FIRST + asked.seeds), workers)
             failed = sorted(each for results in sweep for each in results if each.verdict != "pass")
         bad += bool(failed)

@@ -20,7 +20,7 @@ from playground.debugger.time_travel.keyframes import Keyframe, Keyframes
 from playground.debugger.violations import checked, violation
 from playground.debugger.why.graph import Graph
 from playground.debugger.why.stretch import explained, graph_of
-from playground.debugger.why.why import of_line, of_violation, why
+from playground.debugger.why.why import explain_subject, of_line, of_violation
 from playground.experiments.compare.differences import CHECK
 from playground.model.spec import Spec
 from playground.scripts.files.scenario import load
@@ -117,7 +117,9 @@ def test_a_role_and_a_node_have_the_chain_that_the_whole_run_gives_them(seed):
     whole = Graph.of(run.session.recording())
     for node in run.session.spec.nodes:
         for subject in (node, f"role({node}, raft)"):
-            assert_agrees(explanation(asked(run).why(subject)), why(whole.recording, subject, "raft", whole))
+            assert_agrees(
+                explanation(asked(run).why(subject)), explain_subject(whole.recording, subject, "raft", whole)
+            )
 
 
 @pytest.fixture
@@ -136,7 +138,7 @@ def test_an_old_role_is_traced_around_its_election_and_further_back_on_request(a
     answer = explanation(asked(run).why(subject))
     elected = run.session.timelines["raft"].elected[-1].since
     assert (answer.graph.since, answer.graph.session.world.now) == (SECOND // 2, elected)
-    whole = why(run.session.recording(), subject)
+    whole = explain_subject(run.session.recording(), subject)
     assert list(map(str, answer.further_back().reasons)) == list(map(str, whole.reasons))
 
 

@@ -18,7 +18,7 @@ from playground.cluster.event_log.faults import fault_line
 from playground.cluster.event_log.sentences import fault_sentence
 from playground.experiments.shrinking import edits
 from playground.export.film.page import embed
-from playground.language import parse, write
+from playground.language import parse, write_command
 from playground.language.faults import DESCRIPTIONS
 from playground.model.spec import LoadSpec, Spec
 from playground.narration.captions.commands import caption
@@ -44,7 +44,7 @@ def test_every_sample_has_all_its_words():
 
 def test_every_example_is_written_back_and_has_a_caption():
     for command in (parse(each.example) for each in DESCRIPTIONS):
-        assert parse(write(command)) == command
+        assert parse(write_command(command)) == command
         assert SENTENCE.fullmatch(caption(command))
 
 

@@ -15,9 +15,9 @@ from helpers.tiers import cases
 from textual.geometry import Region
 
 from playground.teaching.first_steps import WHOLE_COURSE
-from playground.teaching.lessons import Stage, load
+from playground.teaching.lessons import Stage
 from playground.teaching.lessons.catalogue import HOME
-from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.library import Course, load
 from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.web import web_page
 from tui.dashboard import layout

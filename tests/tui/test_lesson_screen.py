@@ -19,8 +19,9 @@ from playground.language import parse_condition
 from playground.teaching.lessons import Stage, names
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.passage import Passage
 from playground.teaching.lessons.progress import LessonSession, ProgressStore
-from playground.teaching.lessons.sheet import Passage, sheet, what_runs
+from playground.teaching.lessons.sheet import sheet_of, what_runs
 from tui.live.lesson import LessonRun, LessonScript
 from tui.live.pace import Pace
 from tui.screens.lesson_keys import LessonControl
@@ -163,7 +164,7 @@ async def never_shown(
             assert reader.screen.region.contains_region(tutor.region)
             untold = [] if player.asked else what_runs(player, in_words=True)
             untold += [Passage("muted", bet.asked.text) for bet in player.decided]  # It is repeated if there is room.
-            text = " ".join(each.text for part in sheet(player, True) for each in part if each not in untold)
+            text = " ".join(each.text for part in sheet_of(player, True) for each in part if each not in untold)
             wanted |= {(page, word): None for word in words_of(text)}
             seen[page] = seen.get(page, "") + "".join(reader.sees.split())
             assert_the_text_comes_first(reader, seen[page])

@@ -15,11 +15,11 @@ from helpers.screen.readers import SIZES, reading, written
 from helpers.tiers import cases
 from msgspec.structs import replace
 
-from playground.teaching.lessons import Stage, load, names
+from playground.teaching.lessons import Stage, names
 from playground.teaching.lessons.attempt import Attempt
 from playground.teaching.lessons.check import prove
 from playground.teaching.lessons.grading import grade
-from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.library import Course, load
 from playground.teaching.lessons.plain import converse
 from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.text import text_of

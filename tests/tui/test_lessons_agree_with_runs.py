@@ -8,9 +8,9 @@ from helpers.lesson_texts import AIM, ELECT, as_in_0_8, as_released
 from helpers.screen.piloting import shown
 from helpers.screen.readers import SIZES, reading, written
 
-from playground.teaching.lessons import LessonPlayer, Stage, load
+from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.attempt import Attempt
-from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.library import Course, load
 from playground.teaching.lessons.plain import converse
 from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.sheet import checklist

@@ -10,7 +10,7 @@ from helpers.tiers import cases
 from playground.cluster.session import Session
 from playground.config.default_cluster import named_cluster, showcase
 from playground.config.variation import varied
-from playground.debugger.sharing.as_script import as_script
+from playground.debugger.sharing.as_script import script_of_run
 from playground.debugger.sharing.links import script_in
 from playground.debugger.time_travel.branches import Caption
 from playground.model.spec import Spec, service_of
@@ -52,8 +52,8 @@ def test_drawn_notes_come_back_at_their_positions_and_change_neither_digest_nor_
     session.run_until(session.world.now + draw.choice((0, 50_000)))
     recording = session.recording()
 
-    captions, run = captions_of(as_script(recording, captions=notes))
-    plain = played(read_file(as_script(recording), "a.chaos"))
+    captions, run = captions_of(script_of_run(recording, captions=notes))
+    plain = played(read_file(script_of_run(recording), "a.chaos"))
     assert captions == notes
     assert (run.digest, run.result().verdict) == (plain.digest, plain.result().verdict)
 
@@ -63,7 +63,7 @@ def test_a_note_does_not_turn_a_pending_trigger_into_a_failure():
     session.run_until(500_000)
     session.do("when n1 sends InstallSnapshot kill n1")
     session.run_until(700_000)
-    _, run = captions_of(as_script(session.recording(), captions=[Caption(600_000, 1, "Nothing happens.")]))
+    _, run = captions_of(script_of_run(session.recording(), captions=[Caption(600_000, 1, "Nothing happens.")]))
     assert run.result().verdict == "pass"
 
 
@@ -132,7 +132,7 @@ def test_the_walkthrough_has_the_tiles_that_were_visible(seen):
     session.run_until(600_000)
     session.do("keeper: create /a")
     session.run_until(700_000)
-    walkthrough = walkthrough_of(as_script(session.recording(), seen))
+    walkthrough = walkthrough_of(script_of_run(session.recording(), seen))
     assert {page.focus.tiles for page in walkthrough.lesson.pages} == {seen}
 
 

@@ -19,7 +19,7 @@ from playground.cluster.session import Session
 from playground.config.default_cluster import CLUSTERS, named_cluster, showcase
 from playground.config.variation import varied
 from playground.debugger.saved_runs.saving import origin_of
-from playground.debugger.sharing.as_script import MARKER, as_file, as_script, header_of
+from playground.debugger.sharing.as_script import MARKER, as_file, header_of, script_of_run
 from playground.debugger.sharing.sharing import as_scenario
 from playground.io.release import VERSION, writer_of
 from playground.report.document import print_report
@@ -63,7 +63,7 @@ def test_other_settings_and_a_node_for_one_service_are_written_out():
     session.run_until(600_000)
     session.do("add node")
     session.run_until(700_000)
-    Path("a.chaos").write_text(script := as_script(session.recording()))
+    Path("a.chaos").write_text(script := script_of_run(session.recording()))
     assert {"set broker.min_insync_replicas=1", "at 600ms ring: add node n4 on app1"} <= {*script.splitlines()}
     assert digest_of("a.chaos", 700_000) == played(session.recording()).digest
 
@@ -88,7 +88,7 @@ def test_a_script_names_the_cluster_and_the_settings_that_the_user_has_chosen(na
 def test_one_use_line_and_the_same_actions_repeat_random_play(seed):
     name = "production" if seed % 4 == 0 else "dashboard"
     run = random_play(named_cluster(name, "") if name == "production" else showcase(), seed, moves=1 + seed % 7)
-    header, _, steps = as_script(run).partition("\n\n")
+    header, _, steps = script_of_run(run).partition("\n\n")
     assert [line for line in header.splitlines() if "may_fail" not in line] == [MARKER, f"use {name}", f"seed {seed}"]
 
     # On the dashboard's cluster, a person who types the same lines gets the same run.
@@ -107,7 +107,7 @@ def test_a_saved_file_names_its_release_and_has_its_cluster(path, settings):
 
 
 def test_the_marker_is_neither_a_caption_nor_part_of_the_description():
-    script = "# Who leads?\n# A first look.\n" + as_script(Recording(showcase(), 1, (), 1000))
+    script = "# Who leads?\n# A first look.\n" + script_of_run(Recording(showcase(), 1, (), 1000))
     assert question_of(script) == ("Who leads?", "A first look.")
     assert commentary_of(script) == (["A first look."], [], [])
 
@@ -123,7 +123,7 @@ def test_only_a_rejected_request_is_saved_as_refused():
     session.run_until(900_000)
     run = session.recording()
     assert [bool(command.reason) for command in run.interventions] == [True, True, False]
-    for text in (as_script(run), as_scenario(run, "title")):
+    for text in (script_of_run(run), as_scenario(run, "title")):
         assert re.findall(r"(\w+): .* refused", text) == ["keeper"]
 
 
@@ -142,12 +142,12 @@ def test_a_saved_partition_and_its_report_name_only_what_the_screen_has_shown():
         session.do(command)
     session.do(partition_command(session, {"n1"}, {"n6", "app1"}))
     session.run_until(900_000)
-    Path("a.chaos").write_text(script := as_script(session.recording()))
+    Path("a.chaos").write_text(script := script_of_run(session.recording()))
     result = played(load("a.chaos")).result()
     assert not re.findall(r"\b(?:c[3-7]|paxos|keeper)\b", script + report_of(result)), script + report_of(result)
     assert "paxos" in report_of(result, verbose=True)
     assert digest_of("a.chaos", 900_000) == played(session.recording()).digest
-    Path("a.chaos").write_text(as_script(session.recording(), seen=["paxos"]))
+    Path("a.chaos").write_text(script_of_run(session.recording(), seen=["paxos"]))
     assert in_background(load("a.chaos"), (), []) == ("keeper",)
 
 
@@ -164,7 +164,7 @@ async def test_no_key_is_lost_while_a_run_is_being_saved(monkeypatch):
     typed = threading.Event()
     monkeypatch.setattr(Waiting, "after", 0.0)
     monkeypatch.setattr(
-        "playground.debugger.saved_runs.saving.origin_of", lambda *run, **how: typed.wait(60) and origin_of(*run, **how)
+        "playground.debugger.saved_runs.origin_of", lambda *run, **how: typed.wait(60) and origin_of(*run, **how)
     )
     async with opened() as (app, pilot):
         await press(pilot, "S", "colon", *"heal", "enter")

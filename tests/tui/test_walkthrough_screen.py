@@ -4,7 +4,8 @@ import pytest
 from helpers.lesson_pages import scenes_in
 from helpers.screen.readers import SIZES, reading, written
 
-from playground.teaching.lessons import Stage, load
+from playground.teaching.lessons import Stage
+from playground.teaching.lessons.library import load
 from playground.teaching.lessons.slides import slides_of
 from playground.teaching.lessons.web import web_page
 from playground.teaching.walkthroughs import WalkthroughSession, walkthrough_of

@@ -20,12 +20,9 @@ from algorithms.machine import Asked, Record
 from nodes.faults import Kill, Pause, PowerLoss
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from nodes.world import World
-from playground.cluster.commands.no_effect import changes_nothing
-from playground.cluster.event_log.log import EventLog, join
-from playground.cluster.event_log.selection import Selection
-from playground.cluster.event_log.sentences import is_routine
-from playground.model.log_line import LogLine, Sort
-from playground.model.spec import ServiceSpec, Spec
+from playground.cluster import changes_nothing
+from playground.cluster.event_log import EventLog, Selection, is_routine, join
+from playground.model import LogLine, ServiceSpec, Sort, Spec
 from tui.capture.changes import Changes
 from tui.capture.log_excerpt import LogExcerpt
 from tui.capture.sent_requests import SentRequests

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import Struct
 
-from playground.model.log_line import LogLine, Sort
+from playground.model import LogLine, Sort
 
 SORTS = {
     Sort.ELECTION: "an election is held",

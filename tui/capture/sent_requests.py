@@ -11,7 +11,7 @@ from typing import NamedTuple
 from algorithms.machine import Answer, Asked
 from nodes.observation import Turn
 from nodes.world import World
-from playground.cluster.commands.topology import topology_of
+from playground.cluster import topology_of
 
 
 class Reach(NamedTuple):

@@ -17,11 +17,10 @@ from nodes.agenda import Arrival
 from nodes.node import Fence, Node
 from nodes.observation import Turn
 from nodes.world import World
-from playground.cluster.event_log.faults import signed
-from playground.health.details import Detail
-from playground.io.amounts import duration, latency_words
-from playground.io.escaping import visible
-from playground.language.quoting import write_key
+from playground.cluster.event_log import signed
+from playground.health import Detail
+from playground.io import duration, latency_words, visible
+from playground.language import write_key
 from tui.capture.log import ScreenLog
 from tui.drawing.paper import clip
 from tui.frame.link_words import trouble

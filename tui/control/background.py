@@ -9,7 +9,7 @@ from textual.actions import SkipAction
 from textual.screen import Screen
 from textual.timer import Timer
 
-from playground.io.job import Job
+from playground.io import Job
 from tui.control.playback import Playback
 from tui.control.voice import Voice
 from tui.dialogs.progress import INTERVAL, Progress

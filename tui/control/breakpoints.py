@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from tui.control.console import ConsoleControl, verbs
 from tui.control.menus import Menus
 from tui.control.playback import Playback

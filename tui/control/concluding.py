@@ -7,15 +7,14 @@ from typing import TYPE_CHECKING
 
 from textual.message_pump import MessagePump
 
-from playground.io.errors import BadInput
-from playground.io.job import Job
+from playground.io import BadInput, Job
 from tui.control.background import Background
 from tui.control.playback import Playback
 from tui.control.voice import Voice
 from tui.live.finale import Finale
 
 if TYPE_CHECKING:
-    from playground.live_report.conclusion import Conclusion
+    from playground.live_report import Conclusion
 
 INTERVAL = 0.1
 """Real seconds between two looks at the work."""
@@ -35,7 +34,7 @@ class Concluding:
         finale = self._playback.run.finale
         if self._has_begun or finale is None or finale.ending is None or finale.conclusion is not None:
             return
-        from playground.live_report.conclusion import conclude
+        from playground.live_report import conclude
 
         self._has_begun = True
         job = Job(partial(conclude, finale.ending))

@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING
 
 from textual.dom import DOMNode
 
-from playground.io.errors import BadInput
-from playground.io.folders import state_folder
+from playground.io import BadInput, state_folder
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.view import Mounts
@@ -19,8 +18,8 @@ from tui.input.history import TypedLines
 from tui.input.transcript import Transcript
 
 if TYPE_CHECKING:
-    from playground.language import Form
-    from playground.scripts.hints.situation import Situation
+    from playground.model import Form
+    from playground.scripts.hints import Situation
     from tui.widgets.console import Console
 
 Reader = Callable[[str], str | None]
@@ -84,7 +83,7 @@ class ConsoleControl:
         return completions(text, spec, world) + own
 
     def _situation(self) -> Situation:
-        from playground.scripts.hints.situation import Situation
+        from playground.scripts.hints import Situation
         from tui.input.completion import INSTRUMENTS, TIME_TRAVEL, TRAVEL, WAIT
 
         run = self._playback.run
@@ -96,7 +95,7 @@ class ConsoleControl:
         return Situation(run.session, self._selection.service, machines, run.watched, forms + self.forms, self.keys)
 
     def _help(self, word: str) -> str:
-        from playground.scripts.hints.help_command import explain
+        from playground.scripts.hints import explain
 
         return explain(self._situation(), word)
 
@@ -138,14 +137,14 @@ class ConsoleControl:
         try:
             self.transcript.reply(self.answer(text))
         except BadInput as mistake:
-            from playground.scripts.hints.for_the_console import advise
+            from playground.scripts.hints import advise_console
 
-            self.transcript.complain(advise(self._situation(), text, mistake))
+            self.transcript.complain(advise_console(self._situation(), text, mistake))
 
     def answer(self, text: str) -> str:
         """Carry out a line, and return the answer. Raises BadInput."""
-        from playground.narration.console import carry_out
-        from playground.scripts.hints.typed_settings import remark_on_name
+        from playground.narration import carry_out
+        from playground.scripts.hints import remark_on_name
 
         self._playback.run.arrive(within=AWAITED)
         for read in self.readers:

@@ -7,10 +7,10 @@ from functools import partial
 
 from textual.actions import SkipAction
 
-from playground.cluster.commands.add_and_remove_nodes import changes_nodes
-from playground.cluster.commands.implied_targets import in_view, read, service_named
-from playground.io.errors import BadInput
-from playground.language import Ask, parse
+from playground.cluster import changes_nodes, in_view, read_command, service_named
+from playground.io import BadInput
+from playground.language import parse
+from playground.model import Ask
 from tui.control.console import ConsoleControl
 from tui.control.jobs import Jobs
 from tui.control.playback import Playback
@@ -61,7 +61,7 @@ class FollowControl:
         self._voice.attempt(lambda: self._follow_sample(is_write=False))
 
     def _follow_sample(self, is_write: bool) -> None:
-        from playground.narration.follow.follower import sample
+        from playground.narration.follow import sample
 
         self.follow(sample(self._playback.run.session, self._selection.service, is_write, self._value))
 
@@ -70,7 +70,7 @@ class FollowControl:
         run = self._playback.run
         if not text:
             raise BadInput('follow takes an action or a request, as in "follow kill leader" or "follow put x 1"')
-        command = read(run.session, text) or parse(text)
+        command = read_command(run.session, text) or parse(text)
         run.arrive()
         run.settle()
         service = service_named(command) or self._selection.service

@@ -6,12 +6,8 @@ from collections.abc import Callable
 
 from textual.actions import SkipAction
 
-from playground.cluster.commands.add_and_remove_nodes import behind_the_wall
-from playground.cluster.commands.implied_targets import in_view
-from playground.cluster.commands.one_move_at_a_time import run_until_accepted
-from playground.cluster.session import Session
-from playground.language import parse
-from playground.language.validity import ADD_NODE
+from playground.cluster import Session, behind_the_wall, in_view, run_until_accepted
+from playground.language import ADD_NODE, parse
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from textual.dom import DOMNode
 
-from playground.io.job import Job
+from playground.io import Job
 from tui.control.playback import Playback
 from tui.control.voice import Voice
 from tui.input.key_commands import CannotNow

@@ -7,8 +7,8 @@ from contextlib import suppress
 
 from textual.geometry import Offset
 
-from playground.language import Ask, parse
-from playground.model.requests import verb_of
+from playground.language import parse
+from playground.model import Ask, verb_of
 from tui.control.faults import Faults
 from tui.control.menus import Menus
 from tui.control.playback import Playback

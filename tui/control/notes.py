@@ -5,10 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from playground.cluster.commands.implied_targets import read
-from playground.debugger.time_travel.branches import Caption
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
+from playground.cluster import read_command
+from playground.debugger.time_travel import Caption
+from playground.io import BadInput, visible
 from tui.control.playback import Playback
 
 _QUOTED = re.compile(r'"([^"]*)"')
@@ -26,7 +25,7 @@ class NoteControl:
         verb, _, text = line.partition(" ")
         run = self._playback.run
         # A service or a plug-in's command may be called "note".
-        if verb != "note" or read(run.session, line) is not None:
+        if verb != "note" or read_command(run.session, line) is not None:
             return None
         if not run.can_go_back:
             raise BadInput("notes can be added only on the dashboard")
@@ -38,8 +37,8 @@ class NoteControl:
         return self._add(text) if text else self._list()
 
     def _add(self, text: str) -> str:
-        from playground.debugger.sharing.as_script import header_of
-        from playground.scripts.files.script_comments import MOST_CAPTIONS
+        from playground.debugger.sharing import header_of
+        from playground.scripts.files import MOST_CAPTIONS
 
         run = self._playback.run
         branch = run.branches.current

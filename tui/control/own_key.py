@@ -6,7 +6,7 @@ from typing import Any
 
 from textual.screen import Screen
 
-from playground.text.phrases import as_sentence
+from playground.text import as_sentence
 from tui.control.clients import ClientControl
 from tui.control.playback import Playback
 from tui.control.selection import Selection

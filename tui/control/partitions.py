@@ -33,7 +33,7 @@ class Partitions:
 
     def action_partition(self) -> None:
         """Open the choice of a partition. In the tour, a minority is already selected."""
-        from playground.cluster.commands.topology import side_label, voting
+        from playground.cluster import side_label, voting
         from tui.dashboard.picture import machines_of, topology_on_screen
         from tui.dashboard.sides import Sides, classic_choices, groups_of, leader_minority
         from tui.dialogs.partition import PartitionWindow

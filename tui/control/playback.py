@@ -31,7 +31,7 @@ from tui.live.pace import AUTOMATIC, Pace
 from tui.live.received_lines import ReceivedLines
 
 if TYPE_CHECKING:
-    from playground.narration.console import Answer
+    from playground.narration import Answer
 
 
 FRAMES_PER_FULL_REPAINT = 3
@@ -166,8 +166,8 @@ class Playback:
 
         `where` names the source of the command, such as "key" or "console".
         """
-        from playground.narration.console import answer_to
-        from playground.scripts.hints.situation import Situation
+        from playground.narration import answer_to
+        from playground.scripts.hints import Situation
 
         run = self.run
         idle = idle_clients(run.session)

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from playground.config.own_code import programs_of
-from playground.io.errors import BadInput
+from playground.config import programs_of
+from playground.io import BadInput
+from playground.model import Spec
 from playground.model.catalogue import IN_PROCESSES
-from playground.model.spec import Spec
 
 
 def starts_programs(spec: Spec) -> bool:

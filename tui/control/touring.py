@@ -10,8 +10,7 @@ from pathlib import Path
 from textual.actions import SkipAction
 from textual.dom import DOMNode
 
-from playground.io.folders import data_folder
-from playground.io.output_file import PRIVATE
+from playground.io import PRIVATE, data_folder
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice

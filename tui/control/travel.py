@@ -24,17 +24,12 @@ from functools import partial
 
 from textual.message_pump import MessagePump
 
-from playground.config.spec_tables import LONGEST_NAME
-from playground.debugger.time_travel.branches import Branch
-from playground.debugger.time_travel.chronicle import Chronicle
-from playground.debugger.time_travel.journal import past_of
-from playground.debugger.time_travel.landmarks import UNITS, landmark
-from playground.health.values import Line
-from playground.io.errors import BadInput
-from playground.language import read_duration
-from playground.language.keywords import NAME
-from playground.language.names import no_such
-from playground.model.sockets import is_socket_line
+from playground.config import LONGEST_NAME
+from playground.debugger.time_travel import UNITS, Branch, Chronicle, landmark, past_of
+from playground.health import Line
+from playground.io import BadInput, read_duration
+from playground.language import NAME, no_such
+from playground.model import is_socket_line
 from tui.control.jobs import Jobs
 from tui.control.menus import Menus
 from tui.control.playback import Playback

@@ -9,7 +9,7 @@ from typing import Protocol
 
 from textual.widget import Widget
 
-from playground.model.log_line import LogLine
+from playground.model import LogLine
 from tui.dashboard.picture import Picture, Viewpoint
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from tui.input.key_commands import CannotNow
 from tui.input.transcript import Transcript
 

@@ -19,18 +19,15 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import counted
 from nodes.draws import typical
-from playground.cluster.session import Session
-from playground.config.default_cluster import DASHBOARD
-from playground.health.values import Health, Line
-from playground.language import verb_of
-from playground.model.steps import Wait, WaitUntil
-from playground.narration.captions.answers import step_answer
-from playground.narration.captions.progress import captions_so_far
-from playground.narration.captions.steps import Caption
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.script import Script
-from playground.system_api.followed import Tone
-from playground.text.phrases import lasting, they
+from playground.cluster import Session
+from playground.config import DASHBOARD
+from playground.health import Health, Line
+from playground.model import Wait, WaitUntil, verb_of
+from playground.narration import Caption, captions_so_far, step_answer
+from playground.scripts.files import Scenario
+from playground.scripts.steps import Script
+from playground.system_api import Tone
+from playground.text import lasting, they
 from tui.dashboard.followed import SIGNS
 from tui.dashboard.picture import Picture, tone_color
 from tui.dashboard.telling import waits_to_start
@@ -38,8 +35,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import wrap
 
 if TYPE_CHECKING:
-    from playground.model.spec import Spec
-    from playground.model.workload import WorkloadSpec
+    from playground.model import Spec, WorkloadSpec
     from tui.live.live import LiveRun
 
 INDENT = 5

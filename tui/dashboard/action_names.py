@@ -8,11 +8,11 @@ from itertools import product
 from msgspec.structs import replace
 
 from nodes.faults import Cut, Fault, LinkFault, OfKind, Partition
-from playground.cluster.event_log.faults import link_words
-from playground.health.values import Line
-from playground.language.faults import wording_of
-from playground.narration.live.actions import action_line, action_lines
-from playground.text.phrases import listed
+from playground.cluster.event_log import link_words
+from playground.health import Line
+from playground.language import wording_of
+from playground.narration import action_line, action_lines
+from playground.text import listed
 
 
 def names_of_actions(

@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-from playground.cluster.commands.standing_faults import StandingFaults
-from playground.health.response import Stage
-from playground.health.state import ServiceState
-from playground.report.cost_cells import TOO_EARLY, Fact, Weight
-from playground.text.phrases import listed, they
+from playground.cluster import StandingFaults
+from playground.health import ServiceState, Stage
+from playground.record import Weight
+from playground.report import TOO_EARLY, Fact
+from playground.text import listed, they
 from tui.dashboard.cost_rows import CostRow
 from tui.live.live import LiveRun
 

@@ -17,10 +17,10 @@ from functools import cache, partial
 
 from msgspec.structs import replace
 
-from playground.checks.harm import EXAMPLE_STAYS
-from playground.cluster.commands.topology import Topology
-from playground.debugger.time_travel.keyframes import progress_of
-from playground.system_api.followed import Followed
+from playground.checks import EXAMPLE_STAYS
+from playground.cluster import Topology
+from playground.debugger.time_travel import progress_of
+from playground.system_api import Followed
 from tui.dashboard import layout
 from tui.dashboard.cell_report import draw_cell_report
 from tui.dashboard.cost_rows import CostRows

@@ -5,9 +5,9 @@ from __future__ import annotations
 from weakref import WeakKeyDictionary
 
 from nodes.node import KILLED, SHUT_DOWN
-from playground.debugger.time_travel.keyframes import progress_of
-from playground.health.servers import degradation
-from playground.text.phrases import lasting, listed
+from playground.debugger.time_travel import progress_of
+from playground.health import degradation
+from playground.text import lasting, listed
 from tui.dashboard.picture import Picture
 from tui.live.live import LiveRun
 from tui.systems.registry import display_of

@@ -20,9 +20,8 @@ BORDER_COLUMNS = 4
 def cell_lines(run: LiveRun, services: Sequence[str], row: CostRow, service: str, width: int) -> list[Text]:
     """Lay out the whole cell, and then its entry in the report on the `services`, for a box of this width."""
     # The first screen needs nothing of the reports.
-    from playground.live_report.so_far import step_entry
-    from playground.text.console import INDENT
-    from playground.text.layout import wrapped
+    from playground.live_report import step_entry
+    from playground.text import INDENT, wrapped
 
     room = max(1, width - BORDER_COLUMNS - len(INDENT))
     facts = "; ".join(fact.wordings[0] for fact in row.cells[service])

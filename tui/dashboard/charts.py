@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from playground.record.measured.history import Quality
+from playground.record import Quality
 from tui.dashboard.picture import Picture, draw_box, draw_scrolled
 from tui.dashboard.report_lines import draw_report_lines
 from tui.dashboard.request_strip import draw_history, draw_legend

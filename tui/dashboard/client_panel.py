@@ -13,9 +13,9 @@ from rich.cells import cell_len
 from rich.text import Text
 
 from algorithms.machine import counted
-from playground.io.escaping import visible
-from playground.system_api.client_panel import PanelColumn, Replica
-from playground.text.phrases import in_tenths
+from playground.io import visible
+from playground.system_api import PanelColumn, Replica
+from playground.text import in_tenths
 from tui.capture.sent_requests import reach_of
 from tui.dashboard.cell_report import BORDER_COLUMNS
 from tui.dashboard.client_rows import (

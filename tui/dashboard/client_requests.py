@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from playground.cluster.session import Session
-from playground.system_api.client_panel import Acks
+from playground.cluster import Session
+from playground.system_api import Acks
 from tui.capture.sent_requests import reach_of
 from tui.dashboard.client_rows import next_value
 from tui.input.actions import consumers, idle_clients

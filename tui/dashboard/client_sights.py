@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from playground.io.escaping import visible
-from playground.text.phrases import as_sentence, listed
+from playground.io import visible
+from playground.text import as_sentence, listed
 from tui.dashboard.sights import Sight, Situation
 from tui.live.response_text import lacked_majority
 from tui.live.responses import Response, Row, Verdict

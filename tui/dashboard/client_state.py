@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 from msgspec import Struct, field
 
-from playground.system_api.client_panel import KEY, Acks
+from playground.system_api import KEY, Acks
 from tui.input.typed_key import TypedKey
 from tui.live.key_moves import KeyMoves
 from tui.live.live import LiveRun

@@ -13,21 +13,18 @@ from weakref import WeakKeyDictionary
 
 from algorithms.machine import Failed
 from algorithms.units import SECOND
-from playground.config.timings import time_to_settle
-from playground.debugger.time_travel.keyframes import progress_of
-from playground.health.response import Stage
-from playground.language import Ask, parse
-from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.model.requests import verb_of
-from playground.model.sockets import is_socket_line
-from playground.narration.live.episode import MOST_ACTIONS
-from playground.text.phrases import they
+from playground.config import time_to_settle
+from playground.debugger.time_travel import progress_of
+from playground.health import Stage
+from playground.language import ADD_NODE, REMOVE_NODE, parse
+from playground.model import Ask, is_socket_line, verb_of
+from playground.narration import MOST_ACTIONS
+from playground.text import they
 from tui.frame.screen_time import ScreenTime
 from tui.live.live import LiveRun
 
 if TYPE_CHECKING:
-    from playground.report.cost_cells import Fact
-    from playground.report.incident import Step
+    from playground.report import Fact, Step
 
 MOST_ROWS = MOST_ACTIONS
 """The most rows on the screen. Every update recomputes so many of the latest rows."""
@@ -108,7 +105,7 @@ def count_rows(run: LiveRun) -> int:
     count = known._replace(commands=len(commands))
     new_commands = commands[known.commands :]
     if known.valid_until is not None or not all(is_socket_line(command.text) for command in new_commands):
-        from playground.live_report.so_far import count_actions  # The first screen needs nothing of the reports.
+        from playground.live_report import count_actions  # The first screen needs nothing of the reports.
 
         valid_until = run.now if commands[-1].at == run.now else None
         count = _Count(len(commands), count_actions(run.recorder), valid_until)
@@ -192,7 +189,7 @@ def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
 def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) -> list[CostRow]:
     """Make the latest rows for this instant, oldest first."""
     # The first screen needs nothing of the reports.
-    from playground.live_report.so_far import recent_steps
+    from playground.live_report import recent_steps
     from tui.dashboard.step_names import names_of_step
 
     settled_before = run.now - time_to_settle(run.session.spec, LATE_EFFECTS)
@@ -224,7 +221,7 @@ def rows_so_far(run: LiveRun, services: Sequence[str], most: int = MOST_ROWS) ->
 
 
 def _returned_nodes(step: Step) -> tuple[str, ...]:
-    from playground.record.fault_parts import stopped_nodes
+    from playground.record import stopped_nodes
 
     if not step.is_repair:
         return ()
@@ -248,8 +245,8 @@ def _unchanged_vote(run: LiveRun, step: Step, service: str) -> str:
 
 
 def _cells(run: LiveRun, step: Step, *, has_effect: bool) -> dict[str, list[Fact]]:
-    from playground.record.fault_parts import stopped_nodes
-    from playground.report.cost_cells import Fact, Present, Weight, cell_of
+    from playground.record import Weight, stopped_nodes
+    from playground.report import Fact, Present, cell_of
 
     has_faults = any(span.since < run.now <= span.until for span in (*step.faults, *step.earlier))
     # A kill ends a pause of its node, but repairs nothing.

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from playground.narration.live.outcome import Totals
-from playground.record.incidents.ranking import Weight
+from playground.narration import Totals
+from playground.record import Weight
 from tui.dashboard.cost_rows import CostRow
 from tui.dashboard.layout import COSTS, COSTS_FRAME
 from tui.dashboard.picture import Cell, Picture, Viewpoint
@@ -21,7 +21,7 @@ from tui.drawing.theme import ink
 from tui.drawing.wrapping import first_fit, lengthened, packed
 
 if TYPE_CHECKING:
-    from playground.report.cost_cells import Fact
+    from playground.report import Fact
 
 ACTIONS = (17, 52)
 """The least and the most columns for the actions."""

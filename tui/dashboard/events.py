@@ -8,8 +8,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 from rich.cells import cell_len
 
-from playground.cluster.event_log.sentences import reason_for_all_attempts, repeats, sentence
-from playground.model.log_line import LogLine, Sort
+from playground.cluster.event_log import reason_for_all_attempts, repeats, sentence
+from playground.model import LogLine, Sort
 from tui.capture.log_excerpt import SORTS
 from tui.dashboard.layout import EVENTS
 from tui.dashboard.picture import EventPlace, Picture, draw_box, draw_hint

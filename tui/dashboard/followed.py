@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.system_api.followed import Followed, Step
+from playground.system_api import Followed, Step
 from tui.dashboard.picture import Picture, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip

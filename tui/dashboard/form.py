@@ -9,14 +9,12 @@ from dataclasses import replace
 from itertools import count, islice
 
 from algorithms.machine import counted
-from playground.config.variation import key_of
-from playground.io.browser import hint
-from playground.io.errors import BadInput
-from playground.io.ranges import NODES
+from playground.config import key_of
+from playground.io import NODES, BadInput, hint
 from playground.language import write_step
-from playground.scripts.files.scenario import Scenario
-from playground.system_api.faults import write_list
-from playground.text.values import join_with_and
+from playground.scripts.files import Scenario
+from playground.system_api import write_list
+from playground.text import join_with_and
 from tui.dashboard.form_fields import Field, Value, fields_of
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.drawing.canvas import Canvas

@@ -7,11 +7,10 @@ from dataclasses import dataclass, field
 from typing import get_type_hints
 
 from algorithms.machine import Microseconds
-from playground.config.zones import zone_names
-from playground.language import read_duration, write_duration, write_latency
-from playground.model.spec import Spec
-from playground.system_api.machines import Variable
-from playground.system_api.registry import system_of
+from playground.config import zone_names
+from playground.io import read_duration, write_duration, write_latency
+from playground.model import Spec
+from playground.system_api import Variable, system_of
 
 NODES = Variable("nodes", "nodes", "Every node runs one server for each system.")
 ZONES = Variable("zones", "zones", 'Nodes (round-robin) and replicas are spread across zones. Try "kill zone a".')

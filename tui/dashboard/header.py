@@ -24,7 +24,7 @@ from tui.drawing.theme import ink
 from tui.drawing.wrapping import first_fit
 
 if TYPE_CHECKING:
-    from playground.live_report.conclusion import Conclusion
+    from playground.live_report import Conclusion
 
 _GAP = 2
 """The columns between two items of the header."""

@@ -7,13 +7,11 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from algorithms import kv
-from playground.io.escaping import visible
-from playground.language import Ask
-from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.model.requests import nodes_of, verb_of
-from playground.model.values import names_in
-from playground.system_api.client_panel import column_of
-from playground.text.phrases import listed
+from playground.io import visible
+from playground.language import ADD_NODE, REMOVE_NODE
+from playground.model import Ask, names_in, nodes_of, verb_of
+from playground.system_api import column_of
+from playground.text import listed
 from tui.live.live import LiveRun
 
 MEMBERSHIP_CHANGES = {ADD_NODE: "add {nodes} to {services}", REMOVE_NODE: "remove {nodes} from {services}"}

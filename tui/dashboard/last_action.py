@@ -12,10 +12,9 @@ from typing import NamedTuple
 from msgspec.structs import replace
 from rich.cells import cell_len
 
-from playground.io.escaping import visible
-from playground.model.requests import nodes_of
-from playground.model.values import Ask
-from playground.text.phrases import listed
+from playground.io import visible
+from playground.model import Ask, nodes_of
+from playground.text import listed
 from tui.dashboard.cost_table import BETWEEN_FACTS, fact_color, is_serious
 from tui.dashboard.layout import OPENING
 from tui.dashboard.picture import Picture, tone_color
@@ -171,9 +170,7 @@ def _of_request(canvas: Canvas, picture: Picture) -> _Summary | None:
     if ask.service not in services or _belongs_to_step(picture, ask):
         return None
     # The first screen needs nothing of the captions.
-    from playground.narration.captions.answers import answer_words
-    from playground.narration.captions.commands import command_clause
-    from playground.narration.captions.naming import Naming
+    from playground.narration import Naming, answer_words, command_clause
 
     name = command_clause(replace(ask, service=None), Naming(()))
     text, tone = answer_words(ask, session.answers.outcome(request_id), session.system(ask.service))

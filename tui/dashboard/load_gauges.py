@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.record.measured.load import FULL, PresentLoad
+from playground.record import FULL, PresentLoad
 from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import first_fit
 

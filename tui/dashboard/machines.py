@@ -22,9 +22,9 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.zoning import Zoning, zone_in
-from playground.cluster.commands.topology import Side, SideLabel, Topology, side_label, voting
-from playground.config.zones import zoning_of
-from playground.model.load import load_of
+from playground.cluster import Side, SideLabel, Topology, side_label, voting
+from playground.config import zoning_of
+from playground.model import load_of
 from tui.dashboard.captions import degradation_of, departure_of, fault_of, role_of
 from tui.dashboard.link_lines import ABOVE, BELOW, NAMES, Room, draw_links
 from tui.dashboard.picture import Picture, draw_box

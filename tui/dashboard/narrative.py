@@ -13,15 +13,12 @@ from operator import attrgetter
 from msgspec.structs import replace
 
 from nodes.faults import Fault
-from playground.cluster.recording import Intervention
-from playground.health.values import Line, LineKind
-from playground.io.errors import BadInput
-from playground.language import Ask, Command, parse
-from playground.language.faults import faults_of
-from playground.model.requests import nodes_of, verb_of
-from playground.model.sockets import is_socket_line
-from playground.model.values import SetLoad, names_in
-from playground.narration.live.actions import action_lines
+from playground.cluster import Intervention
+from playground.health import Line, LineKind
+from playground.io import BadInput
+from playground.language import faults_of, parse
+from playground.model import Ask, Command, SetLoad, is_socket_line, names_in, nodes_of, verb_of
+from playground.narration import action_lines
 from tui.dashboard.joint_requests import joint_request
 from tui.live.live import LiveRun
 
@@ -118,8 +115,7 @@ def _tells_of(line: Line, given: Intervention) -> bool:
 
 def _line(run: LiveRun, given: Intervention) -> Line:
     """The line for a request, or for another command that has changed nothing."""
-    from playground.narration.captions.commands import caption, command_clause
-    from playground.narration.captions.naming import Naming
+    from playground.narration import Naming, caption, command_clause
 
     command = _parsed(given.text)
     naming = Naming(tuple(run.monitor.services))

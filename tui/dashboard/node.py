@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from playground.io.escaping import visible
+from playground.io import visible
 from tui.capture.tree import LABELS, Row, machine_tree, rows_of, without
 from tui.dashboard.picture import Picture, draw_box, draw_hint
 from tui.dashboard.short_names import ShortNames

@@ -12,10 +12,10 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.zoning import zone_in
-from playground.cluster.commands.topology import SideLabel
-from playground.config.zones import zoning_of
-from playground.model.load import load_of
-from playground.text.phrases import listed, they
+from playground.cluster import SideLabel
+from playground.config import zoning_of
+from playground.model import load_of
+from playground.text import listed, they
 from tui.dashboard.captions import LEAVING, REMOVED, degradation_of, departure_of, fault_of, role_of
 from tui.dashboard.link_lines import Room, draw_lines
 from tui.dashboard.machines import WIDEST, draw_caption, side_labels

@@ -25,15 +25,12 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
-from playground.cluster.commands.topology import Topology, topology_of
-from playground.cluster.session import Session
-from playground.config.zones import nodes_in, zone_names
-from playground.debugger.time_travel.keyframes import progress_of
-from playground.health.details import Detail
-from playground.health.values import Health, Line, Offer, Status
-from playground.narration.live.outcome import Outcome, Sign, Totals
-from playground.system_api.adapter import WithClients
-from playground.system_api.followed import Followed, Tone
+from playground.cluster import Session, Topology, topology_of
+from playground.config import nodes_in, zone_names
+from playground.debugger.time_travel import progress_of
+from playground.health import Detail, Health, Line, Offer, Status
+from playground.narration import Outcome, Sign, Totals
+from playground.system_api import Followed, Tone, WithClients
 from tui.capture.log_excerpt import LogExcerpt
 from tui.capture.tree import Path, Row
 from tui.dashboard.client_state import ClientPanel
@@ -47,10 +44,10 @@ from tui.input.actions import idle_clients
 if TYPE_CHECKING:
     from rich.text import Text
 
-    from playground.debugger.replicas import Replicas
-    from playground.debugger.sequence.conversation import Conversation
-    from playground.debugger.why.diagram import Diagram
-    from playground.live_report.conclusion import Conclusion
+    from playground.debugger import Replicas
+    from playground.debugger.sequence import Conversation
+    from playground.debugger.why import Diagram
+    from playground.live_report import Conclusion
     from tui.dashboard.cost_rows import CostRow
     from tui.live.live import LiveRun
 

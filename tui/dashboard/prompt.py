@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from playground.model.load import load_of
-from playground.text.phrases import listed
+from playground.model import load_of
+from playground.text import listed
 from tui.dashboard.followed import following_keys
 from tui.dashboard.layout import OPENING, REQUEST, RESULT
 from tui.dashboard.other_systems import other_systems

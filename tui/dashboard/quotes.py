@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from playground.system_api.speech import is_named_response
+from playground.system_api import is_named_response
 from tui.dashboard.picture import Staging, Viewpoint
 from tui.frame.scene import Flight
 from tui.live.live import LiveRun

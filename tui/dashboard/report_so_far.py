@@ -7,17 +7,24 @@ from weakref import WeakKeyDictionary
 
 from rich.text import Text
 
-from playground.debugger.time_travel.keyframes import progress_of
-from playground.live_report.so_far import overview_so_far
-from playground.record.measured.history import RequestHistory
-from playground.report.headline import measured_sentences
-from playground.report.holdings_table import HoldingHistory, developments
-from playground.report.results import results_of
-from playground.report.sections import event_section, outage_section, phase_section, summary_section
-from playground.report.strips import Strips, histories_of, names_of_strips
-from playground.report.summary import summary_grid
-from playground.text.console import lines_of
-from playground.text.layout import wrapped
+from playground.debugger.time_travel import progress_of
+from playground.live_report import overview_so_far
+from playground.record import RequestHistory
+from playground.report import (
+    HoldingHistory,
+    Strips,
+    developments,
+    event_section,
+    histories_of,
+    measured_sentences,
+    names_of_strips,
+    outage_section,
+    phase_section,
+    results_of,
+    summary_grid,
+    summary_section,
+)
+from playground.text import lines_of, wrapped
 from tui.live.live import LiveRun
 
 STAYS = 250_000

@@ -10,9 +10,8 @@ from collections.abc import Iterable
 from itertools import groupby
 
 from algorithms.units import SECOND
-from playground.record.measured.history import Quality, RequestHistory
-from playground.record.words.labels import SIGNS, legend_of, legend_width
-from playground.text.phrases import lasting
+from playground.record import SIGNS, Quality, RequestHistory, legend_of, legend_width
+from playground.text import lasting
 from tui.dashboard.picture import Picture
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix

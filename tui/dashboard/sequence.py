@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from playground.debugger.sequence.layout import Ink, Layout, Line, Span, joined
-from playground.debugger.sequence.spread import SpreadLayout
+from playground.debugger.sequence import Ink, Layout, Line, Span, SpreadLayout, joined
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
 

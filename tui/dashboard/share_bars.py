@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.report.holdings_table import HoldingHistory, change_of
+from playground.report import HoldingHistory, change_of
 from tui.drawing.canvas import Canvas
 
 NARROWEST = 27

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from playground.system_api.followed import Followed
+from playground.system_api import Followed
 
 if TYPE_CHECKING:
     from tui.live.live import LiveRun

@@ -7,11 +7,10 @@ from dataclasses import dataclass, field
 from itertools import accumulate, combinations, product
 
 from algorithms.zoning import zone_in
-from playground.cluster.commands.topology import Side, Topology, voting
-from playground.cluster.session import Session
-from playground.config.zones import zoning_with_clients
-from playground.health.state import ServiceState
-from playground.text.phrases import listed
+from playground.cluster import Session, Side, Topology, voting
+from playground.config import zoning_with_clients
+from playground.health import ServiceState
+from playground.text import listed
 from tui.dashboard.picture import draw_box
 from tui.drawing.canvas import Canvas
 from tui.input.key_commands import DIGITS, ONE_LINK, Choice, isolate_zone, partition_choices

@@ -8,10 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from playground.health.state import ServiceState
-from playground.health.values import Health
-from playground.record.measured.load import FULL, PresentLoad
-from playground.text.phrases import listed, they
+from playground.health import Health, ServiceState
+from playground.record import FULL, PresentLoad
+from playground.text import listed, they
 from tui.live.responses import Responses
 
 NOTICED = 400_000

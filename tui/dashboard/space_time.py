@@ -6,9 +6,7 @@ from collections.abc import Iterator, Mapping
 
 from rich.style import Style
 
-from playground.debugger.why.diagram import Diagram
-from playground.debugger.why.graph import Flight, Point
-from playground.debugger.why.roles import DOWN, PAUSED
+from playground.debugger.why import DOWN, PAUSED, Diagram, Flight, Point
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import UNICODE

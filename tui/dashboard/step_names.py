@@ -8,22 +8,19 @@ from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from nodes.faults import Restart
-from playground.cluster.commands.standing_faults import is_repair
-from playground.cluster.session import Session
-from playground.config.zones import nodes_in, zone_names
-from playground.health.values import Line
-from playground.language import Ask, faults_of, parse
-from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.model.requests import nodes_of, verb_of
-from playground.model.values import Calm, SetLoad, names_in
-from playground.narration.live.actions import action_lines
-from playground.record.fault_spans import FaultSpan
-from playground.text.phrases import listed
+from playground.cluster import Session, is_repair
+from playground.config import nodes_in, zone_names
+from playground.health import Line
+from playground.language import ADD_NODE, REMOVE_NODE, faults_of, parse
+from playground.model import Ask, Calm, SetLoad, names_in, nodes_of, verb_of
+from playground.narration import action_lines
+from playground.record import FaultSpan
+from playground.text import listed
 from tui.dashboard.action_names import names_of_actions
 from tui.input.actions import idle_clients
 
 if TYPE_CHECKING:
-    from playground.report.incident import Step
+    from playground.report import Step
 
 REQUESTS = {
     ADD_NODE: ("Added node {}.", "added {}"),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import islice, takewhile
 
 from algorithms.machine import counted
-from playground.health.values import Line
+from playground.health import Line
 from tui.dashboard.narrative import actor_of, is_action, lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint, health_color
 from tui.drawing.canvas import Canvas

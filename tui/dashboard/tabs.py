@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.narration.live.outcome import Outcome, Sign
+from playground.narration import Outcome, Sign
 from tui.dashboard.picture import Picture, outcome_badge
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink

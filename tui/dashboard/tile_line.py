@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.narration.live.outcome import Sign
+from playground.narration import Sign
 from tui.dashboard.picture import Picture, badge_of
 from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import wrap, wrapped

@@ -17,12 +17,11 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import NamedTuple
 
-from playground.cluster.commands.topology import topology_of
+from playground.cluster import topology_of
 from playground.language import affected_nodes, parse
-from playground.model.load import load_of
-from playground.model.values import names_in
-from playground.record.measured.load import PresentLoad
-from playground.system_api.client_panel import Acks
+from playground.model import load_of, names_in
+from playground.record import PresentLoad
+from playground.system_api import Acks
 from tui.capture.sent_requests import reach_of
 from tui.dashboard import client_sights, sights
 from tui.dashboard.client_requests import application_clients

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.cluster.timelines import title_of
-from playground.io.escaping import visible
-from playground.record.measured.history import Quality, RequestHistory
-from playground.report.lanes import Panel, paint_lanes, window_of
-from playground.text.phrases import lasting
+from playground.cluster import title_of
+from playground.io import visible
+from playground.record import Quality, RequestHistory
+from playground.report import Panel, paint_lanes, window_of
+from playground.text import lasting
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.dashboard.request_strip import draw_history, draw_legend
 from tui.drawing.canvas import Canvas

@@ -11,7 +11,7 @@ from textual.containers import Vertical
 from textual.content import Content
 from textual.widgets import Input, Static
 
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from tui.dialogs.modal import Modal
 from tui.input.typed_key import TypedKey, parse_typed_key
 from tui.widgets.typing_line import TypingLine

@@ -5,7 +5,7 @@ from __future__ import annotations
 from time import monotonic
 from typing import Any
 
-from playground.io.job import Job
+from playground.io import Job
 
 INTERVAL = 0.1
 """Real seconds between two looks at a job."""

@@ -8,12 +8,12 @@ from functools import partial
 from textual.content import Content
 from textual.widget import Widget
 
-from playground.config.setting_names import plain
-from playground.io.escaping import visible
+from playground.config import plain
+from playground.io import visible
+from playground.model import Spec
 from playground.model.catalogue import other_names
-from playground.model.spec import Spec
-from playground.scripts.hints.typed_settings import all_settings
-from playground.system_api.registry import system_of
+from playground.scripts.hints import all_settings
+from playground.system_api import system_of
 from tui.dialogs.finder import Entry, Finder, has_all
 from tui.drawing.paper import clip
 

@@ -9,7 +9,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
-from playground.io.job import Job
+from playground.io import Job
 from tui.dialogs.modal import Modal
 from tui.dialogs.progress import INTERVAL, Progress
 

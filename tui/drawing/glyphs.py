@@ -21,7 +21,7 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
-from playground.model.log_line import Sort
+from playground.model import Sort
 
 
 class Role(Enum):

@@ -7,7 +7,7 @@ from functools import lru_cache
 
 from rich.style import Style
 
-from playground.cluster.event_log.mentions import FUNCTION_WORDS
+from playground.cluster.event_log import FUNCTION_WORDS
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look
 from tui.drawing.theme import ON_TERM

@@ -12,7 +12,7 @@ from functools import lru_cache
 from rich.cells import cell_len, get_character_cell_size
 from rich.style import Style
 
-from playground.io.escaping import visible
+from playground.io import visible
 from tui.drawing.glyphs import Border
 
 Row = tuple[list[str], list[Style]]

@@ -18,8 +18,8 @@ from rich.text import Text
 from rich.theme import Theme
 from textual.strip import Strip
 
-from playground.io.escaping import visible_lines
-from playground.teaching.lessons.passage import Passage, split_at_code
+from playground.io import visible_lines
+from playground.teaching.lessons import Passage, split_at_code
 from tui.drawing.glyphs import in_ascii
 
 BOXES = {"met": "✓", "unmet": " "}

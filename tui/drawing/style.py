@@ -7,7 +7,7 @@ from typing import Protocol
 
 from rich.style import Style
 
-from playground.model.log_line import Sort
+from playground.model import Sort
 from tui.drawing.glyphs import UNICODE, Glyphs, Kind, Role
 from tui.drawing.theme import DARK, Palette, ink, mix
 

@@ -13,9 +13,9 @@ from pathlib import Path
 from rich.color import Color
 from textual.geometry import Size
 
-from playground.config.default_cluster import showcase
-from playground.narration.follow.follower import sample
-from playground.text.svg import Svg, element, picture
+from playground.config import showcase
+from playground.narration.follow import sample
+from playground.text import Svg, element, picture
 from tui.dashboard.board import Board
 from tui.dashboard.client_requests import readers, send, write_commands
 from tui.dashboard.layout import TILE

@@ -7,12 +7,11 @@ from importlib import import_module
 from typing import NamedTuple, Protocol
 
 from algorithms.machine import counted
-from playground.cluster.recording import Recording
-from playground.experiments.failure_description import FailureDescription
-from playground.io.escaping import visible
+from playground.cluster import Recording
+from playground.experiments import FailureDescription
+from playground.io import visible
 from playground.model.catalogue import OWN_CODE
-from playground.text.pages import render, source
-from playground.text.svg import Svg, element, picture
+from playground.text import Svg, element, picture, render, source
 from tui.dashboard.picture import draw_box
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.style import Look

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from playground.report.cost_cells import Fact
+from playground.report import Fact
 from tui.dashboard.cost_rows import count_rows, rows_so_far
 from tui.dashboard.cost_table import NO_REQUESTS, TONE_OF_TOTAL, marked_row, tone_of, wordings_of
 from tui.dashboard.picture import Picture

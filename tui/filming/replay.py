@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from nodes.observation import Observer, Watch
-from playground.cluster.session import Session
-from playground.debugger.time_travel.keyframes import Keyframe
-from playground.model.spec import Spec
+from playground.cluster import Session
+from playground.debugger.time_travel import Keyframe
+from playground.model import Spec
 from tui.capture.log import ScreenLog
 from tui.live.keyframe_saver import restore
 from tui.live.live import LiveRun

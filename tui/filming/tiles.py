@@ -12,11 +12,11 @@ from typing import Any
 from rich.style import Style
 
 from nodes.observation import Observer, Watch
-from playground.cluster.recording import Recording
-from playground.debugger.replicas import Replicas
-from playground.health.details import Detail
-from playground.live_report.conclusion import Conclusion
-from playground.record.run_record import RunRecord
+from playground.cluster import Recording
+from playground.debugger import Replicas
+from playground.health import Detail
+from playground.live_report import Conclusion
+from playground.record import RunRecord
 from tui.dashboard import layout
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.narrative import lines_of

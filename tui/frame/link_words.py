@@ -8,10 +8,10 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from nodes.network import Link, Network
-from playground.cluster.commands.topology import Topology
-from playground.io.amounts import latency_words
-from playground.language.faults.network import NETWORK
-from playground.text.phrases import MOST_NAMES, listed
+from playground.cluster import Topology
+from playground.io import latency_words
+from playground.language import NETWORK
+from playground.text import MOST_NAMES, listed
 
 
 def badge_of(there: Link, back: Link) -> str:

@@ -9,9 +9,9 @@ from msgspec import Struct, field
 from algorithms.machine import Record
 from nodes.node import Node
 from nodes.world import World
-from playground.health.details import Detail
-from playground.model.spec import ServiceSpec, Spec
-from playground.system_api.service_log import ServiceNotes
+from playground.health import Detail
+from playground.model import ServiceSpec, Spec
+from playground.system_api import ServiceNotes
 
 
 class Bar(Struct, frozen=True):

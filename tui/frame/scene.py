@@ -11,17 +11,12 @@ from typing import Any, NamedTuple
 
 from algorithms.machine import Record
 from nodes.world import World
-from playground.checks.harm import StaleRead
-from playground.cluster.commands.topology import Topology
-from playground.cluster.session import Session
-from playground.health.details import Detail
-from playground.health.state import ServiceState
-from playground.health.timeline import Timeline
-from playground.meters.recorder.live import LiveRecorder
-from playground.model.log_line import LogLine
-from playground.model.spec import ServiceSpec
-from playground.system_api.followed import Followed
-from playground.system_api.service_log import ServiceNotes
+from playground.checks import StaleRead
+from playground.cluster import Session, Topology
+from playground.health import Detail, ServiceState, Timeline
+from playground.meters import LiveRecorder
+from playground.model import LogLine, ServiceSpec
+from playground.system_api import Followed, ServiceNotes
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.frame.moment import Moment

@@ -11,15 +11,11 @@ from contextlib import suppress
 from msgspec import Struct
 
 from nodes.random_streams import RandomStream
-from playground.cluster.commands.add_and_remove_nodes import free_name, welcomes
-from playground.cluster.session import Session
-from playground.io.errors import BadInput
-from playground.language import parse, resolve, write
-from playground.model.load import busy_clients, load_of
-from playground.model.requests import verb_of
-from playground.model.values import Ask, SetLoad
-from playground.system_api.inspection import Consumer
-from playground.system_api.registry import system_of
+from playground.cluster import Session, free_name, welcomes
+from playground.io import BadInput
+from playground.language import parse, resolve_command, write_command
+from playground.model import Ask, SetLoad, busy_clients, load_of, verb_of
+from playground.system_api import Consumer, system_of
 from tui.input.key_commands import CannotNow
 
 LOADS = (0.3, 1.0, 3.0, 6.0)
@@ -76,7 +72,7 @@ def takes_consumers(session: Session) -> bool:
 def add_consumer(session: Session) -> str:
     """Let a free client machine join the consumer group. A producer is chosen only if no other client is free."""
     line = _possible(session, "add consumer")
-    usual = resolve(parse(line), session.world, session.spec, RandomStream(session.seed, "key"))
+    usual = resolve_command(parse(line), session.world, session.spec, RandomStream(session.seed, "key"))
     assert isinstance(usual, Ask), "A consumer is added by a request."
     producers = _producers(session)
     if usual.client not in producers:
@@ -110,13 +106,13 @@ def change_load(session: Session, up: bool) -> str:
     further = [load for load in LOADS if load > now] if up else [load for load in reversed(LOADS) if load < now]
     if not further:
         raise CannotNow(f'The load is at its {"highest" if up else "lowest"} step. Use "load FACTOR" for other values.')
-    return write(SetLoad(further[0]))
+    return write_command(SetLoad(further[0]))
 
 
 def _possible(session: Session, line: str) -> str:
     """The line as it is: when keys are pressed while time stands still, only the session sees the earlier ones."""
     try:
-        resolve(parse(line), session.world, session.spec, RandomStream(session.seed, "key"))
+        resolve_command(parse(line), session.world, session.spec, RandomStream(session.seed, "key"))
     except BadInput as error:
         raise CannotNow(f"This is not possible now: {error}.") from None
     return line

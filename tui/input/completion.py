@@ -5,13 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from nodes.world import World
-from playground.debugger.time_travel.branches import Branches
-from playground.debugger.time_travel.landmarks import UNITS
-from playground.language import COMMANDS, Form, complete
-from playground.language.table import language
-from playground.model.spec import Spec
-from playground.scripts.files.built_in import all_names
-from playground.system_api.registry import system_of
+from playground.debugger.time_travel import UNITS, Branches
+from playground.language import COMMANDS, complete_word, language
+from playground.model import Form, Spec
+from playground.scripts.files import all_names
+from playground.system_api import system_of
 
 Offer = Callable[[str], list[str]]
 """Maps the typed text to whole lines that it can become."""
@@ -111,7 +109,7 @@ def completions(text: str, spec: Spec, world: World | None = None, start: str = 
     if text.endswith(")"):
         return []
     head = text[: len(text) - len(last_word(text))]
-    return [head + word for word in complete(text, len(text), spec, world, start)]
+    return [head + word for word in complete_word(text, len(text), spec, world, start)]
 
 
 def last_word(text: str) -> str:
@@ -121,7 +119,7 @@ def last_word(text: str) -> str:
 
 def hint(text: str) -> Form | None:
     """The form of the command being typed, if its verb is known."""
-    from playground.scripts.hints.typed_settings import SET_FORM  # The first screen has no console.
+    from playground.scripts.hints import SET_FORM  # The first screen has no console.
 
     words = text.replace(":", ": ").split()
     if words[:1] == [SET_FORM.verb] and not "".join(words[1:]).startswith("/"):  # A path is a znode's.

@@ -12,9 +12,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import BinaryIO
 
-from playground.io.escaping import visible
-from playground.io.input_file import TEXT
-from playground.io.output_file import PRIVATE
+from playground.io import PRIVATE, TEXT, visible
 
 if sys.platform != "win32":
     from fcntl import LOCK_EX, flock

@@ -12,10 +12,9 @@ from msgspec import Struct
 
 from algorithms.zoning import zone_in
 from nodes.world import World
-from playground.cluster.commands.step_warnings import trouble_of
-from playground.cluster.session import Session
-from playground.config.zones import nodes_in, zoning_with_clients
-from playground.io.browser import hint
+from playground.cluster import Session, trouble_of
+from playground.config import nodes_in, zoning_with_clients
+from playground.io import hint
 
 
 class CannotNow(Exception):

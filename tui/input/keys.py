@@ -20,8 +20,7 @@ from msgspec.structs import replace
 from textual.binding import Binding
 from textual.keys import Keys, format_key
 
-from playground.io.browser import hint
-from playground.io.errors import BadInput, nearest
+from playground.io import BadInput, hint, nearest
 
 
 class Key(Struct, frozen=True):

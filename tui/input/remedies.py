@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from nodes.network import Link
 from nodes.world import World
-from playground.cluster.commands.step_warnings import trouble_of
+from playground.cluster import trouble_of
 
 
 class Remedy(NamedTuple):

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from textual.content import Content
 
-from playground.io.escaping import visible
+from playground.io import visible
 
 MAX_LINES = 200
 """The most lines of answers kept."""

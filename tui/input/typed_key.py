@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from playground.io.errors import BadInput
-from playground.io.escaping import is_legible
+from playground.io import BadInput, is_legible
 
 LONGEST = 40
 """The most characters of a key or a value. Longer ones could not be told apart in the panel's cells."""

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from algorithms.machine import Failed, Ok, Record, Unknown
-from playground.cluster.event_log.sentences import reason_for_all_attempts
-from playground.model.requests import done as no_value
-from playground.model.requests import request_of, verb_of
-from playground.narration.console import before_result
-from playground.text.values import format_value
+from playground.cluster.event_log import reason_for_all_attempts
+from playground.model import done as no_value
+from playground.model import request_of, verb_of
+from playground.narration import before_result
+from playground.text import format_value
 from tui.live.live import LiveRun
 
 READS = ("get", "get PATH")

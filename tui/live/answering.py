@@ -14,15 +14,13 @@ from itertools import pairwise
 from msgspec import Struct
 
 from algorithms.units import SECOND
-from playground.cluster.session import Session
-from playground.config.timings import time_to_settle
-from playground.debugger.time_travel.branches import Branch, Branches, Repetition
-from playground.health.backlog import Unread
-from playground.health.group_history import Pause
-from playground.io.job import measure_progress
-from playground.model.spec import Spec
-from playground.record.figures import Outage
-from playground.record.incidents.ranking import Weight
+from playground.cluster import Session
+from playground.config import time_to_settle
+from playground.debugger.time_travel import Branch, Branches, Repetition
+from playground.health import Pause, Unread
+from playground.io import measure_progress
+from playground.model import Spec
+from playground.record import Outage, Weight
 from tui.live.contrast import LEAST_UNREAD, Difference, Topic, differences, longest_unread, sentence
 from tui.live.effects import Effect, PostFaultRun
 from tui.live.last_fault import last_fault

@@ -9,11 +9,11 @@ from contextlib import suppress
 
 from msgspec import Struct
 
-from playground.cluster.session import Session
-from playground.io.errors import BadInput
-from playground.language import Condition, names_of, parse_condition, write_condition
-from playground.model.conditions import Call
-from playground.scripts.conditions.evaluation import Nodes, evaluate, explain, format_answer, look_up
+from playground.cluster import Session
+from playground.io import BadInput
+from playground.language import names_of, parse_condition, write_condition
+from playground.model import Call, Condition
+from playground.scripts.conditions import Nodes, evaluate, explain, format_answer, look_up
 
 
 class Breakpoint(Struct):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from playground.checks.harm import TRACED_KEY
+from playground.checks import TRACED_KEY
 from tui.live.live import LiveRun
 
 

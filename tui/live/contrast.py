@@ -12,16 +12,10 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS
-from playground.experiments.significance import differ_much
-from playground.health.backlog import Unread
-from playground.health.group_history import LaneState
-from playground.record.figures import LoadWindow, Outage
-from playground.record.incidents.group_record import unread_times
-from playground.record.incidents.ranking import Weight
-from playground.record.measured.summary import named
-from playground.record.words.labels import measure_of, outage_time
-from playground.record.words.outages import what_is_down
-from playground.text.phrases import at_least, lasting
+from playground.experiments import differ_much
+from playground.health import LaneState, Unread
+from playground.record import LoadWindow, Outage, Weight, measure_of, named, outage_time, unread_times, what_is_down
+from playground.text import at_least, lasting
 from tui.live.effects import Effect
 from tui.systems.what_if import FULLEST, MOVED_COPIES, SERVED_REQUESTS, STOPPED, STOPPED_PARTITIONS, Count
 
@@ -334,7 +328,7 @@ def _down(effect: Effect) -> str:
 
 def _downtime(effect: Effect) -> str:
     """Format for how long it was down, as the impact table does."""
-    from playground.report.cost_cells import downtime_text  # The first screen needs nothing of the reports.
+    from playground.report import downtime_text  # The first screen needs nothing of the reports.
 
     return downtime_text([outage.period for outage in effect.outages])
 

@@ -7,17 +7,22 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session
-from playground.config.own_code import is_hosted, programs_of
-from playground.debugger.sharing.script_checks import PlacedStep, checks_in, history_of, in_order, placed_steps
-from playground.debugger.sharing.script_notes import Preface, UpcomingCaption
-from playground.debugger.time_travel.branches import Branch, Caption
-from playground.io.errors import BadInput
-from playground.model.spec import Spec
-from playground.scripts.files.chaos_script import is_script
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.script import Script
+from playground.cluster import Recording, Session
+from playground.config import is_hosted, programs_of
+from playground.debugger.sharing import (
+    PlacedStep,
+    Preface,
+    UpcomingCaption,
+    checks_in,
+    history_of,
+    in_order,
+    placed_steps,
+)
+from playground.debugger.time_travel import Branch, Caption
+from playground.io import BadInput
+from playground.model import Spec
+from playground.scripts.files import Scenario, is_script
+from playground.scripts.steps import Script
 from tui.live.live import LiveRun
 
 
@@ -123,14 +128,14 @@ class Draft(NamedTuple):
 
     def text(self, path: str = "") -> str | None:
         """Format the file at `path`. Without a path, format a script, or return None if none describes the cluster."""
-        from playground.debugger.sharing.as_script import as_file, as_script
+        from playground.debugger.sharing import as_file, script_of_run
 
         scenario = self.preface.scenario
         inserts = in_order(scenario, self.captions, self.steps) if scenario and self.steps else self.captions
         if path:
             text: str | None = as_file(self.recording, path, self.tiles, inserts, scenario)
         else:
-            text = as_script(self.recording, self.tiles, inserts, scenario)
+            text = script_of_run(self.recording, self.tiles, inserts, scenario)
         if text and is_script(text, path):
             return self.preface.added_to(text, self.tiles)
         return text

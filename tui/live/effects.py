@@ -12,19 +12,23 @@ from functools import partial
 from msgspec import Struct
 from msgspec.structs import replace
 
-from playground.cluster.failure import crash_handler
-from playground.cluster.session import Session, play_again
-from playground.debugger.time_travel.branches import Branch
-from playground.health.backlog import Unread
-from playground.health.group_history import Pause
-from playground.health.holdings import MemberChange, Move
-from playground.meters.recorder.live import LiveRecorder
-from playground.narration.live.outcome import Account
-from playground.record.figures import LoadWindow, Outage, ServiceFigures
-from playground.record.incidents.group_record import GroupRecord, has_open_pause, unread_times
-from playground.record.incidents.ranking import Impact, total_impact
-from playground.record.incidents.record import Incident
-from playground.record.measured.history import RequestHistory
+from playground.cluster import Session, crash_handler, play_again
+from playground.debugger.time_travel import Branch
+from playground.health import MemberChange, Move, Pause, Unread
+from playground.meters import LiveRecorder
+from playground.narration import Account
+from playground.record import (
+    GroupRecord,
+    Impact,
+    Incident,
+    LoadWindow,
+    Outage,
+    RequestHistory,
+    ServiceFigures,
+    has_open_pause,
+    total_impact,
+    unread_times,
+)
 from tui.systems.what_if import FULLEST, MOVED, STOPPED
 
 LOOK = 100_000
@@ -131,7 +135,7 @@ class _Baseline:
     def effect(self, now: int) -> Effect:
         """Return what the clients have got since then."""
         # The first screen needs nothing of the reports.
-        from playground.live_report.so_far import groups_so_far, incidents_since, record_since
+        from playground.live_report import groups_so_far, incidents_since, record_since
 
         service = self._service
         meter = service.meter

@@ -7,13 +7,11 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct, field
 
-from playground.debugger.time_travel.branches import Branch, Branches
-from playground.narration.live.monitor import Monitor
-from playground.narration.opening import Opening
+from playground.debugger.time_travel import Branch, Branches
+from playground.narration import Monitor, Opening
 
 if TYPE_CHECKING:
-    from playground.live_report.conclusion import Conclusion
-    from playground.live_report.ending import Ending
+    from playground.live_report import Conclusion, Ending
 
 
 class Finale(Struct):
@@ -35,7 +33,7 @@ class Finale(Struct):
         scenario = branches.scenario
         if self.branch is not None or script is None or scenario is None or script.next_at() is not None or not now:
             return False
-        from playground.live_report.ending import Ending  # The checkers are slow to import.
+        from playground.live_report import Ending  # The checkers are slow to import.
 
         ending = Ending.of(scenario, script)
         if branches.current.typed or branches.current.parent is not None:

@@ -5,14 +5,14 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from nodes.draws import typical
-from playground.cluster.session import Session
-from playground.io.job import Job
-from playground.narration.follow.walk import Walk
-from playground.system_api.followed import Followed
+from playground.cluster import Session
+from playground.io import Job
+from playground.narration.follow import Walk
+from playground.system_api import Followed
 
 if TYPE_CHECKING:
-    from playground.debugger.time_travel.branches import Branch
-    from playground.narration.live.monitor import Monitor
+    from playground.debugger.time_travel import Branch
+    from playground.narration import Monitor
 
 FIRST_VALUE = 5
 """The value of the first write. A smaller one would be taken for a term or an index."""

@@ -9,11 +9,9 @@ from functools import cached_property
 
 from nodes.observation import Lost, Observation, Turn
 from nodes.world import World
-from playground.health.values import Status
-from playground.narration.live.monitor import Monitor
-from playground.narration.live.outcome import Outcome
-from playground.narration.live.service_monitor import ServiceMonitor
-from playground.record.measured.history import RequestHistory
+from playground.health import Status
+from playground.narration import Monitor, Outcome, ServiceMonitor
+from playground.record import RequestHistory
 
 TICK = 10_000
 """The last digit of the header's clock (us). Waits grow without any turn, so a reading ends when that digit changes."""

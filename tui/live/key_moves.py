@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Literal, NamedTuple
 
-from playground.debugger.time_travel.branches import Branch
-from playground.system_api.client_panel import Placement
+from playground.debugger.time_travel import Branch
+from playground.system_api import Placement
 from tui.live.responses import Responses
 
 Kind = Literal["partition", "leader", "replicas", "moving", "cancelled"]

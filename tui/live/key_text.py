@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import assert_never
 
-from playground.system_api.client_panel import Placement
-from playground.text.phrases import as_sentence, listed
+from playground.system_api import Placement
+from playground.text import as_sentence, listed
 from tui.live.key_moves import KeyMove
 from tui.live.responses import Responses
 

@@ -10,11 +10,10 @@ from math import inf
 from pickle import PicklingError
 from time import perf_counter
 
-from playground.cluster.session import Session
-from playground.debugger.time_travel.branches import Branches
-from playground.debugger.time_travel.keyframes import Contents, Draft, Keyframe, parts_of, progress_of
-from playground.model.log_line import LogLine
-from playground.narration.live.monitor import Monitor
+from playground.cluster import Session
+from playground.debugger.time_travel import Branches, Contents, Draft, Keyframe, parts_of, progress_of
+from playground.model import LogLine
+from playground.narration import Monitor
 from tui.capture.log import ScreenLog
 from tui.systems.display import Display
 

@@ -6,16 +6,10 @@ from collections.abc import Sequence
 
 from nodes import faults
 from nodes.touches import Target
-from playground.cluster.commands.add_and_remove_nodes import adds_node
-from playground.cluster.commands.standing_faults import Part, ended_parts, lasting_parts
-from playground.cluster.recording import Intervention
-from playground.language import Ask, faults_of, parse
-from playground.language.faults import participle_of
-from playground.model.requests import nodes_of, request_of
-from playground.model.sockets import is_socket_line
-from playground.model.spec import Spec
-from playground.model.values import SetLoad, names_in
-from playground.text.phrases import listed
+from playground.cluster import Intervention, Part, adds_node, ended_parts, lasting_parts
+from playground.language import faults_of, parse, participle_of
+from playground.model import Ask, SetLoad, Spec, is_socket_line, names_in, nodes_of, request_of
+from playground.text import listed
 from tui.systems.what_if import FaultKind, LastFault
 
 STOPS = tuple(kind for kind in faults.KINDS if kind.TOUCH.target is Target.PROCESS and participle_of(kind))

@@ -9,7 +9,7 @@ from __future__ import annotations
 from algorithms.machine import Record, Started
 from nodes.observation import Observation, Turn, Watch
 from nodes.world import World
-from playground.cluster.session import Session, play_again
+from playground.cluster import Session, play_again
 from tui.live.live import LiveRun
 
 MAX_TURNS = 50_000

@@ -21,18 +21,14 @@ from copy import copy
 from dataclasses import dataclass, replace
 from functools import partial
 
-from playground.cluster.session import Session, play_again
-from playground.language import Command, write
-from playground.meters.recorder.live import LiveRecorder
-from playground.model.spec import Spec
-from playground.narration.follow.walk import replay
-from playground.narration.live.monitor import Monitor
-from playground.system_api.running import Done
-from playground.teaching.lessons import LessonPlayer, Stage
-from playground.teaching.lessons.catalogue import Phrases
-from playground.teaching.lessons.experiment import Experiment
-from playground.teaching.lessons.progress import LessonSession
-from playground.teaching.lessons.walk import walked_service
+from playground.cluster import Session, play_again
+from playground.language import write_command
+from playground.meters import LiveRecorder
+from playground.model import Command, Spec
+from playground.narration import Monitor
+from playground.narration.follow import replay
+from playground.system_api import Done
+from playground.teaching.lessons import Experiment, LessonPlayer, LessonSession, Phrases, Stage, walked_service
 from tui.capture.log import ScreenLog
 from tui.input.key_commands import CannotNow
 from tui.live.following import Following
@@ -263,7 +259,7 @@ class LessonRun(LiveRun):
 
         Time then runs until the cluster has reacted, unless the page's goal leaves the timing to the reader.
         """
-        text = command if isinstance(command, str) else write(command)
+        text = command if isinstance(command, str) else write_command(command)
         execute = partial(super().do, where=where)
         with self._reader_action():
             return self.taught.player.command(text, execute, at_once=True)

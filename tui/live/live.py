@@ -30,15 +30,13 @@ from time import perf_counter
 from typing import TYPE_CHECKING
 
 from nodes.observation import Lost, Observation, Turn
-from playground.cluster.session import Session
-from playground.debugger.time_travel.branches import Branches
-from playground.debugger.time_travel.chronicle import Chronicle
-from playground.debugger.time_travel.journal import NO_PAST, Journal, past_of
-from playground.language import Command, write
-from playground.meters.recorder.live import LiveRecorder
-from playground.narration.live.monitor import Monitor
-from playground.narration.live.steps import NextStep
-from playground.system_api.running import Done
+from playground.cluster import Session
+from playground.debugger.time_travel import NO_PAST, Branches, Chronicle, Journal, past_of
+from playground.language import write_command
+from playground.meters import LiveRecorder
+from playground.model import Command
+from playground.narration import Monitor, NextStep
+from playground.system_api import Done
 from tui.capture.log import ScreenLog
 from tui.live.breakpoints import Breakpoints
 from tui.live.finale import Finale
@@ -587,7 +585,7 @@ class LiveRun:
             self.stops.instants.clear()  # They belong to the branch that was left.
             self.branches.current.is_reported = bool(self.violation_count)
         command_index = len(self.session.interventions) - 1
-        self.branches.current.typed[command_index] = command if isinstance(command, str) else write(command)
+        self.branches.current.typed[command_index] = command if isinstance(command, str) else write_command(command)
 
         if self.story:
             self.story = self.story.after_action()

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.record.measured.load import FULL
+from playground.record import FULL
 from tui.live.live import LiveRun
 from tui.systems.what_if import SERVED_REQUESTS, FaultKind, LastFault, Question
 

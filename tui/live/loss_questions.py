@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from algorithms.units import SECOND
-from playground.system_api.client_panel import KEY
-from playground.system_api.cures import for_all_clients
+from playground.system_api import KEY, for_all_clients
 from tui.live.last_fault import last_fault
 from tui.live.live import LiveRun
 from tui.live.responses import Responses, Verdict

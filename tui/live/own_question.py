@@ -6,17 +6,14 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.config.settings_in_force import active_settings
-from playground.config.timings import time_to_settle
-from playground.config.variation import USE, as_options, format_for_title, key_of
-from playground.debugger.time_travel.same_faults import acks_set_by, new_acks
-from playground.io.errors import BadInput
+from playground.config import USE, active_settings, as_options, format_for_title, key_of, time_to_settle
+from playground.debugger.time_travel import acks_set_by, new_acks
+from playground.io import BadInput
 from playground.language import parse
-from playground.model.sockets import is_socket_line
-from playground.model.spec import Spec
-from playground.record.weaknesses import MAY_FAIL
-from playground.scripts.files.script_header import SETTLE
-from playground.text.values import join_with_and
+from playground.model import Spec, is_socket_line
+from playground.record import MAY_FAIL
+from playground.scripts.files import SETTLE_KEY
+from playground.text import join_with_and
 from tui.live.answering import LONGEST
 from tui.live.last_fault import first_fault, last_fault
 from tui.live.live import LiveRun
@@ -31,7 +28,7 @@ LONGEST_VALUE = 16
 def own_question(run: LiveRun, present: WhatIf, settings: Sequence[str]) -> Question:
     """Return the question for these settings, which covers all faults of the run. Raises BadInput."""
     for key in map(key_of, settings):
-        if key in (SETTLE, MAY_FAIL):
+        if key in (SETTLE_KEY, MAY_FAIL):
             raise BadInput(f'"{key}" applies only to the end of a script')
     old = run.session.spec
     new = spec_of(present.with_further(settings).applied(WHERE))

@@ -18,8 +18,8 @@ from typing import NamedTuple
 
 from nodes.draws import typical
 from nodes.world import World
-from playground.health.values import Line, Status
-from playground.narration.live.monitor import Monitor
+from playground.health import Line, Status
+from playground.narration import Monitor
 from tui.live.health_cache import HealthCache
 from tui.live.pace import CALM, speed_words
 

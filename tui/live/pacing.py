@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from nodes.world import World
-from playground.narration.live.monitor import Monitor
+from playground.narration import Monitor
 from tui.capture.log import ScreenLog
 from tui.live.pace import Pace, SlowdownDetector, speed_words
 from tui.live.pacer import Pacer

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.cluster.subscriptions import received_by
-from playground.language import Ask, parse
-from playground.model.requests import Received, request_of
+from playground.cluster import received_by
+from playground.language import parse
+from playground.model import Ask, Received, request_of
 from tui.live.live import LiveRun
 
 WORKLOAD_INTERVAL = 2_000_000

@@ -5,12 +5,11 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
-from playground.cluster.session import Session
-from playground.config.own_code import hosting, is_hosted
-from playground.debugger.time_travel.chronicle import Chronicle
-from playground.io.errors import BadInput
-from playground.io.input_file import read_text
-from playground.model.spec import Spec
+from playground.cluster import Session
+from playground.config import hosting, is_hosted
+from playground.debugger.time_travel import Chronicle
+from playground.io import BadInput, read_text
+from playground.model import Spec
 from tui.live.live import LiveRun
 
 INTERVAL = 0.5

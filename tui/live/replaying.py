@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.cluster.recording import Intervention
-from playground.language import Ask, parse
-from playground.model.sockets import is_socket_line
+from playground.cluster import Intervention
+from playground.language import parse
+from playground.model import Ask, is_socket_line
 from tui.live.live import LiveRun
 
 

@@ -8,12 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.cluster.commands.topology import voting
-from playground.health.cause_words import in_words
-from playground.health.causes import Reason
-from playground.io.escaping import visible
-from playground.system_api.followed import Tone
-from playground.text.phrases import in_tenths, lasting, listed
+from playground.cluster import voting
+from playground.health import Reason, in_words
+from playground.io import visible
+from playground.system_api import Tone
+from playground.text import in_tenths, lasting, listed
 from tui.capture.sent_requests import Reach
 from tui.live.responses import SLOW, Response, Responses, Verdict
 

@@ -11,15 +11,14 @@ from enum import IntEnum
 from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import Failed, Record, Unknown
-from playground.checks.harm import Harm, TracedLoss
-from playground.system_api.client_panel import KEY, Operation, PanelColumn, column_of
+from playground.checks import Harm, TracedLoss
+from playground.system_api import KEY, Operation, PanelColumn, column_of
 from tui.capture.sent_requests import Reach
 from tui.live.live import LiveRun
 
 if TYPE_CHECKING:
-    from playground.health.causes import Cause
-    from playground.record.incidents.record import Incident
-    from playground.record.measured.requests import Request
+    from playground.health import Cause
+    from playground.record import Incident, Request
 
 SLOW = 500_000
 """The panel shows the latency of a request only from this duration on (us)."""
@@ -213,7 +212,7 @@ class Responses:
 
 def _recorded_cause(run: LiveRun, response: Response) -> Cause | None:
     """Find the request in the record of incidents, and return its cause."""
-    from playground.live_report.so_far import incidents_since  # The first screen needs nothing of the reports.
+    from playground.live_report import incidents_since  # The first screen needs nothing of the reports.
 
     if response.started_at is None:
         return None

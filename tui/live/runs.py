@@ -18,18 +18,14 @@ from collections import deque
 
 from msgspec.structs import replace
 
-from playground.cluster.origin import Origin
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session, play_again
-from playground.debugger.sharing.script_notes import Preface, upcoming_captions
-from playground.debugger.time_travel.branches import Branch
-from playground.debugger.time_travel.keyframes import Keyframe
-from playground.io.job import checkpoint
-from playground.model.spec import Spec
-from playground.model.steps import At, Wait
-from playground.narration.opening import Opening, opening_of
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.script import Script
+from playground.cluster import Origin, Recording, Session, play_again
+from playground.debugger.sharing import Preface, upcoming_captions
+from playground.debugger.time_travel import Branch, Keyframe
+from playground.io import checkpoint
+from playground.model import At, Spec, Wait
+from playground.narration import Opening, opening_of
+from playground.scripts.files import Scenario
+from playground.scripts.steps import Script
 from tui.capture.log import ScreenLog
 from tui.live.finale import Finale
 from tui.live.keyframe_saver import FEWEST_TURNS, QUICK_REPLAY, restore
@@ -153,7 +149,7 @@ def go_to_result(run: LiveRun, recording: Recording, origin: Origin | None) -> N
     If the recording ends with a recovery phase, the run stops before that phase, as the report's metrics do.
     """
     # Imported here because most runs have no end, and start sooner without this module.
-    from playground.live_report.ending import Ending
+    from playground.live_report import Ending
 
     ending = Ending.of_recording(recording, origin)
     stop_at = ending.recording.until

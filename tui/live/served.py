@@ -10,11 +10,10 @@ from math import inf
 from time import perf_counter
 
 from nodes.host import SteppingClock
-from playground.model.log_line import Sort
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.serve.ports import Binding, Limits, Ports
-from playground.serve.server import Server, warm_up
+from playground.model import Sort
+from playground.runner import Run
+from playground.scripts.files import Scenario
+from playground.serve import Binding, Limits, Ports, Server, warm_up
 from tui.capture.log import ScreenLog
 from tui.live.live import LiveRun
 from tui.live.pace import Pace

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from contextlib import closing
 
-from playground.cluster.session import Session, play_again
-from playground.io.job import Job
-from playground.meters.recorder.live import LiveRecorder
-from playground.narration.follow.walk import Walk, replay
-from playground.narration.live.monitor import Monitor
+from playground.cluster import Session, play_again
+from playground.io import Job
+from playground.meters import LiveRecorder
+from playground.narration import Monitor
+from playground.narration.follow import Walk, replay
 from tui.live.live import LiveRun
 
 FARTHEST = 200_000_000

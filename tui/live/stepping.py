@@ -6,8 +6,8 @@ from collections.abc import Callable
 
 from algorithms.machine import Note, Received, Send
 from nodes.observation import Crashed, Injected, Lost, Turn
-from playground.cluster.event_log.sentences import fault_sentence, note_sentence
-from playground.text.phrases import listed
+from playground.cluster.event_log import fault_sentence, note_sentence
+from playground.text import listed
 from tui.capture.changes import Change
 from tui.capture.tree import turn_words
 from tui.live.live import LiveRun

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Sequence
 from itertools import takewhile
 
-from playground.health.values import Line
+from playground.health import Line
 
 
 class Stops:

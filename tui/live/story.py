@@ -8,13 +8,12 @@ from __future__ import annotations
 from collections import deque
 from typing import Protocol
 
-from playground.cluster.recording import Intervention
-from playground.cluster.session import Session
-from playground.debugger.time_travel.branches import Branch
+from playground.cluster import Intervention, Session
+from playground.debugger.time_travel import Branch
 from playground.language import parse
-from playground.model.sockets import is_socket_line
-from playground.narration.live.steps import NextStep, coming_step, command_words
-from playground.scripts.steps.script import Script
+from playground.model import is_socket_line
+from playground.narration import NextStep, coming_step, command_words
+from playground.scripts.steps import Script
 
 
 class Story(Protocol):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.machine import Record
-from playground.cluster.session import Session
+from playground.cluster import Session
 
 BLOCKED = range(100_000, 30_000_000)
 """The ages at which a pending request of the client panel is fast-forwarded. Some clients never time out."""

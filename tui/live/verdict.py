@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from msgspec import Struct
 
-from playground.system_api.system import Watcher
+from playground.system_api import Watcher
 
 
 class Verdict(Struct, frozen=True):

@@ -8,14 +8,20 @@ from itertools import chain, zip_longest
 
 from msgspec.structs import replace
 
-from playground.config.default_cluster import DASHBOARD, is_screen_load
-from playground.config.variation import USE, as_options, format_for_title, key_of, values_by_key, varied
-from playground.io.errors import BadInput
-from playground.model.spec import Spec
-from playground.record.figures import Cost
-from playground.scripts.files.compared_designs import designs_of, heading_of
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.files.what_if import edited
+from playground.config import (
+    DASHBOARD,
+    USE,
+    as_options,
+    format_for_title,
+    is_screen_load,
+    key_of,
+    values_by_key,
+    varied,
+)
+from playground.io import BadInput
+from playground.model import Spec
+from playground.record import Cost
+from playground.scripts.files import Scenario, designs_of, edited, heading_of
 from tui.live.last_fault import first_fault
 from tui.live.live import LiveRun
 from tui.live.load_questions import load_questions
@@ -124,7 +130,7 @@ def _questions(run: LiveRun, fault: LastFault, service: str) -> Iterator[Questio
 
 
 def _seen_episode(run: LiveRun, service: str, cost: Cost) -> SeenEpisode:
-    from playground.live_report.so_far import incidents_since  # The first screen needs nothing of the reports.
+    from playground.live_report import incidents_since  # The first screen needs nothing of the reports.
 
     watched = run.monitor.services[service]
     # An episode can begin with an action that is no fault, such as a change of the load.

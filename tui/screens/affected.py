@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from playground.cluster.event_log.mentions import mentioned_nodes
-from playground.model.log_line import LogLine, Sort
+from playground.cluster.event_log import mentioned_nodes
+from playground.model import LogLine, Sort
 from tui.dashboard.cost_rows import CostRow
 
 

@@ -7,23 +7,28 @@ from functools import partial
 
 from textual.screen import Screen
 
-from playground.checks.histories.history import Operation
-from playground.checks.verdict import CheckResult
-from playground.cluster.recording import Recording
-from playground.debugger.saved_runs.loading import NOT_SAVED, playable
-from playground.debugger.sequence.reaction import latest_reaction
-from playground.debugger.sharing.sharing import recorded
-from playground.debugger.time_travel.branches import Branches
-from playground.debugger.time_travel.journal import NO_PAST, Past
-from playground.debugger.time_travel.keyframes import Keyframes
-from playground.debugger.violations import VIOLATION, checked, violation
-from playground.debugger.why.graph import Graph
-from playground.debugger.why.replicas import LATER
-from playground.debugger.why.stretch import Question
-from playground.debugger.why.why import ROLE, Explanation, of_event, of_line, of_role, of_violation, why
-from playground.io.escaping import brief
-from playground.model.log_line import LogLine, Sort
-from playground.runner.run import check_names
+from playground.checks import CheckResult, Operation
+from playground.cluster import Recording
+from playground.debugger import VIOLATION, checked, violation
+from playground.debugger.saved_runs import NOT_SAVED, playable
+from playground.debugger.sequence import latest_reaction
+from playground.debugger.sharing import recorded
+from playground.debugger.time_travel import NO_PAST, Branches, Keyframes, Past
+from playground.debugger.why import (
+    LATER,
+    ROLE,
+    Explanation,
+    Graph,
+    Question,
+    explain_subject,
+    of_event,
+    of_line,
+    of_role,
+    of_violation,
+)
+from playground.io import brief
+from playground.model import LogLine, Sort
+from playground.runner import check_names
 from tui.control.controls import Controls
 from tui.screens.causes import Causes
 from tui.screens.comparison import Comparison, Pair, Side
@@ -77,7 +82,9 @@ class Answers:
             return self._traced(held.since, held.since, asked[2], partial(of_role, node=asked[1], service=asked[2]))
         if subject in (*run.spec.nodes, *run.spec.clients, *(node for node, _ in self._past.roles)):
             return self._traced(now, now, service, lambda graph: of_event(graph.complete(), now, (subject,), service))
-        return self._traced(now - LOOK_BACK, now, "", lambda graph: why(run, subject, service, graph.complete()))
+        return self._traced(
+            now - LOOK_BACK, now, "", lambda graph: explain_subject(run, subject, service, graph.complete())
+        )
 
     def violation(self, check: CheckResult) -> Answer:
         """How a check came to fail, with its proof."""

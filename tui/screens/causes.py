@@ -9,17 +9,29 @@ from functools import partial
 from textual import events
 
 from algorithms.machine import counted
-from playground.cluster.event_log.sentences import reason_for_all_attempts
-from playground.cluster.timelines import title_of
-from playground.debugger.sequence.arranging import arranged, everything
-from playground.debugger.sequence.reaction import RECENT, last_action, latest_reaction, reaction_in
-from playground.debugger.sequence.reasons import of_answer
-from playground.debugger.sequence.rows import Choice, Excerpt, Fold, Messages, Row, Stretch, services_in
-from playground.debugger.sequence.wording import details_of, seconds, words_of
-from playground.debugger.why.graph import Graph, Point, clocks
-from playground.debugger.why.stretch import explained
-from playground.debugger.why.why import Explanation
-from playground.io.escaping import visible
+from playground.cluster import title_of
+from playground.cluster.event_log import reason_for_all_attempts
+from playground.debugger.sequence import (
+    RECENT,
+    Choice,
+    Excerpt,
+    Fold,
+    Messages,
+    Row,
+    Stretch,
+    arranged,
+    details_of,
+    everything,
+    last_action,
+    latest_reaction,
+    of_answer,
+    reaction_in,
+    seconds,
+    services_in,
+    words_of,
+)
+from playground.debugger.why import Explanation, Graph, Point, clocks, explained
+from playground.io import visible
 from tui.control.controls import Controls
 from tui.dashboard.short_names import ShortNames
 from tui.drawing.canvas import Canvas

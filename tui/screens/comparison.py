@@ -15,21 +15,16 @@ from collections.abc import Sequence
 from functools import partial
 from typing import NamedTuple
 
-from playground.cluster.event_log.sentences import sentence
-from playground.cluster.recording import Recording
-from playground.cluster.session import play_again
-from playground.config.variation import format_for_title
-from playground.debugger.time_travel.branches import Branch
-from playground.debugger.time_travel.comparison import Divergence, divergence
-from playground.debugger.time_travel.keyframes import Keyframe, Keyframes
-from playground.experiments.compare.comparison_rows import MAIN, OBJECTIVES
-from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.experiment import Column, unjudged
-from playground.io.amounts import duration
-from playground.io.job import measure_progress
-from playground.live_report.so_far import record_so_far
-from playground.record.run_record import RunRecord
-from playground.text.phrases import lasting
+from playground.cluster import Recording, play_again
+from playground.cluster.event_log import sentence
+from playground.config import format_for_title
+from playground.debugger.time_travel import Branch, Divergence, Keyframe, Keyframes, divergence
+from playground.experiments import Column, unjudged
+from playground.experiments.compare import MAIN, OBJECTIVES, ComparisonTable
+from playground.io import duration, measure_progress
+from playground.live_report import record_so_far
+from playground.record import RunRecord
+from playground.text import lasting
 from tui.control.controls import Controls
 from tui.dashboard.board import Board
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint

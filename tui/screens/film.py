@@ -10,8 +10,8 @@ from textual.binding import Binding, BindingType
 from textual.driver import Driver
 from textual.geometry import Size
 
-from playground.cluster.recording import Recording
-from playground.experiments.failure_description import FailureDescription
+from playground.cluster import Recording
+from playground.experiments import FailureDescription
 from tui.config import Config, load
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import SETS

@@ -17,14 +17,14 @@ from typing import TYPE_CHECKING
 
 from textual.screen import Screen
 
-from playground.checks.verdict import CheckResult
-from playground.cluster.event_log.sentences import reason_for_all_attempts
-from playground.cluster.timelines import title_of
-from playground.debugger.time_travel.journal import past_of
-from playground.debugger.why.latest_change import latest_change
-from playground.health.slow_threshold import SLOW_THRESHOLD
-from playground.io.errors import BadInput, NothingFails
-from playground.model.log_line import LogLine
+from playground.checks import CheckResult
+from playground.cluster import title_of
+from playground.cluster.event_log import reason_for_all_attempts
+from playground.debugger.time_travel import past_of
+from playground.debugger.why import find_latest_change
+from playground.health import SLOW_THRESHOLD
+from playground.io import BadInput, NothingFails
+from playground.model import LogLine
 from tui.control.background import Background
 from tui.control.controls import Controls
 from tui.dashboard.picture import Cell
@@ -158,7 +158,7 @@ class Inquiry:
             sentences.append(f'{node} has had the role "{role}" in {title} since {tenure.since / 1e6:.3f} s.')
             if tenure.since > 0:  # The role with which a server starts has no causes to show.
                 return lambda answers: _with_heading(sentences, answers.why(f"role({node}, {service})"))
-        if (change := latest_change(run.log.lines, service, node)) is not None:
+        if (change := find_latest_change(run.log.lines, service, node)) is not None:
             sentences.append(change._replace(follows_last_fault=True).words(title))
             return lambda answers: _with_heading(sentences, answers.event(change.line))
         sentences.append(f"These are the latest messages in {title}.")
@@ -193,7 +193,9 @@ class Inquiry:
             candidates.insert(0, service)
         for candidate in dict.fromkeys(candidates):
             time = row.reactions.get(candidate, range(0))
-            change = latest_change((line for line in self._controls.run.log.lines if line.at in time), candidate, node)
+            change = find_latest_change(
+                (line for line in self._controls.run.log.lines if line.at in time), candidate, node
+            )
             if change is not None:
                 sentences.append(change._replace(follows_last_fault=True).words(title_of(session.spec, candidate)))
                 return partial(_explain_event, sentences, change.line)

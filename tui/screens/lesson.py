@@ -21,10 +21,8 @@ from textual.binding import BindingType
 from textual.content import Content
 from textual.widgets import Input
 
-from playground.io.release import this_release
-from playground.teaching.lessons import LessonPlayer
-from playground.teaching.lessons.glossary import terms_in, terms_of
-from playground.teaching.lessons.sheet import sheet
+from playground.io import this_release
+from playground.teaching.lessons import LessonPlayer, sheet_of, terms_in, terms_of
 from tui.config import Config
 from tui.control.controls import Controls
 from tui.dialogs.finder import Entry, has_all
@@ -225,7 +223,7 @@ class LessonHelp(Help):
         self._first = (*lesson_keys, *self._first)
 
         self._terms = terms_of(controls.run.session.spec)
-        passages = chain.from_iterable(sheet(player))
+        passages = chain.from_iterable(sheet_of(player))
         page_text = " ".join(f"{passage.label} {passage.text}" for passage in passages)
         self._page_terms = terms_in(page_text, self._terms)
 

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from playground.teaching.lessons.lesson import ENGLISH
-from playground.teaching.lessons.onward import GO_DEEPER, HUNT, Offer
-from playground.teaching.lessons.sheet import Passage, Tone, in_english
+from playground.teaching.lessons import ENGLISH, GO_DEEPER, HUNT, Offer, Passage, Tone, in_english
 from tui.live.lesson import LessonScript
 from tui.views.lesson import LessonView
 

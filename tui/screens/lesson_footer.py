@@ -10,8 +10,7 @@ from collections.abc import Mapping
 
 from rich.cells import cell_len
 
-from playground.teaching.lessons import Stage
-from playground.teaching.lessons.showing import first_command
+from playground.teaching.lessons import Stage, first_command
 from tui.control.controls import Controls
 from tui.input.keys import BY_ACTION, SHORT_LABELS
 from tui.live.lesson import LessonScript

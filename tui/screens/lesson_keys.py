@@ -30,15 +30,9 @@ from textual import events
 from textual.actions import SkipAction
 from textual.message import Message
 
-from playground.io.amounts import read_whole
-from playground.io.errors import BadInput
-from playground.language.table import STEPS
-from playground.teaching.lessons import Stage
-from playground.teaching.lessons.lesson import Cover
-from playground.teaching.lessons.player import is_step
-from playground.teaching.lessons.progress import LessonSession
-from playground.teaching.lessons.sheet import Passage
-from playground.teaching.lessons.showing import PRESSABLE
+from playground.io import BadInput, read_whole
+from playground.language import STEPS
+from playground.teaching.lessons import PRESSABLE, Cover, LessonSession, Passage, Stage, is_step
 from tui.control.controls import Controls
 from tui.input.completion import TIME_TRAVEL
 from tui.input.keys import LESSON_KEYS

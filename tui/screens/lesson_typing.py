@@ -12,7 +12,7 @@ from textual import events
 from textual.actions import SkipAction
 from textual.timer import Timer
 
-from playground.cluster.commands.implied_targets import in_view
+from playground.cluster import in_view
 from tui.screens.lesson_keys import LessonControl
 from tui.screens.main import MainScreen
 

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from playground.teaching.lessons import LessonPlayer
-from playground.teaching.lessons.guessing import NO, YES
+from playground.teaching.lessons import NO, YES, LessonPlayer
 from tui.views.lesson import LessonView
 
 YES_OR_NO = {"y": YES, "n": NO}

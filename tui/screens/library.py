@@ -8,9 +8,8 @@ from collections.abc import Callable
 from textual import events
 from textual.geometry import Size
 
-from playground.io.browser import hint
-from playground.teaching.lessons.lesson import ENGLISH
-from playground.teaching.lessons.library import Course
+from playground.io import hint
+from playground.teaching.lessons import ENGLISH, Course
 from tui.control.controls import Controls
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.drawing.canvas import Canvas

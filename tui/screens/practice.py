@@ -6,10 +6,18 @@ from typing import assert_never
 
 from textual import events
 
-from playground.io.errors import BadInput
-from playground.teaching.practice.case import CirclePicture, LogPicture, Table
-from playground.teaching.practice.quiz import DO_NOT_KNOW, Quiz
-from playground.teaching.practice.text import explanation, picture_lines, verdict, where_taught
+from playground.io import BadInput
+from playground.teaching.practice import (
+    DO_NOT_KNOW,
+    CirclePicture,
+    LogPicture,
+    Quiz,
+    Table,
+    explanation,
+    picture_lines,
+    verdict,
+    where_taught,
+)
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.glyphs import Glyphs
 from tui.drawing.style import Look

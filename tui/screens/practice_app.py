@@ -10,7 +10,7 @@ from textual.app import App
 from textual.binding import Binding, BindingType
 from textual.driver import Driver
 
-from playground.teaching.practice.quiz import Quiz
+from playground.teaching.practice import Quiz
 from tui.config import Config, load, over
 from tui.drawing.glyphs import SETS
 from tui.live.signals import Ending

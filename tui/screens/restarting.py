@@ -10,9 +10,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 from textual.message import Message
 
-from playground.config.default_cluster import showcase
-from playground.config.own_code import is_hosted, programs_of
-from playground.scripts.files.scenario import Scenario
+from playground.config import is_hosted, programs_of, showcase
+from playground.scripts.files import Scenario
 from tui.control.controls import Controls
 from tui.drawing.glyphs import SETS, Glyphs
 from tui.input.key_commands import CannotNow, Choice
@@ -115,7 +114,7 @@ class Restarting:
 
     def _read_settings(self, text: str) -> str | None:
         """Answer a console line `set SETTING=VALUE ...`, or return None for any other line. Raises BadInput."""
-        from playground.scripts.hints.typed_settings import settings_in
+        from playground.scripts.hints import settings_in
 
         run = self._controls.run
         settings = settings_in(text, run.session.spec)

@@ -18,21 +18,23 @@ from pathlib import Path
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.cluster.origin import Origin, SavedNote
-from playground.cluster.recording import Recording
-from playground.cluster.saved_files import keep_new, keep_recording
-from playground.debugger.sharing.script_checks import PlacedStep, checks_in
-from playground.debugger.time_travel.branches import Branch, Caption
-from playground.io.browser import IN_BROWSER, download, hint
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument
-from playground.io.folders import state_folder
-from playground.io.job import Cancelled, Job
-from playground.io.output_file import Output
-from playground.io.release import this_release
-from playground.scripts.files.chaos_script import SCRIPT_SUFFIX, is_script
-from playground.scripts.files.scenario import Expectations, Scenario
-from playground.text.values import join_with_and
+from playground.cluster import Origin, Recording, SavedNote, keep_new, keep_recording
+from playground.debugger.sharing import PlacedStep, checks_in
+from playground.debugger.time_travel import Branch, Caption
+from playground.io import (
+    IN_BROWSER,
+    BadInput,
+    Cancelled,
+    Job,
+    Output,
+    as_argument,
+    download,
+    hint,
+    state_folder,
+    this_release,
+)
+from playground.scripts.files import SCRIPT_SUFFIX, Expectations, Scenario, is_script
+from playground.text import join_with_and
 from tui.control.controls import Controls
 from tui.control.notes import format_note
 from tui.live.drafts import Draft, recording_of, runs_user_code
@@ -118,7 +120,7 @@ class Saving:
 
     def expectations(self) -> Expectations | None:
         """Return what the run's scenario accepts, which a recording's verdict must honour; None without a scenario."""
-        from playground.runner.expectations import expectations_for_replay
+        from playground.runner import expectations_for_replay
 
         scenario = self._scenario()
         return None if scenario is None else expectations_for_replay(scenario)
@@ -380,7 +382,7 @@ def _next_steps(path: str, is_walkthrough: bool) -> Iterator[str]:
 
 
 def _add_results(recording: Recording, notes: tuple[SavedNote, ...], expect: Expectations | None) -> _Saved:
-    from playground.debugger.saved_runs.saving import keep_with_record
+    from playground.debugger.saved_runs import keep_with_record
 
     path = keep_with_record(recording, notes=notes, expect=expect)
     return _Saved(saved(path, f"saved: {path}"))

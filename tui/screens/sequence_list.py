@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from textwrap import wrap
 
-from playground.debugger.sequence.layout import Layout
-from playground.debugger.sequence.rows import Row, SequenceDiagram
+from playground.debugger.sequence import Layout, Row, SequenceDiagram
 from tui.dashboard.sequence import draw_line
 from tui.drawing.canvas import Canvas
 

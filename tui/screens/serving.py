@@ -12,9 +12,8 @@ from textual.widgets import Static
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.debugger.time_travel.branches import Branch
-from playground.serve.peers import Port
-from playground.serve.real_time import TOLERATED
+from playground.debugger.time_travel import Branch
+from playground.serve import TOLERATED, Port
 from tui.config import Config
 from tui.control.controls import Controls
 from tui.input.key_commands import CannotNow

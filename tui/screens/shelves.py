@@ -9,17 +9,11 @@ from itertools import chain
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from playground.io.browser import IN_BROWSER
+from playground.io import IN_BROWSER
 from playground.model.catalogue import BUILT_IN, PRACTICE
-from playground.scripts.files.built_in import EXAMPLES, SUFFIX, all_names
-from playground.scripts.files.listing import entry_of
-from playground.scripts.files.scenario import load
-from playground.teaching.first_steps import FIRST_STEPS, SECOND_HOUR
-from playground.teaching.lessons.blocks import Block, blocks, front_matter
-from playground.teaching.lessons.catalogue import Phrases
-from playground.teaching.lessons.lesson import ENGLISH
-from playground.teaching.lessons.library import Course
-from playground.teaching.topics import WORD, Document, TopicIndex, keywords
+from playground.scripts.files import EXAMPLES, SUFFIX, all_names, entry_of, load
+from playground.teaching import FIRST_STEPS, SECOND_HOUR, WORD, Document, TopicIndex, keywords
+from playground.teaching.lessons import ENGLISH, Block, Course, Phrases, front_matter, split_into_blocks
 from tui.systems.registry import HEADINGS, Heading
 
 COURSE = Path("/course")
@@ -160,7 +154,9 @@ def own_items(folder: Path) -> list[Item]:
 def _last_cluster(lesson: Path) -> Mapping[str, Any]:
     """The first may be there for contrast, as a primary and its backup are in the lessons on Raft."""
     text = lesson.read_text(encoding="utf-8")
-    later = [part for part in blocks(text, lesson.name) if isinstance(part, Block) and part.kind == "cluster"]
+    later = [
+        part for part in split_into_blocks(text, lesson.name) if isinstance(part, Block) and part.kind == "cluster"
+    ]
     return tomllib.loads(later[-1].source) if later else front_matter(text, lesson.name).values
 
 

@@ -15,14 +15,9 @@ from textual.app import App
 from textual.message import Message
 from textual.screen import Screen
 
-from playground.cluster.origin import Origin
-from playground.cluster.recording import Recording
-from playground.cluster.saved_files import keep_picture
-from playground.io.browser import IN_BROWSER, hint, tell_page
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument
-from playground.io.output_file import Output
-from playground.scripts.files.scenario import Scenario, load
+from playground.cluster import Origin, Recording, keep_picture
+from playground.io import IN_BROWSER, BadInput, Output, as_argument, hint, tell_page
+from playground.scripts.files import Scenario, load
 from tui.control.console import verbs
 from tui.control.controls import Controls
 from tui.control.refusals import refuse_programs
@@ -32,7 +27,7 @@ from tui.live.drafts import Draft
 from tui.screens.saving import Saving, saved
 
 if TYPE_CHECKING:
-    from playground.teaching.lessons.progress import LessonSession
+    from playground.teaching.lessons import LessonSession
     from tui.screens.shelves import Item
 
 
@@ -129,7 +124,7 @@ class Tools:
 
     def _load(self, argument: str) -> str | None:
         """Whatever can fail does so here, while the present run is still there."""
-        from playground.debugger.saved_runs.loading import playable
+        from playground.debugger.saved_runs import playable
 
         if re.fullmatch(r"[\d.]+x?", argument) and not os.path.exists(argument):
             return None  # This is the cluster's command, which sets the rate of its clients.
@@ -165,8 +160,7 @@ class Tools:
         self._voice.attempt(lambda: self._open(item))
 
     def _open(self, item: Item) -> None:
-        from playground.teaching.lessons.library import Course
-        from playground.teaching.lessons.progress import LessonSession, ProgressStore
+        from playground.teaching.lessons import Course, LessonSession, ProgressStore
 
         if item.topics:
             self._practise(item.topics)
@@ -182,9 +176,7 @@ class Tools:
 
     def _practise(self, topics: tuple[str, ...]) -> None:
         """Open practice on these topics, or on all, over the cluster."""
-        from playground.teaching.practice.catalogue import kinds_called
-        from playground.teaching.practice.progress import PracticeStore
-        from playground.teaching.practice.quiz import Quiz
+        from playground.teaching.practice import PracticeStore, Quiz, kinds_called
         from tui.screens.practice import Practice
 
         quiz = Quiz(kinds_called(topics), PracticeStore())
@@ -209,7 +201,7 @@ class Tools:
         return self.saving.save_as(_new_file("save", path)) if path else self.saving.save()
 
     def _export(self, path: str) -> str:
-        from playground.export.film.page import page
+        from playground.export import render_film_page
 
         output = _new_file("export", path)
         run = self._controls.run
@@ -219,7 +211,7 @@ class Tools:
             output.write(html.encode())
             return saved(path, f"saved: open {as_argument(path)} in a browser")
 
-        export = partial(page, runs, "A session on the screen", tiles=self._controls.view.viewpoint.tiles)
+        export = partial(render_film_page, runs, "A session on the screen", tiles=self._controls.view.viewpoint.tiles)
         return self._controls.jobs.work_out("exporting the page", export, write)
 
     # ------------------------------------------------------------ the clipboard
@@ -232,8 +224,8 @@ class Tools:
         self._voice.say(copied(self._screen.app, self._controls.view.text()))
 
     def _share(self, _: str) -> str:
-        from playground.debugger.saved_runs.saving import origin_of
-        from playground.debugger.sharing.sharing import as_line
+        from playground.debugger.saved_runs import origin_of
+        from playground.debugger.sharing import as_line
 
         run = self._recording
         draft = self.saving.draft()
@@ -262,8 +254,8 @@ def copied(app: App[Any], text: str) -> str:
 
 def _packed_walkthrough(draft: Draft) -> str:
     """Return the run with its notes as the value of `#script=`. Raises BadInput if its recipient would reject it."""
-    from playground.debugger.sharing.script_links import pack
-    from playground.teaching.walkthroughs.linked import linked_walkthrough
+    from playground.debugger.sharing import pack
+    from playground.teaching.walkthroughs import linked_walkthrough
 
     script = draft.completed().text()
     if script is None:
@@ -275,7 +267,7 @@ def _packed_walkthrough(draft: Draft) -> str:
 
 def _shared_script(app: App[Any], packed: str) -> str:
     """Copy the link, or the command with it, that opens a walkthrough."""
-    from playground.debugger.sharing.script_links import LOCAL_SITE, link_to, site_address
+    from playground.debugger.sharing import LOCAL_SITE, link_to, site_address
 
     if IN_BROWSER:
         tell_page("share", fragment=f"script={packed}")

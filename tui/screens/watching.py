@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from playground.cluster.session import play_again
-from playground.debugger.time_travel.branches import Branch
-from playground.io.job import measure_progress
-from playground.text.phrases import lasting
+from playground.cluster import play_again
+from playground.debugger.time_travel import Branch
+from playground.io import measure_progress
+from playground.text import lasting
 from tui.control.controls import Controls
 from tui.dashboard.what_if import draw_sentence, run_names
 from tui.drawing.canvas import Canvas

@@ -15,12 +15,10 @@ from msgspec import Struct
 
 from algorithms.machine import Record
 from nodes.world import World
-from playground.cluster.session import Session
-from playground.health.details import Detail
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.system_api.registry import load_system
-from playground.system_api.speech import Speech, holds, is_named_response
+from playground.cluster import Session
+from playground.health import Detail
+from playground.io import BadInput, visible
+from playground.system_api import Speech, holds, is_named_response, load_system
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.frame.moment import View

@@ -11,7 +11,7 @@ from algorithms.replicated.client_view import words
 from algorithms.replicated.messages import Carried, ClientCommand, ClientRequest, ClientResponse, NoOp, Publish
 from algorithms.replicated.server import Server
 from nodes.node import Node
-from playground.io.escaping import visible
+from playground.io import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip

@@ -7,9 +7,8 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from playground.io.escaping import visible
-from playground.usercode.hosts.maelstrom.portrait import LogTail, Portrait
-from playground.usercode.hosts.maelstrom.state import election_timer
+from playground.io import visible
+from playground.usercode.hosts.maelstrom import LogTail, Portrait, election_timer
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Kind, Role

@@ -11,9 +11,9 @@ from algorithms.replicated.messages import (
     TransferLeadership,
 )
 from nodes.world import World
-from playground.cluster.session import Session
-from playground.health.timeline import Timeline
-from playground.systems.replicated.lookup import in_role
+from playground.cluster import Session
+from playground.health import Timeline
+from playground.systems.replicated import in_role
 from tui.drawing.glyphs import Kind
 from tui.input.key_commands import CannotNow
 from tui.systems.display import Label, initial_members

@@ -8,7 +8,7 @@ from __future__ import annotations
 from enum import Enum
 
 from algorithms.machine import Record
-from playground.model.spec import ServiceSpec
+from playground.model import ServiceSpec
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.moment import Moment

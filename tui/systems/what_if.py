@@ -7,10 +7,8 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
-from playground.model.spec import ServiceSpec
-from playground.record.figures import Cost
-from playground.record.incidents.record import Incident
-from playground.record.measured.history import RequestHistory
+from playground.model import ServiceSpec
+from playground.record import Cost, Incident, RequestHistory
 
 # The counts that are no recovery work: the replicas that moved, the imbalance after that, and the unread partitions.
 MOVED = "moved"

@@ -6,7 +6,7 @@ import sys
 
 from textual.driver import Driver
 
-from playground.io.terminal import is_served
+from playground.io import is_served
 
 
 def own_driver() -> type[Driver] | None:

@@ -29,7 +29,7 @@ from textual.drivers import linux_driver
 from textual.drivers.linux_driver import LinuxDriver
 from textual.message import Message
 
-from playground.io.terminal import Outlet
+from playground.io import Outlet
 from tui.terminal.abilities import colour_depth
 from tui.terminal.colours import brightness
 from tui.terminal.flow import Flow

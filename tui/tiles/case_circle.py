@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.teaching.practice.case import POSITIONS, CirclePicture, Point
+from playground.teaching.practice import POSITIONS, CirclePicture, Point
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
 from tui.tiles.band import Arc, Oval, draw_band, draw_clockwise

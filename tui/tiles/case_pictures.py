@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.health.details import Detail
-from playground.teaching.practice.case import LogPicture, LogRow, Table
+from playground.health import Detail
+from playground.teaching.practice import LogPicture, LogRow, Table
 from tui.drawing.canvas import Canvas
 from tui.tiles.case_table import GAP, draw_columns
 from tui.tiles.log_grid import LogGrid

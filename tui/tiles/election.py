@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Rule, Words
 from algorithms.wording import filled
-from playground.text.phrases import listed
+from playground.text import listed
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.moment import Bar, Moment, timer_of

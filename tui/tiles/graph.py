@@ -20,8 +20,8 @@ from typing import NamedTuple
 from rich.cells import cell_len
 
 from algorithms.machine import Record, counted
-from playground.model.spec import ServiceSpec
-from playground.system_api.followed import Followed
+from playground.model import ServiceSpec
+from playground.system_api import Followed
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.dots import Dots, Point, dotted
 from tui.drawing.theme import mix

@@ -6,8 +6,8 @@ from collections.abc import Callable, Sequence
 
 from algorithms import kv
 from algorithms.machine import Failed, Record, Unknown
-from playground.cluster.requests import comparable
-from playground.io.escaping import visible
+from playground.cluster import comparable
+from playground.io import visible
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
 from tui.tiles.member import Member

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.report.lanes import MEANINGS, Ink, Row, Sign, Span
+from playground.report import MEANINGS, Ink, Row, Sign, Span
 from tui.drawing.canvas import Canvas
 
 

@@ -12,8 +12,8 @@ from typing import NamedTuple, Protocol
 
 from rich.cells import cell_len
 
-from playground.health.details import Detail
-from playground.system_api.followed import Followed
+from playground.health import Detail
+from playground.system_api import Followed
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
-from playground.health.details import Detail
+from playground.health import Detail
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Role

@@ -21,8 +21,8 @@ from typing import NamedTuple
 from rich.cells import cell_len
 
 from algorithms.machine import counted
-from playground.health.state import ServiceState
-from playground.system_api.followed import Tone
+from playground.health import ServiceState
+from playground.system_api import Tone
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from math import hypot
 
-from playground.cluster.commands.topology import Side
+from playground.cluster import Side
 from tui.drawing.dots import Point
 
 CLIENT_ROWS = 2

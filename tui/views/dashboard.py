@@ -16,7 +16,7 @@ from functools import cached_property
 from time import perf_counter
 from typing import NamedTuple
 
-from playground.model.log_line import LogLine, Sort
+from playground.model import LogLine, Sort
 from tui.control.controls import Controls
 from tui.control.view import About
 from tui.dashboard import layout

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from playground.health.details import Detail
-from playground.model.log_line import LogLine
+from playground.health import Detail
+from playground.model import LogLine
 from tui.capture.log_excerpt import LogExcerpt
 from tui.control.controls import Controls
 from tui.dashboard.events import rows_of, visible, whole

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 
-from playground.debugger.time_travel.keyframes import progress_of
+from playground.debugger.time_travel import progress_of
 from tui.control.selection import Selection
 from tui.dashboard.cell_report import cell_lines
 from tui.dashboard.picture import Picture, Viewpoint

@@ -18,13 +18,21 @@ from textual.actions import SkipAction
 from textual.geometry import Region, Size
 from textual.widget import Widget
 
-from playground.language import Ask, parse
-from playground.teaching.lessons import LessonPlayer, Stage
-from playground.teaching.lessons.lesson import LowerPane
-from playground.teaching.lessons.sheet import Passage, free_play, moment_of
-from playground.teaching.lessons.slides import Slide, slides_of, text_slides
-from playground.teaching.lessons.vocabulary import forms_in
-from playground.teaching.lessons.walk import step_passage
+from playground.language import parse
+from playground.model import Ask
+from playground.teaching.lessons import (
+    LessonPlayer,
+    LowerPane,
+    Passage,
+    Slide,
+    Stage,
+    forms_in,
+    free_play,
+    moment_of,
+    slides_of,
+    step_passage,
+    text_slides,
+)
 from tui.control.controls import Controls
 from tui.dashboard import layout
 from tui.dashboard.board import Board

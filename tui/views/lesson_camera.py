@@ -10,15 +10,11 @@ from collections.abc import Iterator
 from contextlib import closing
 from typing import NamedTuple
 
-from playground.cluster.failure import CrashHandler
-from playground.cluster.session import Session, play_again
-from playground.language import Ask, parse
-from playground.model.spec import Spec
-from playground.system_api.followed import Step
-from playground.teaching.lessons import LessonPlayer, Stage
-from playground.teaching.lessons.lesson import Focus
-from playground.teaching.lessons.sheet import moment_of
-from playground.teaching.lessons.slides import Slide
+from playground.cluster import CrashHandler, Session, play_again
+from playground.language import parse
+from playground.model import Ask, Spec
+from playground.system_api import Step
+from playground.teaching.lessons import Focus, LessonPlayer, Slide, Stage, moment_of
 from tui.dashboard import layout
 from tui.dashboard.picture import Viewpoint
 from tui.filming.replay import Replay

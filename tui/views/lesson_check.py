@@ -7,13 +7,8 @@ from contextlib import closing
 
 from textual.geometry import Region
 
-from playground.io.escaping import brief
-from playground.teaching.lessons import Stage
-from playground.teaching.lessons.check import Flaw
-from playground.teaching.lessons.mentions import mentions_in
-from playground.teaching.lessons.progress import LessonSession
-from playground.teaching.lessons.sheet import moment_of
-from playground.teaching.lessons.slides import Slide, slides_of
+from playground.io import brief
+from playground.teaching.lessons import Flaw, LessonSession, Slide, Stage, mentions_in, moment_of, slides_of
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.layout import most_tiles
 from tui.dashboard.picture import Viewpoint

@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Hashable, Iterable
 from typing import Any, NamedTuple
 
-from playground.teaching.lessons.lesson import Focus, LowerPane
+from playground.teaching.lessons import Focus, LowerPane
 from tui.dashboard import layout
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.picture import Viewpoint

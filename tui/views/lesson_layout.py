@@ -6,11 +6,7 @@ from collections.abc import Iterable
 
 from textual.geometry import Region
 
-from playground.teaching.lessons import Lesson
-from playground.teaching.lessons.catalogue import Phrases
-from playground.teaching.lessons.lesson import Predict
-from playground.teaching.lessons.sheet import Passage, question, steps_of
-from playground.teaching.lessons.slides import Slide, in_one_paragraph
+from playground.teaching.lessons import Lesson, Passage, Phrases, Predict, Slide, in_one_paragraph, question, steps_of
 from tui.dashboard import layout
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.regions import grid, regions

@@ -7,10 +7,8 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from playground.system_api.client_panel import KEY
-from playground.teaching.lessons import LessonPlayer
-from playground.teaching.lessons.lesson import LowerPane
-from playground.teaching.lessons.slides import Slide
+from playground.system_api import KEY
+from playground.teaching.lessons import LessonPlayer, LowerPane, Slide
 from tui.dashboard import layout
 from tui.dashboard.board import paint_part
 from tui.dashboard.client_panel import draw_client_panel

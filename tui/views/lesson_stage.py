@@ -7,13 +7,17 @@ from __future__ import annotations
 
 import re
 
-from playground.health.details import SPOILERS
-from playground.teaching.lessons import LessonPlayer, Stage
-from playground.teaching.lessons.catalogue import translated_labels
-from playground.teaching.lessons.lesson import Focus
-from playground.teaching.lessons.mentions import mentions_in
-from playground.teaching.lessons.sheet import diagram_of
-from playground.teaching.lessons.slides import Slide, slide_counts
+from playground.health import SPOILERS
+from playground.teaching.lessons import (
+    Focus,
+    LessonPlayer,
+    Slide,
+    Stage,
+    diagram_of,
+    mentions_in,
+    slide_counts,
+    translated_labels,
+)
 from tui.dashboard import layout
 from tui.dashboard.picture import Spotlight, Staging, Viewpoint
 from tui.views.guidance import TILES

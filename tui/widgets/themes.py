@@ -10,8 +10,8 @@ from functools import lru_cache
 
 from textual.theme import Theme
 
-from playground.io import output_file
-from playground.io.folders import state_folder
+from playground import io
+from playground.io import state_folder
 from tui.drawing.theme import DARK, LIGHT, OWN, Palette, mix
 
 HEX = re.compile(r"#[0-9a-fA-F]{6}$")
@@ -34,7 +34,7 @@ def remember_theme(name: str) -> None:
     """Start with this theme next time. On a read-only disk it is merely forgotten."""
     with suppress(OSError):
         state_folder().mkdir(parents=True, exist_ok=True)
-        output_file.replace(str(state_folder() / "theme"), name.encode(), private=True)
+        io.replace(str(state_folder() / "theme"), name.encode(), private=True)
 
 
 def _theme(name: str, palette: Palette) -> Theme:

@@ -14,7 +14,7 @@ from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
 
-from playground.teaching.lessons.sheet import Passage
+from playground.teaching.lessons import Passage
 from tui.drawing.passages import Inks, caption_lines
 from tui.widgets.keybar import press
 

@@ -8,7 +8,7 @@ from textual.binding import BindingsMap
 from textual.message import Message
 from textual.widgets import Input
 
-from playground.io.escaping import visible
+from playground.io import visible
 
 EDITING = BindingsMap(Input.BINDINGS).key_to_bindings
 

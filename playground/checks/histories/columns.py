@@ -13,7 +13,7 @@ from playground.checks.histories import edn
 from playground.checks.histories.events import EXAMPLE, Events, Keywords, Line, Lines, Remarks
 from playground.checks.histories.stores import HEAD, stated_in
 from playground.checks.histories.values import KEYWORD_MARK, NEMESIS, BadLine
-from playground.io.escaping import brief
+from playground.io import brief
 
 TYPE = "(?:invoke|ok|fail|info)"
 PROCESS = r"""(?P<process>-?\d{1,18}|"[^"]+"|(?!:type\b)[:\w][-\w./]*)"""

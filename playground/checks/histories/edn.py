@@ -18,7 +18,7 @@ from typing import Any
 import msgspec
 
 from playground.checks.histories.values import KEYWORD_MARK
-from playground.io.escaping import brief
+from playground.io import brief
 
 TOKEN = re.compile(r"""[\[\](){}]|"(?:[^"\\]++|\\.)*+"|".*|;[^\n]*|\#[{_]|\#<[^>]*>|\\.\w*|[^\s,\[\](){}";]+""", re.S)
 STRING_END = re.compile(r'(?:[^"\\]++|\\.)*+"', re.S)

@@ -11,8 +11,7 @@ from collections.abc import Iterator
 from itertools import chain
 from typing import Any, BinaryIO
 
-from playground.io.errors import BadInput
-from playground.io.input_file import encoding_of, lines
+from playground.io import BadInput, encoding_of, lines
 
 CHUNK = 1 << 16
 GZIP = b"\x1f\x8b"

@@ -15,8 +15,7 @@ import msgspec
 
 from playground.checks.histories.stores import StoreFacts
 from playground.checks.histories.values import KEYWORD_MARK, NEMESIS, BadLine, shown
-from playground.io.errors import closest
-from playground.io.escaping import brief
+from playground.io import brief, closest
 
 EXAMPLE = '{"process": 0, "type": "invoke", "f": "get", "key": "x", "value": null}'
 KINDS = {

@@ -33,8 +33,7 @@ from playground.checks.histories.formats import detect
 from playground.checks.histories.history import Argument, Details, Key, Operation, Process, Value
 from playground.checks.histories.stores import StoreFacts
 from playground.checks.histories.values import NEMESIS, NO_KEY, BadLine, as_argument, as_key, as_value, plain, shown
-from playground.io.errors import nearest
-from playground.io.escaping import brief
+from playground.io import brief, nearest
 
 TYPES = ("invoke", "ok", "fail", "info")
 WRITES = frozenset(("put", "write", "cas", "append"))

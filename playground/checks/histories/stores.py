@@ -13,9 +13,7 @@ from pathlib import Path
 import msgspec
 
 from playground.checks.histories.encodings import text_lines
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.io.input_file import opened
+from playground.io import BadInput, opened, visible
 
 HISTORIES = ("history.edn", "history.json", "history.jsonl", "history.txt", "jepsen.log")
 """In the order of preference: the earlier ones have more of each event."""

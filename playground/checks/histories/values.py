@@ -12,8 +12,7 @@ from typing import Any
 import msgspec
 
 from playground.checks.histories.history import Argument, Compound, Key, Value
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
+from playground.io import BadInput, brief
 
 NO_KEY = ""
 NEMESIS = "nemesis"

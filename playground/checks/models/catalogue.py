@@ -39,7 +39,7 @@ from playground.checks.objects import linearizable
 from playground.checks.transactions.analysis import READS
 from playground.checks.transactions.list_append import check_lists
 from playground.checks.transactions.rw_register import ASSUMPTIONS
-from playground.io.errors import BadInput, nearest
+from playground.io import BadInput, nearest
 
 if TYPE_CHECKING:
     from playground.checks.models.own import OwnModel

@@ -18,7 +18,7 @@ from playground.checks.histories.reader import FINAL
 from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import end_of, exact, number, written
-from playground.io.errors import BadInput
+from playground.io import BadInput
 
 SHOWN = 6
 """The most adds of each sort, certain and possible, in a proof."""

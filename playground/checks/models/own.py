@@ -24,10 +24,7 @@ from playground.checks.histories.values import NO_KEY, plain
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.model import IMPOSSIBLE, atom
 from playground.checks.objects import Specification, linearizable
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible, written
-from playground.io.input_file import read_text
-from playground.io.python_sources import empty_module
+from playground.io import BadInput, brief, empty_module, read_text, visible, written
 
 
 class OwnModel(NamedTuple):

@@ -21,7 +21,7 @@ from playground.checks.objects import UNDECIDED, Specification, linearizable, st
 from playground.checks.transactions.analysis import READS, WRITES, altered_steps, steps_of
 from playground.checks.transactions.levels import STRICT, forbidden, level_named
 from playground.checks.transactions.rw_register import analyse_registers
-from playground.io.escaping import as_argument
+from playground.io import as_argument
 
 BLANKS = (0, "")
 """What registers start with in the tests of Knossos and of Porcupine. Their files do not say so."""

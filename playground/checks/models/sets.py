@@ -12,7 +12,7 @@ from playground.checks.histories.reader import FINAL
 from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, atom, elements, end_of
-from playground.io.errors import BadInput
+from playground.io import BadInput
 
 
 def _content(read: Operation) -> list[Atom]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from functools import cache
 
-from playground.io.errors import BadInput, nearest
+from playground.io import BadInput, nearest
 
 STRICT = "strict-serializable"
 

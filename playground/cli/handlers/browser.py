@@ -6,17 +6,13 @@ import os
 from importlib.util import find_spec
 
 from playground.cli.handlers.opening import opened
-from playground.cluster.session import Session
-from playground.config.own_code import node_of
-from playground.debugger.sharing.links import address_in
-from playground.debugger.sharing.sharing import LINE
-from playground.experiments.stored_story import story_of
-from playground.export.film.page import page
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, visible
-from playground.io.output_file import Output
-from playground.io.terminal import say
-from playground.scripts.files.scenario import load
+from playground.cluster import Session
+from playground.config import node_of
+from playground.debugger.sharing import LINE, address_in
+from playground.experiments import story_of
+from playground.export import render_film_page
+from playground.io import BadInput, Output, as_argument, say, visible
+from playground.scripts.files import load
 
 
 def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> int:
@@ -41,7 +37,9 @@ def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str |
     else:
         title = title or getattr(first.run, "title", "") or "A recorded run"
         saved = {name: open_run.stored.origin for name, open_run in found.items() if open_run.stored is not None}
-        content = page({name: open_run.run for name, open_run in found.items()}, title, diverged, saved).encode()
+        content = render_film_page(
+            {name: open_run.run for name, open_run in found.items()}, title, diverged, saved
+        ).encode()
     output.write(content)
     if not output.is_device:
         say(f"Wrote {visible(html)} ({len(content) // 1_000:,} kB); open it in a browser.")
@@ -56,7 +54,7 @@ def serve_screen(scenario: str | None, seed: int | None, port: int) -> None:
             Session(spec, 0)  # This asks for consent to the servers' code, which a tab cannot do.
     if find_spec("textual_serve") is None:
         raise BadInput('"playground web" requires the [web] extra: pip install textual-serve')
-    from playground.export.film.server import ScreenServer
+    from playground.export import ScreenServer
 
     arguments = ["play", *([] if seed is None else [f"--seed={seed}"]), *(["--", scenario] if scenario else [])]
     ScreenServer(

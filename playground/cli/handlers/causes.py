@@ -9,30 +9,56 @@ from functools import partial
 import msgspec
 
 from algorithms.machine import counted
-from playground.cluster.recording import Recording
-from playground.debugger.sequence.arranging import arranged, everything
-from playground.debugger.sequence.formats import as_mermaid, as_text
-from playground.debugger.sequence.reaction import before_settling, first_fault, reaction_in
-from playground.debugger.sequence.rows import SequenceDiagram, Stretch, services_in
-from playground.debugger.sharing.sharing import moment_of
-from playground.debugger.time_travel.keyframes import Keyframes
-from playground.debugger.violations import VIOLATION, checked, expectations_of, violation
-from playground.debugger.why.diagram import Diagram, as_perfetto, as_shiviz, as_svg
-from playground.debugger.why.graph import Graph, Point
-from playground.debugger.why.summary import Reason
-from playground.debugger.why.why import Explanation, of_violation, why
-from playground.experiments.blame.blame import Case, FailureRate, fails, jump, odds, still_fails, without_each_command
-from playground.experiments.blame.harm import Group, ended, groups_of, without_each
-from playground.experiments.blame.harm_table import HarmTable, fault_list
-from playground.experiments.sweeps.progress import SweepProgress
-from playground.io.errors import BadInput, NothingFails
-from playground.io.processes import spread
-from playground.language import read_duration, write_duration
-from playground.record.run_record import RunRecord
-from playground.runner.run import Run, check_names, is_simulated
-from playground.scripts.files.scenario import Expectations, Scenario
-from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.text.console import plain_lines, width_of_tables
+from playground.cluster import Recording
+from playground.debugger import VIOLATION, checked, expectations_of, violation
+from playground.debugger.sequence import (
+    SequenceDiagram,
+    Stretch,
+    arranged,
+    as_mermaid,
+    as_text,
+    before_settling,
+    everything,
+    first_fault,
+    reaction_in,
+    services_in,
+)
+from playground.debugger.sharing import moment_of
+from playground.debugger.time_travel import Keyframes
+from playground.debugger.why import (
+    Diagram,
+    Explanation,
+    Graph,
+    Point,
+    Reason,
+    as_perfetto,
+    as_shiviz,
+    as_svg,
+    explain_subject,
+    of_violation,
+)
+from playground.experiments.blame import (
+    Case,
+    FailureRate,
+    Group,
+    HarmTable,
+    ended,
+    fails,
+    fault_list,
+    groups_of,
+    jump,
+    odds,
+    still_fails,
+    without_each,
+    without_each_command,
+)
+from playground.experiments.sweeps import SweepProgress
+from playground.io import BadInput, NothingFails, read_duration, spread, write_duration
+from playground.record import RunRecord
+from playground.runner import Run, check_names, is_simulated
+from playground.scripts.files import Expectations, Scenario
+from playground.system_api import with_bug
+from playground.text import plain_lines, width_of_tables
 
 FORMATS = {"svg": as_svg, "shiviz": as_shiviz, "perfetto": as_perfetto}
 SEQUENCE_FORMATS = {"text": as_text, "mermaid": as_mermaid}
@@ -51,7 +77,7 @@ def explain(run: Recording | Scenario, subject: str, at: str | None, expect: Exp
         running = checked(run if at is None else moment_of(run, at), expect)
         check = violation(running, "" if subject == VIOLATION else subject, expect)
         return of_violation(Graph.of(running.recording), check)
-    return why(moment_of(run, at), subject)
+    return explain_subject(moment_of(run, at), subject)
 
 
 def as_json(explanation: Explanation, notice: str = "") -> str:

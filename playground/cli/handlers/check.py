@@ -15,31 +15,54 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from msgspec.structs import replace
 
-from playground.checks.drawing import Proof, describe_operation
+from playground.checks import (
+    ALIASES,
+    EDN,
+    ETCD_LOG,
+    JSON_LINES,
+    LOG,
+    REBALANCES,
+    WORST_FIRST,
+    BadLine,
+    History,
+    HistoryResult,
+    Holds,
+    Operation,
+    Proof,
+    StoreFacts,
+    Terms,
+    as_verdict,
+    check_operations,
+    describe_operation,
+    guess,
+    history_in,
+    level_named,
+    model_named,
+    never,
+    own_model,
+    read_history,
+    stated_beside,
+    weaker,
+    worst,
+    write_lines,
+)
 from playground.checks.histories import edn
-from playground.checks.histories.columns import ETCD_LOG
-from playground.checks.histories.formats import EDN, JSON_LINES, LOG
-from playground.checks.histories.history import Operation
-from playground.checks.histories.lines import write_lines
-from playground.checks.histories.reader import History, read_history
-from playground.checks.histories.stores import StoreFacts, history_in, stated_beside
-from playground.checks.histories.values import BadLine
-from playground.checks.history_result import HistoryResult, Terms
-from playground.checks.holds import WORST_FIRST, Holds, as_verdict, worst
-from playground.checks.models.catalogue import ALIASES, check_operations, model_named, own_model
-from playground.checks.models.guessing import guess
-from playground.checks.models.kafka import REBALANCES
-from playground.checks.search import never
-from playground.checks.transactions.levels import level_named, weaker
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible
-from playground.io.garbage import without_collector
-from playground.io.input_file import opened, standard_input
-from playground.io.output_file import Output, outputs
-from playground.io.terminal import say, say_json, tell
+from playground.io import (
+    BadInput,
+    Output,
+    brief,
+    opened,
+    outputs,
+    say,
+    say_json,
+    standard_input,
+    tell,
+    visible,
+    without_collector,
+)
 
 if TYPE_CHECKING:
-    from playground.checks.models.own import OwnModel
+    from playground.checks import OwnModel
 
 VERDICTS: dict[Holds, tuple[int, str]] = {
     holds: (code, as_verdict(holds)) for holds, code in zip(WORST_FIRST, (1, 3, 0), strict=True)
@@ -145,7 +168,7 @@ def check_files(files: tuple[str, ...], svg: str | None, html: str | None, force
 
 
 def _draw(files: list[FileVerdict], pictures: dict[str, Output]) -> None:
-    from playground.checks.picture import results_html, results_svg
+    from playground.checks import results_html, results_svg
 
     named = [(f"{file.name} {service}".strip(), result) for file in files for service, result in file.results.items()]
     for option, output in pictures.items():

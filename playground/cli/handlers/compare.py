@@ -13,39 +13,21 @@ from typing import Any, NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.decision import EXIT_CODES, Outcome, decide
-from playground.checks.invariants import INVARIANTS
+from playground.checks import EXIT_CODES, INVARIANTS, Outcome, decide
 from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, local_jobs, read_seeds
 from playground.cli.handlers.sweep_files import as_case
-from playground.config.timings import cluster_line, short_timeouts
-from playground.config.variation import as_options, format_for_title
-from playground.experiments.compare.comparison_document import comparison_document
-from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.review import Subject
-from playground.experiments.experiment import Experiment, Variant
-from playground.experiments.sweeps.batch import SeedResult
-from playground.experiments.sweeps.progress import SweepProgress, can_preview
-from playground.experiments.sweeps.untouched import untouched_services, without_services
-from playground.export.comparison_json import as_json
-from playground.io.errors import BUG, BadInput
-from playground.io.escaping import as_argument
-from playground.io.output_file import Output
-from playground.io.ranges import COMPARED_SEEDS
-from playground.io.terminal import say, say_json, tell
-from playground.model.steps import Expect, ExpectFor, WaitUntil
-from playground.record.findings import lasting_harm_in
-from playground.report.document import MARKS
-from playground.report.junit import Suite, annotate, junit
-from playground.runner.run import refuse_unknown_checks
-from playground.runner.shortcuts import needs_invariants
-from playground.scripts.files.compared_designs import Design, heading_of
-from playground.scripts.files.estimate import announce_cost
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.files.what_if import edited, refuse_too_few_nodes
-from playground.text.console import Report, document_lines
-from playground.text.document import Document, Paragraph, Wrap
-from playground.text.markdown import as_markdown
-from playground.text.values import join_with_and
+from playground.config import as_options, cluster_line, format_for_title, short_timeouts
+from playground.experiments import Experiment, Variant
+from playground.experiments.compare import ComparisonTable, Subject, build_comparison_document
+from playground.experiments.sweeps import SeedResult, SweepProgress, can_preview, untouched_services, without_services
+from playground.export import as_json
+from playground.io import BUG, COMPARED_SEEDS, BadInput, Output, as_argument, say, say_json, tell
+from playground.model import Expect, ExpectFor, WaitUntil
+from playground.record import lasting_harm_in
+from playground.report import MARKS, Suite, annotate, as_junit_xml
+from playground.runner import needs_invariants, refuse_unknown_checks
+from playground.scripts.files import Design, Scenario, announce_cost, edited, heading_of, refuse_too_few_nodes
+from playground.text import Document, Paragraph, Report, Wrap, as_markdown, document_lines, join_with_and
 
 USUAL_SEEDS = 5
 PREVIEW_GROWTH = 1.1
@@ -199,10 +181,10 @@ class Comparison:
         if output := outputs.get("--json"):
             output.write(content + b"\n")
         if output := outputs.get("--junit"):
-            output.write(junit(list(map(_suite, self.scenarios, results, strict=False))))
+            output.write(as_junit_xml(list(map(_suite, self.scenarios, results, strict=False))))
         subject = Subject(self._setups(), self._comment, self._command(table.seeds))
         if output := outputs.get("--html"):
-            from playground.export.page import document_page  # Jinja is slow to import.
+            from playground.export import document_page  # Jinja is slow to import.
 
             output.write(document_page(self._document(table, sign, subject), self._name, sign))
         if output := outputs.get("--markdown"):
@@ -263,7 +245,7 @@ class Comparison:
             notes += [*(self._shortcuts() if table.verbose else ()), *self._assumed()]
         introduction = f"{self._scenario.question} {self._comment}" if self._scenario.question else ""
         title = self._title(sign, _summary(table, self._has_goal))
-        return comparison_document(table, title, notes, introduction, subject)
+        return build_comparison_document(table, title, notes, introduction, subject)
 
     def _assumed(self) -> list[str]:
         """The cluster that all designs have, if they do. Otherwise the table's headings say how they differ."""

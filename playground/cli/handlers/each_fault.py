@@ -9,28 +9,25 @@ from typing import Any
 from msgspec.structs import replace
 
 from playground.cli.handlers.compare import Comparison, Request
-from playground.config.production import parts_of
-from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.compare.review import Subject, for_review
-from playground.experiments.each_fault.answer import Survey
-from playground.experiments.each_fault.cures import CureSearch, cured_lines
-from playground.experiments.each_fault.effects import with_harm_checked
-from playground.experiments.each_fault.kept_failing import kept_failing
-from playground.experiments.each_fault.report import FaultReport, TriedCure
-from playground.experiments.each_fault.table import Detail
-from playground.experiments.experiment import Experiment, Variant
-from playground.experiments.sweeps.batch import SeedResult
-from playground.io.errors import BadInput
-from playground.io.terminal import tell
-from playground.runner.run import is_simulated
-from playground.runner.shortcuts import may_end_early
-from playground.scripts.files.compared_designs import Design, heading_of
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.files.single_fault import NO_FAULT, fault_duration, single_faults
-from playground.scripts.files.what_if import edited
-from playground.system_api.cures import Cure
-from playground.text.console import Report, document_lines
-from playground.text.document import Document, Paragraph, Section, Wrap
+from playground.config import parts_of
+from playground.experiments import Experiment, Variant
+from playground.experiments.compare import ComparisonTable, Subject, for_review
+from playground.experiments.each_fault import (
+    CureSearch,
+    Detail,
+    FaultReport,
+    Survey,
+    TriedCure,
+    cured_lines,
+    kept_failing_metrics,
+    with_harm_checked,
+)
+from playground.experiments.sweeps import SeedResult
+from playground.io import BadInput, tell
+from playground.runner import is_simulated, may_end_early
+from playground.scripts.files import NO_FAULT, Design, Scenario, edited, fault_duration, heading_of, single_faults
+from playground.system_api import Cure
+from playground.text import Document, Paragraph, Report, Section, Wrap, document_lines
 
 SCREEN = 22
 """The lines that a terminal of 24 has between the command and the next prompt."""
@@ -96,7 +93,9 @@ class EachFault(Comparison):
         for design, scenario in zip(self._designs, self.scenarios, strict=True):
             played = typed_by_fault[self._played[scenario.typed]]
             variants.append(Variant(heading_of(design), scenario, same_as="" if played == scenario.typed else played))
-        return Experiment(variants, self._seeds, measure=partial(kept_failing, duration=fault_duration(self._spec)))
+        return Experiment(
+            variants, self._seeds, measure=partial(kept_failing_metrics, duration=fault_duration(self._spec))
+        )
 
     def _try(self, cure: Cure, is_exact: bool) -> bool:
         """Run every fault again, since a cure for one can expose the cluster to another. Returns False after Ctrl-C."""

@@ -7,20 +7,26 @@ from typing import Any
 
 from algorithms.machine import counted
 from nodes.observation import Observer
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult
 from playground.cli.event_options import EventOptions
-from playground.cluster.event_log.catalogue import INTRODUCTION, common_lines, system_lines
-from playground.cluster.event_log.lines import json_lines, text_lines
-from playground.cluster.event_log.run_log import RunLog, together, violations
-from playground.cluster.event_log.selection import Selection, around
-from playground.cluster.session import Session
-from playground.debugger.event_report import first_violation
-from playground.io.output_file import Output
-from playground.io.terminal import say, tell
-from playground.meters.recorder.traffic import Traffic
+from playground.cluster import Session
+from playground.cluster.event_log import (
+    INTRODUCTION,
+    RunLog,
+    Selection,
+    around,
+    common_lines,
+    json_lines,
+    system_lines,
+    text_lines,
+    together,
+    violations,
+)
+from playground.debugger import first_violation
+from playground.io import Output, say, tell
+from playground.meters import Traffic
+from playground.model import LogLine, Spec
 from playground.model.catalogue import BUILT_IN
-from playground.model.log_line import LogLine
-from playground.model.spec import Spec
 
 
 class Recorder:

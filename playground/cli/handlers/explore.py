@@ -11,28 +11,27 @@ from typing import Any
 
 import msgspec
 
-from playground.cluster.recording import save
-from playground.debugger.saved_runs.saving import origin_of
-from playground.debugger.sharing.sharing import as_scenario
-from playground.experiments.model_checking.catalogue import SearchReport, model_named, progress_text
-from playground.experiments.model_checking.model import Model
-from playground.experiments.model_checking.search import Search
-from playground.experiments.own_nodes import USUAL_STEPS, can_search
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument
-from playground.io.memory import peak_memory
-from playground.io.output_file import Output
-from playground.io.processes import cores
-from playground.io.ranges import WHOLE
-from playground.io.signals import interrupts_noted
-from playground.io.terminal import say, say_json, tell
-from playground.language import read_duration
-from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.usercode.testing.options import Limits
-from playground.usercode.testing.preparation import prepare_scenario
+from playground.cluster import save
+from playground.debugger.saved_runs import origin_of
+from playground.debugger.sharing import as_scenario
+from playground.experiments import USUAL_STEPS, can_search
+from playground.experiments.model_checking import Model, Search, SearchReport, model_named, progress_text
+from playground.io import (
+    WHOLE,
+    BadInput,
+    Output,
+    as_argument,
+    cores,
+    interrupts_noted,
+    peak_memory,
+    read_duration,
+    say,
+    say_json,
+    tell,
+)
+from playground.system_api import with_bug
+from playground.usercode.testing import Examination, Limits, how_to_look, prepare_scenario, saved
 from playground.usercode.testing.report import search_text
-from playground.usercode.testing.saving import how_to_look, saved
-from playground.usercode.testing.search import Examination
 
 
 class Options(msgspec.Struct, frozen=True):

@@ -10,26 +10,28 @@ from pathlib import Path
 import msgspec
 
 from algorithms.machine import counted
-from playground.checks.decision import decide
-from playground.cluster.saved_files import keep_new
-from playground.config.own_code import OPTIONS
-from playground.config.sandboxing import allow_without_filter
-from playground.io.errors import BadInput
-from playground.io.escaping import visible, visible_lines
-from playground.io.output_file import Output, outputs
-from playground.io.processes import cores
-from playground.io.terminal import say, say_file, say_json, tell
-from playground.labs import reports, solutions
-from playground.labs.archives import ARCHIVE
-from playground.labs.exported_gradebook import Export, read_export
-from playground.labs.gradebook import Gradebook, Row, as_csv
-from playground.labs.grading import Mark, grade
-from playground.labs.lab import find, is_lab
-from playground.labs.layouts import LAYOUTS
-from playground.labs.lesson_gradebook import LessonGradebook
-from playground.teaching.lessons import grading
-from playground.teaching.lessons.lesson import Lesson
-from playground.teaching.lessons.library import Course
+from playground.checks import decide
+from playground.cluster import keep_new
+from playground.config import OPTIONS, allow_without_filter
+from playground.io import BadInput, Output, cores, outputs, say, say_file, say_json, tell, visible, visible_lines
+from playground.labs import (
+    ARCHIVE,
+    LAYOUTS,
+    Export,
+    Gradebook,
+    LessonGradebook,
+    Mark,
+    Row,
+    as_csv,
+    find,
+    grade,
+    is_lab,
+    read_export,
+    reports,
+    solutions,
+)
+from playground.teaching import lessons
+from playground.teaching.lessons import Course, Lesson
 
 
 def grade_work(
@@ -104,7 +106,7 @@ def _lesson(name: str, solution: str, course: str | None, part: str | None = Non
 
 
 def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool, edition: str | None) -> int:
-    result = grading.grade(_lesson(name, solution, course), solution, edition)
+    result = lessons.grade(_lesson(name, solution, course), solution, edition)
     say_json(msgspec.json.encode(result).decode()) if as_json else say(result.report())
     return result.code
 

@@ -13,12 +13,8 @@ from algorithms.machine import Note, Received, Send
 from nodes.observation import Observation, Turn
 from playground.cli.handlers.run import run_all
 from playground.cli.handlers.run_options import Options
-from playground.config.own_code import OPTIONS, NodeOptions
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief, visible
-from playground.io.input_file import read_text
-from playground.io.ranges import CLIENTS
-from playground.io.terminal import tell
+from playground.config import OPTIONS, NodeOptions
+from playground.io import CLIENTS, BadInput, brief, nearest, read_text, tell, visible
 from playground.model.catalogue import OWN_CODE
 
 USUAL_NODES = ("n1", "n2", "n3", "n4", "n5")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from json import dumps
 
-from playground.experiments.sweeps.history import existing, facts, flaky_text, run_lines, sweeps_text
-from playground.io.terminal import say, say_json
+from playground.experiments.sweeps import existing, facts, flaky_text, run_lines, sweeps_text
+from playground.io import say, say_json
 
 
 def list_sweeps(last: int, store: str | None, json: bool) -> None:

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from playground.io.escaping import as_argument
-from playground.io.terminal import say
-from playground.labs.lab import built_in, find
+from playground.io import as_argument, say
+from playground.labs import built_in, find
 
 
 def show_or_start(name: str | None, folder: str | None) -> None:

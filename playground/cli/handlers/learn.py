@@ -11,25 +11,48 @@ import msgspec
 
 from playground.cli.handlers.screen import announce
 from playground.cli.handlers.walkthrough import are_scripts, check_script, open_script
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief, visible
-from playground.io.input_file import replies
-from playground.io.notices import inform
-from playground.io.output_file import Output
-from playground.io.terminal import can_show_screen, say, say_file, say_json, tell
+from playground.io import (
+    BadInput,
+    Output,
+    as_argument,
+    brief,
+    can_show_screen,
+    inform,
+    replies,
+    say,
+    say_file,
+    say_json,
+    tell,
+    visible,
+)
 from playground.model.catalogue import INTRODUCTIONS, system_called
-from playground.scripts.files.built_in import SCRIPT_SUFFIX, SCRIPTS
-from playground.teaching.first_steps import UNLISTED, WHOLE_COURSE
-from playground.teaching.lessons.catalogue import HOME, Phrases, drift, template
-from playground.teaching.lessons.check import Flaw, Proof, prove
-from playground.teaching.lessons.guessing import advice_on_options, choices_in
-from playground.teaching.lessons.lesson import ENGLISH, Lesson
-from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.onward import offers_after
-from playground.teaching.lessons.parser import SEEDS
-from playground.teaching.lessons.plain import converse
-from playground.teaching.lessons.progress import LessonSession, ProgressStore, as_csv, rows
-from playground.teaching.lessons.text import list_text, opening, table_text, text_of
+from playground.scripts.files import SCRIPT_SUFFIX, SCRIPTS
+from playground.teaching import UNLISTED, WHOLE_COURSE
+from playground.teaching.lessons import (
+    ENGLISH,
+    HOME,
+    SEEDS,
+    Course,
+    Flaw,
+    Lesson,
+    LessonSession,
+    Phrases,
+    ProgressStore,
+    Proof,
+    advice_on_options,
+    as_csv,
+    choices_in,
+    converse,
+    drift,
+    list_text,
+    offers_after,
+    opening,
+    prove,
+    rows,
+    table_text,
+    template,
+    text_of,
+)
 
 MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalogue", "html")
 """Options that exclude each other."""
@@ -284,7 +307,7 @@ def _html(course: Course, name: str, page_file: Output | None) -> None:
 
 def _write_page(lesson: Lesson, links: list[tuple[str, str]], page_file: Output | None) -> None:
     """Write the web page of a lesson to the file, or print it if there is none."""
-    from playground.teaching.lessons.web import web_page
+    from playground.teaching.lessons import web_page
 
     page = web_page(lesson, links)
     if page_file is None:

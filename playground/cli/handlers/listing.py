@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.io.errors import BadInput
-from playground.scripts.files.listing import scenario_list
-from playground.teaching.lessons.library import Course, not_covered
+from playground.io import BadInput
+from playground.scripts.files import scenario_list
+from playground.teaching.lessons import Course, not_covered
 
 MOST_LESSONS = 5
 KINDS = ("all", "scenarios", "example", "examples")

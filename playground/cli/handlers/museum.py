@@ -7,16 +7,23 @@ from typing import Any
 
 import msgspec
 
-from playground.experiments.coverage import Coverage, guided, reached
-from playground.experiments.hunt import HuntResult, Method, ablated, hunt_all, refuse_bad
-from playground.experiments.kill_matrix import heat_lines, heat_map, row, summary
-from playground.io.errors import BadInput
-from playground.io.output_file import outputs
-from playground.io.processes import spread
-from playground.io.ranges import WHOLE
-from playground.io.terminal import say, say_json
-from playground.scripts.files.scenario import load
-from playground.system_api.planted_bugs.catalogue import chosen
+from playground.experiments import (
+    Coverage,
+    HuntResult,
+    Method,
+    ablated,
+    guided,
+    heat_lines,
+    heat_map,
+    hunt_all,
+    reached,
+    refuse_bad,
+    row,
+    summary,
+)
+from playground.io import WHOLE, BadInput, outputs, say, say_json, spread
+from playground.scripts.files import load
+from playground.system_api import chosen
 
 
 def hunt_bugs(

@@ -10,21 +10,24 @@ from typing import NamedTuple
 import click
 from msgspec.structs import replace
 
-from playground.cluster.recording import Recording, StoredRun, Unplayable
-from playground.debugger.saved_runs.comparing import Divergence, applicable, compare, is_known, unverified, with_advice
-from playground.debugger.saved_runs.telling import account, unplayable_account, whole_account
-from playground.debugger.sharing.sharing import stored_or_scenario
-from playground.debugger.violations import expectations_of
-from playground.io.errors import ANOTHER_RUN, BadInput, NothingFails, RunFailed
-from playground.io.escaping import brief
-from playground.io.terminal import tell
-from playground.language import read_duration
-from playground.runner.run import Run
-from playground.scripts.files.estimate import announce_cost
-from playground.scripts.files.scenario import Expectations, Scenario
-from playground.scripts.files.what_if import edited
-from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.system_api.planted_bugs.mutation import planted_now
+from playground.cluster import Recording, StoredRun, Unplayable
+from playground.debugger import expectations_of
+from playground.debugger.saved_runs import (
+    Divergence,
+    account,
+    applicable,
+    compare,
+    is_known,
+    unplayable_account,
+    unverified,
+    whole_account,
+    with_advice,
+)
+from playground.debugger.sharing import stored_or_scenario
+from playground.io import ANOTHER_RUN, BadInput, NothingFails, RunFailed, brief, read_duration, tell
+from playground.runner import Run
+from playground.scripts.files import Expectations, Scenario, announce_cost, edited
+from playground.system_api import planted_now, with_bug
 
 TODAY = "What follows is today's run from the same seed and commands."
 

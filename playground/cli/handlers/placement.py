@@ -7,12 +7,9 @@ from time import perf_counter
 
 from rich.console import Console
 
-from playground.experiments.placement.comparison import Answer, Question, answer, chosen
-from playground.experiments.placement.report import as_json, print_plots, print_table
-from playground.io.errors import BadInput
-from playground.io.output_file import outputs
-from playground.io.terminal import say_json
-from playground.text.console import Report
+from playground.experiments.placement import Answer, Question, answer, as_json, chosen, print_plots, print_table
+from playground.io import BadInput, outputs, say_json
+from playground.text import Report
 
 
 def compare(asked: Question, strategies: Sequence[str], plot: bool, json: str | None, force: bool) -> None:

@@ -6,15 +6,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from playground.cli.handlers.screen import announce
-from playground.io.errors import BadInput
-from playground.io.input_file import replies
-from playground.io.terminal import can_show_screen, say, tell
-from playground.teaching.practice.case import Kind
-from playground.teaching.practice.catalogue import kinds_called
-from playground.teaching.practice.plain import converse
-from playground.teaching.practice.progress import PracticeStore
-from playground.teaching.practice.quiz import Quiz
-from playground.teaching.practice.text import key, list_text, sheet
+from playground.io import BadInput, can_show_screen, replies, say, tell
+from playground.teaching.practice import Kind, PracticeStore, Quiz, converse, key, kinds_called, list_text, sheet
 
 EXCLUSIVE = (("plain", "list", "count"), ("restart", "list", "count"))
 SHEET_SEED = 1

@@ -10,33 +10,33 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.checks.histories.lines import write_histories
+from playground.checks import write_histories
 from playground.cli.event_options import FILE, NO_EVENTS, EventOptions
 from playground.cli.handlers.events import Recorder, chosen_events, output_events
 from playground.cli.handlers.opening import ReplayProgress, to_play
-from playground.cluster.failure import crash_handler
-from playground.cluster.recording import RunRecord, StoredRun, Unplayable
-from playground.debugger.saved_runs.as_typed import AsTyped
-from playground.debugger.saved_runs.comparing import Comparison, Divergence, applicable, compare, unverified
-from playground.debugger.saved_runs.saving import of_the_systems, report_line
-from playground.debugger.saved_runs.telling import (
+from playground.cluster import RunRecord, StoredRun, Unplayable, crash_handler
+from playground.debugger.saved_runs import (
+    AsTyped,
+    Comparison,
+    Divergence,
+    TodaysVerdict,
     about,
     account,
+    applicable,
+    compare,
     note_lines,
+    of_the_systems,
+    report_line,
     saved_events,
+    todays_verdict,
     unplayable_account,
+    unverified,
     verdict_lines,
 )
-from playground.debugger.saved_runs.verdicts import TodaysVerdict, todays_verdict
-from playground.debugger.sharing.sharing import read_stored
-from playground.io.errors import ANOTHER_RUN, BadInput, RunFailed
-from playground.io.escaping import visible
-from playground.io.output_file import Output, outputs
-from playground.io.release import this_release
-from playground.io.terminal import tell
-from playground.language import read_duration
-from playground.runner.run import Run
-from playground.system_api.registry import system_of
+from playground.debugger.sharing import read_stored
+from playground.io import ANOTHER_RUN, BadInput, Output, RunFailed, outputs, read_duration, tell, this_release, visible
+from playground.runner import Run
+from playground.system_api import system_of
 
 HISTORY = "--history"
 REPORT = "--json"

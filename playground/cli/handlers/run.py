@@ -24,7 +24,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
-from playground.checks.decision import EXIT_CODES
+from playground.checks import EXIT_CODES
 from playground.cli.commands import plant_option
 from playground.cli.event_options import FILE
 from playground.cli.handlers.loading import load_argument
@@ -37,49 +37,56 @@ from playground.cli.handlers.run_options import (
 )
 from playground.cli.handlers.run_progress import RunProgress
 from playground.cli.handlers.run_recorders import Recorders, verify_determinism, write_events, write_unchecked_events
-from playground.cluster.debugging import before_each_stop, debugging_on_a_terminal
-from playground.cluster.recording import save
-from playground.config.own_code import OPTIONS, node_of
-from playground.config.settings_in_force import set_lines
-from playground.config.variation import as_options, values_by_key
-from playground.io.errors import BUG, BadInput
-from playground.io.escaping import as_argument, visible
-from playground.io.garbage import freeze_loaded_code, with_lazy_collector
-from playground.io.output_file import Output
-from playground.io.signals import interrupts_noted
-from playground.io.terminal import say, say_file, say_json, tell
-from playground.record.run_record import RunRecord
-from playground.report.document import print_report, run_document
-from playground.report.json_report import as_json
-from playground.report.report import report_of
-from playground.runner.evidence import (
+from playground.cluster import before_each_stop, debugging_on_a_terminal, save
+from playground.config import OPTIONS, as_options, node_of, set_lines, values_by_key
+from playground.io import (
+    BUG,
+    BadInput,
+    Output,
+    as_argument,
+    freeze_loaded_code,
+    interrupts_noted,
+    say,
+    say_file,
+    say_json,
+    tell,
+    visible,
+    with_lazy_collector,
+)
+from playground.record import RunRecord
+from playground.report import as_json, print_report, report_of, run_document
+from playground.runner import (
     ProgramWatcher,
+    Run,
     evidence_of,
     refuse_gap,
     requires_evidence,
     with_evidence_verdict,
+    with_suspects_tested,
 )
-from playground.runner.run import Run
-from playground.runner.suspects import with_suspects_tested
-from playground.scripts.files.built_in import is_built_in, source_of
-from playground.scripts.files.compared_designs import (
+from playground.scripts.files import (
+    FAULT,
+    KILL,
+    NO_FAULT,
     Alternatives,
+    Scenario,
+    SingleFault,
+    announce_cost,
     designs_of,
+    edited,
     first_design,
+    is_built_in,
+    load,
     read_alternatives,
+    source_of,
     unfixed_alternatives,
 )
-from playground.scripts.files.estimate import announce_cost
-from playground.scripts.files.scenario import Scenario, load
-from playground.scripts.files.single_fault import FAULT, KILL, NO_FAULT, SingleFault
-from playground.scripts.files.what_if import edited
-from playground.text.console import Report
-from playground.text.document import Document
+from playground.text import Document, Report
 
 if TYPE_CHECKING:
     from playground.cli.handlers.compare import Comparison, Request
-    from playground.export.page import Chapter
-    from playground.report.junit import Suite
+    from playground.export import Chapter
+    from playground.report import Suite
 
 INTERRUPTED = 130
 """The exit code after Ctrl-C. As in a shell, it is 128 plus the number of SIGINT."""
@@ -105,28 +112,28 @@ class JointReports:
         junit_file = self._outputs.get("--junit")
         if junit_file or result.outcome != "pass":
             # Imported lazily, because a run that passes has no annotations.
-            from playground.report.junit import annotate, junit, suite_of
+            from playground.report import annotate, as_junit_xml, suite_of
 
             suite = suite_of(result, wall_seconds)
             self._suites.append(suite)
             for case in suite.cases:
                 annotate(running.scenario, case, self._print_line)
             if junit_file:
-                junit_file.write(junit(self._suites))
+                junit_file.write(as_junit_xml(self._suites))
 
         markdown_file = self._outputs.get("--markdown")
         if markdown_file:
-            from playground.text.markdown import as_markdown
+            from playground.text import as_markdown
 
             self._documents.append(run_document(report_of(running.with_overview(result)), is_full=True))
             markdown_file.write(as_markdown(self._documents).encode())
 
         html_file = self._outputs.get("--html")
         if html_file:
-            from playground.export.page import chapter, page
+            from playground.export import chapter, render_report_page
 
             self._chapters.append(chapter(running, result))
-            html_file.write(page(self._chapters))
+            html_file.write(render_report_page(self._chapters))
 
 
 # ---------------------------------------------------------------- entry points
@@ -430,7 +437,7 @@ def _write_reports(
 
     failure_trace: Sequence[str] = ()
     if result.verdict == "fail" and not options.events.shown:
-        from playground.debugger.event_report import story_of
+        from playground.debugger import story_of
 
         failure_trace = story_of(run, result)
 
@@ -450,8 +457,8 @@ def _save_unrepeatable_failure(run: Run, result: RunRecord, outputs: dict[str, O
     if is_reproducible:
         return ""
 
-    from playground.debugger.saved_runs.saving import origin_of
-    from playground.usercode.testing.saving import written
+    from playground.debugger.saved_runs import origin_of
+    from playground.usercode.testing import written
 
     try:
         node = node_of(run.scenario.spec)

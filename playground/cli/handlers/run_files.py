@@ -7,16 +7,11 @@ from contextlib import contextmanager, suppress
 from functools import partial
 
 from nodes.world import Unsimulable
-from playground.checks.histories.history import NotDone
-from playground.checks.histories.lines import write_histories
-from playground.cluster.failure import Crash
-from playground.cluster.origin import Origin
-from playground.cluster.recording import save
-from playground.io.errors import BadInput, RunFailed
-from playground.io.output_file import Output
-from playground.io.terminal import tell
-from playground.report.sentences import seconds
-from playground.runner.run import Run
+from playground.checks import NotDone, write_histories
+from playground.cluster import Crash, Origin, save
+from playground.io import BadInput, Output, RunFailed, tell
+from playground.report import seconds
+from playground.runner import Run
 
 
 def history_of(run: Run, not_done: tuple[NotDone, ...]) -> bytes:
@@ -26,7 +21,7 @@ def history_of(run: Run, not_done: tuple[NotDone, ...]) -> bytes:
 
 def how_to_repeat(error: RunFailed) -> str:
     """Return how to repeat a run that a bug has ended. A crashed run is first saved with its history and events."""
-    from playground.debugger.saved_runs.saving import keep_with_record
+    from playground.debugger.saved_runs import keep_with_record
 
     if isinstance(error, Crash):
         with suppress(Exception):  # The bug may affect the replay too, and must still be reported.

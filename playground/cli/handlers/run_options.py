@@ -14,9 +14,8 @@ import msgspec
 from nodes.observation import Observer
 from playground.cli.commands import plant_option
 from playground.cli.event_options import FILE, EventOptions
-from playground.io.errors import BadInput
-from playground.io.output_file import Output, outputs
-from playground.scripts.files.scenario import Scenario
+from playground.io import BadInput, Output, outputs
+from playground.scripts.files import Scenario
 
 if TYPE_CHECKING:
     from playground.cli.handlers.compare import Comparison

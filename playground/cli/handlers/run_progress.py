@@ -10,10 +10,10 @@ from rich.console import Console
 
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn, Watch
-from playground.config.production import HEAD_START
-from playground.io.terminal import tell
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.length import length_of
+from playground.config import HEAD_START
+from playground.io import tell
+from playground.scripts.files import Scenario
+from playground.scripts.steps import length_of
 
 Move = Callable[[int], None]
 

@@ -14,22 +14,20 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from nodes.observation import Observer, Watch
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult
 from playground.cli.event_options import FILE
 from playground.cli.handlers.run_options import Options
-from playground.cluster.origin import Origin, SavedNote
-from playground.cluster.recording import save
-from playground.io.escaping import visible
-from playground.io.output_file import Output
-from playground.model.spec import Spec
-from playground.record.run_record import RunRecord
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
+from playground.cluster import Origin, SavedNote, save
+from playground.io import Output, visible
+from playground.model import Spec
+from playground.record import RunRecord
+from playground.runner import Run
+from playground.scripts.files import Scenario
 
 if TYPE_CHECKING:
     from playground.cli.handlers.events import Recorder
-    from playground.debugger.determinism import FirstRun
-    from playground.debugger.saved_runs.saving import OriginRecorder
+    from playground.debugger import FirstRun
+    from playground.debugger.saved_runs import OriginRecorder
 
 
 class Recorders:
@@ -51,18 +49,18 @@ class Recorders:
             self.observers += self.events.observers
 
         if "--save" in outputs:
-            from playground.debugger.saved_runs import saving
+            from playground.debugger.saved_runs import OriginRecorder
 
             seed = scenario.seed if options.seed is None else options.seed
-            self.origin = saving.OriginRecorder(scenario.drawn_for_seed(seed).spec)
+            self.origin = OriginRecorder(scenario.drawn_for_seed(seed).spec)
             self.observers += self.origin.observers
 
         self.observers += options.observers
 
         if options.verify:
-            from playground.debugger import determinism
+            from playground.debugger import FirstRun
 
-            self.first_run = determinism.FirstRun()
+            self.first_run = FirstRun()
             self.observers.append(self.first_run.observe)
 
     def follow(self, run: Run) -> None:
@@ -74,8 +72,8 @@ class Recorders:
 
     def recording_with_record(self, run: Run, result: RunRecord) -> bytes:
         """Return the content of the file of `--save`. A script's captions become its notes."""
-        from playground.scripts.files.script_comments import commentary_of
-        from playground.teaching.walkthroughs.stops import stops_at
+        from playground.scripts.files import commentary_of
+        from playground.teaching.walkthroughs import stops_at
 
         assert self.origin is not None, "--save was given, and nothing was recorded"
         captions = commentary_of(run.scenario.script_text).captions if run.has_ended else ()
@@ -93,7 +91,7 @@ def write_events(
 ) -> RunRecord:
     """Print or save the event log. Return the result with the relevant events attached to its findings."""
     from playground.cli.handlers.events import output_events
-    from playground.debugger.event_report import with_evidence
+    from playground.debugger import with_evidence
 
     checks = with_evidence(result.checks, recorder.log, spec.clients)
     output_events(options.events, recorder.log, checks, spec, outputs.get(FILE))

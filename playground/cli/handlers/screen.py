@@ -6,15 +6,11 @@ import sys
 from collections.abc import Sequence
 
 from playground.cli.handlers.loading import load_argument
-from playground.config.own_code import OPTIONS, is_hosted
-from playground.config.set_option import apply_set_options
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.terminal import can_show_screen, tell
+from playground.config import OPTIONS, apply_set_options, is_hosted
+from playground.io import BadInput, brief, can_show_screen, tell
+from playground.model import Spec
 from playground.model.catalogue import OWN_CODE
-from playground.model.spec import Spec
-from playground.scripts.files.built_in import is_built_in
-from playground.scripts.files.scenario import Scenario, built_in
+from playground.scripts.files import Scenario, built_in_scenarios, is_built_in
 
 SCRIPTING = ("faults", "time", "nemesis_interval", "server_latency", "recovery")
 """The keys of `--with` that ask for a scenario's steps or random faults."""
@@ -67,9 +63,7 @@ def show_programs(
     settings: Sequence[str],
 ) -> int:
     """Show the cluster that `playground test` would test, from its start. The faults are the user's to cause."""
-    from playground.usercode.testing.options import Options
-    from playground.usercode.testing.preparation import prepare
-    from playground.usercode.testing.sources import kind_of
+    from playground.usercode.testing import Options, kind_of, prepare
 
     if is_built_in(lines[0]) or lines[0].endswith((".toml", ".chaos")):
         raise BadInput(f'unexpected argument "{brief(lines[1])}"; play accepts only one scenario')
@@ -92,7 +86,7 @@ def _cluster_to_watch(name: str, scenario: Scenario) -> Spec | None:
     options = OPTIONS.get()
     spec = scenario.spec
     asked = {change.partition("=")[0].strip() for change in options.changes.split(",")}
-    is_bare = name.lower().endswith(".py") or (bool(options.node) and name in built_in())
+    is_bare = name.lower().endswith(".py") or (bool(options.node) and name in built_in_scenarios())
     if not (is_bare and is_hosted(spec) and asked.isdisjoint(SCRIPTING)):
         return None
     return (
@@ -102,8 +96,8 @@ def _cluster_to_watch(name: str, scenario: Scenario) -> Spec | None:
 
 def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:
     """Raise BadInput if the scenario, or else the default cluster, cannot have these settings."""
-    from playground.config.default_cluster import unlimited_showcase
-    from playground.scripts.files.what_if import edited
+    from playground.config import unlimited_showcase
+    from playground.scripts.files import edited
 
     edited(scenario or Scenario.of_spec(unlimited_showcase()), settings)
 
@@ -111,10 +105,10 @@ def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:
 def open_recording(run: str, why: bool, check: str, seed: int | None = None, settings: Sequence[str] = ()) -> int:
     """Show a run at its last moment or at a violation, and a found one as a film. Returns the exit code."""
     from playground.cli.handlers.opening import opened
-    from playground.cluster.recording import Recording
-    from playground.debugger.sharing.sharing import recorded
-    from playground.debugger.violations import fatal_moment
-    from playground.experiments.stored_story import story_of
+    from playground.cluster import Recording
+    from playground.debugger import fatal_moment
+    from playground.debugger.sharing import recorded
+    from playground.experiments import story_of
 
     found = opened(run, seed, settings=settings).varied(None, None, settings)
     told = None if why or check else story_of(found.stored)
@@ -142,12 +136,12 @@ def open_recording(run: str, why: bool, check: str, seed: int | None = None, set
 
 def _show_finished(scenario: Scenario) -> int:
     """Run a scenario and show its result, with a script's captions as notes. Returns the exit code."""
-    from playground.debugger.saved_runs.saving import OriginRecorder
-    from playground.debugger.sharing.script_notes import Preface
-    from playground.debugger.time_travel.branches import Caption
-    from playground.runner.run import played
-    from playground.scripts.files.script_comments import commentary_of
-    from playground.teaching.walkthroughs.stops import stops_at
+    from playground.debugger.saved_runs import OriginRecorder
+    from playground.debugger.sharing import Preface
+    from playground.debugger.time_travel import Caption
+    from playground.runner import played
+    from playground.scripts.files import commentary_of
+    from playground.teaching.walkthroughs import stops_at
     from tui.app import ScriptComments
     from tui.app import play as show
 

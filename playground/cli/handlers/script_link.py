@@ -5,17 +5,10 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 
-from playground.debugger.sharing.script_links import LOCAL_SITE, SITE_VARIABLE, link_to, pack, site_address
-from playground.debugger.sharing.sharing import WITH_SEED
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, visible
-from playground.io.input_file import read_text
-from playground.io.terminal import say, tell
-from playground.scripts.files.chaos_script import SCRIPT_SUFFIX, is_script
-from playground.scripts.files.estimate import estimate_of
-from playground.scripts.files.scenario import load
-from playground.scripts.files.what_if import edited
-from playground.teaching.walkthroughs.linked import linked_walkthrough
+from playground.debugger.sharing import LOCAL_SITE, SITE_VARIABLE, WITH_SEED, link_to, pack, site_address
+from playground.io import BadInput, as_argument, read_text, say, tell, visible
+from playground.scripts.files import SCRIPT_SUFFIX, edited, estimate_of, is_script, load
+from playground.teaching.walkthroughs import linked_walkthrough
 
 
 def print_link(argument: str, seed: int | None, settings: Sequence[str], site: str | None) -> bool:

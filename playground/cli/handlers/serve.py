@@ -18,37 +18,52 @@ import msgspec
 
 from algorithms.units import SECOND
 from playground.cli.handlers.run_files import history_of, saved_after_an_error
-from playground.cluster.recording import save
-from playground.cluster.session import Session
-from playground.config.timings import timings_in_words
-from playground.debugger.saved_runs.saving import how_to_replay, origin_of
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief
-from playground.io.garbage import with_lazy_collector
-from playground.io.input_file import MB, RECORDING
-from playground.io.output_file import Output, outputs
-from playground.io.signals import handled, interrupts_noted
-from playground.io.terminal import can_show_screen, say, say_json, tell
-from playground.language import read_duration
-from playground.language.grammar import LONGEST_SENTENCE
-from playground.nemesis.schedule import Chaos
-from playground.report.document import print_report
-from playground.report.json_report import as_json
-from playground.runner.evidence import refuse_gaps
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.serve.chaos import chaos_for
-from playground.serve.cluster import allowing, names_a_cluster, served_scenario
-from playground.serve.control_port import ControlPort
-from playground.serve.drivers import Drivers
-from playground.serve.ports import LOOPBACK, Binding, Limits, Ports
-from playground.serve.program import find_program
-from playground.serve.remedies import ways_out
-from playground.serve.remote import NotYet, Remote
-from playground.serve.server import Server, real_now, warm_up
-from playground.system_api.running import Done
-from playground.text.console import Report
-from playground.text.values import format_value
+from playground.cluster import Session, save
+from playground.config import timings_in_words
+from playground.debugger.saved_runs import how_to_replay, origin_of
+from playground.io import (
+    MB,
+    RECORDING,
+    BadInput,
+    Output,
+    as_argument,
+    brief,
+    can_show_screen,
+    handled,
+    interrupts_noted,
+    outputs,
+    read_duration,
+    say,
+    say_json,
+    tell,
+    with_lazy_collector,
+)
+from playground.language import LONGEST_SENTENCE
+from playground.nemesis import Chaos
+from playground.report import as_json, print_report
+from playground.runner import Run, refuse_gaps
+from playground.scripts.files import Scenario
+from playground.serve import (
+    LOOPBACK,
+    Binding,
+    ControlPort,
+    Drivers,
+    Limits,
+    NotYet,
+    Ports,
+    Remote,
+    Server,
+    allowing,
+    chaos_for,
+    find_program,
+    names_a_cluster,
+    real_now,
+    served_scenario,
+    warm_up,
+    ways_out,
+)
+from playground.system_api import Done
+from playground.text import Report, format_value
 
 STDERR = 2
 

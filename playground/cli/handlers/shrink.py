@@ -14,35 +14,20 @@ import tomli_w
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.cluster.failure import EXCEPTION, Crash, crash_handler
-from playground.cluster.recording import Recording
-from playground.config.own_code import NodeOptions, node_of
-from playground.debugger.sharing.as_script import accepting, header_of
-from playground.debugger.sharing.sharing import as_scenario, named, tidied
-from playground.debugger.violations import checked, expectations_of, violation
-from playground.experiments.own_nodes import can_search
-from playground.experiments.shrinking import attempt
-from playground.experiments.shrinking.best import Player
-from playground.experiments.shrinking.edits import REQUESTS
-from playground.experiments.shrinking.script_lines import fewest_lines, first_failed_line
-from playground.experiments.shrinking.shrinker import Shrinker
-from playground.io.errors import BadInput, NothingFails
-from playground.io.escaping import as_argument, visible
-from playground.io.output_file import Output
-from playground.io.processes import cores
-from playground.io.signals import interrupts_noted
-from playground.io.terminal import say_file, tell
+from playground.cluster import EXCEPTION, Crash, Recording, crash_handler
+from playground.config import NodeOptions, node_of
+from playground.debugger import checked, expectations_of, violation
+from playground.debugger.sharing import accepting, as_scenario, header_of, named, tidied
+from playground.experiments import can_search, shrinking
+from playground.experiments.shrinking import REQUESTS, Player, Shrinker, fewest_lines, first_failed_line
+from playground.io import BadInput, NothingFails, Output, as_argument, cores, interrupts_noted, say_file, tell, visible
 from playground.language import write_step
-from playground.record.run_record import STEPS
-from playground.runner.run import Run
-from playground.runner.weaknesses import reports_loss
-from playground.scripts.files.scenario import Expectations, Scenario
-from playground.system_api.planted_bugs.catalogue import planted_bug, with_bug
-from playground.usercode.testing.options import Limits
-from playground.usercode.testing.preparation import prepare_scenario
+from playground.record import STEPS
+from playground.runner import Run, reports_loss
+from playground.scripts.files import Expectations, Scenario
+from playground.system_api import planted_bug, with_bug
+from playground.usercode.testing import Examination, Limits, how_to_look, prepare_scenario
 from playground.usercode.testing.report import search_text
-from playground.usercode.testing.saving import how_to_look
-from playground.usercode.testing.search import Examination
 
 OTHER_SEEDS = range(900_000, 900_020)
 """The seeds under which a shrunk scenario is tried."""
@@ -59,7 +44,7 @@ def shrinker_of(
     check: str = "",
     plant: str | None = None,
     expect: Expectations | None = None,
-    play: Player = attempt.play,
+    play: Player = shrinking.play,
 ) -> Shrinker:
     """A scenario is played first, so that its steps and its random faults become commands. Raises BadInput."""
     expect = expect or expectations_of(run)

@@ -11,35 +11,41 @@ from functools import partial
 from importlib.util import find_spec
 from typing import Any, NamedTuple
 
-from playground.checks.decision import decide
-from playground.checks.evidence import Evidence
+from playground.checks import Evidence, decide
 from playground.cli.habits import read_seconds
 from playground.cli.handlers.sweep_files import Files, as_case
-from playground.config.own_code import NodeOptions, node_options
-from playground.config.production import product_names
-from playground.experiments.causes import refuse_empty
-from playground.experiments.own_nodes import can_search
-from playground.experiments.sweeps.batch import SeedResult
-from playground.experiments.sweeps.history import show_command, totals_text
-from playground.experiments.sweeps.outcomes import Outcomes
-from playground.experiments.sweeps.progress import SweepProgress
-from playground.experiments.sweeps.store import BROKEN_OFF, Store, Summary, open_store, usual_path
-from playground.experiments.sweeps.sweep import Sweep
-from playground.experiments.sweeps.unmeasured import without_unused_meters
-from playground.io.errors import BUG, BadInput, how_to_install
-from playground.io.escaping import brief
-from playground.io.processes import Workers, cores, processes
-from playground.io.ranges import WHOLE
-from playground.io.signals import interrupts_noted
-from playground.io.terminal import tell
-from playground.report.junit import annotate
-from playground.runner.run import refuse_unknown_checks
-from playground.scripts.files.compared_designs import first_design
-from playground.scripts.files.estimate import announce_cost
-from playground.scripts.files.scenario import Scenario, load
-from playground.scripts.files.what_if import edited
-from playground.usercode.testing.options import Limits
-from playground.usercode.testing.preparation import Experiment, prepare_scenario
+from playground.config import NodeOptions, imitated_products, node_options
+from playground.experiments import can_search, refuse_empty
+from playground.experiments.sweeps import (
+    BROKEN_OFF,
+    Outcomes,
+    SeedResult,
+    Store,
+    Summary,
+    Sweep,
+    SweepProgress,
+    open_store,
+    show_command,
+    totals_text,
+    usual_path,
+    without_unused_meters,
+)
+from playground.io import (
+    BUG,
+    WHOLE,
+    BadInput,
+    Workers,
+    brief,
+    cores,
+    how_to_install,
+    interrupts_noted,
+    local_workers,
+    tell,
+)
+from playground.report import annotate
+from playground.runner import refuse_unknown_checks
+from playground.scripts.files import Scenario, announce_cost, edited, first_design, load
+from playground.usercode.testing import Experiment, Limits, prepare_scenario
 
 USUAL_SEEDS = 100
 MOST_ANNOTATIONS = 10
@@ -173,9 +179,8 @@ def _searched(experiment: Experiment, options: Options, limit: float, files: Fil
     Returns the scenario of its failure, if there is one; the sweep then runs only that. Its doubts are the sweep's too.
     """
     # Imported lazily, because only a user's node needs them.
+    from playground.usercode.testing import Examination, how_to_look, saved
     from playground.usercode.testing.report import search_text
-    from playground.usercode.testing.saving import how_to_look, saved
-    from playground.usercode.testing.search import Examination
 
     examination = Examination(experiment, Limits(options.jobs or cores(), search_time=limit / 2)).run()
     files.speak(search_text(examination))
@@ -197,7 +202,7 @@ def hired(asked: int | None, dask: str | None, runs: float) -> Workers:
     """The workers that `--jobs` and `--dask` ask for. Raises BadInput."""
     jobs = asked or int(min(cores(), runs))
     if dask is None:
-        return processes(jobs)
+        return local_workers(jobs)
     if not re.fullmatch(r"local|((tcp|tls|wss?)://)?[\w.:\[\]-]+:[0-9]{1,5}", dask):
         raise BadInput(f'--dask must be "local" or a scheduler such as tcp://host:8786, not "{brief(dask)}"')
     if asked and dask != "local":
@@ -206,7 +211,7 @@ def hired(asked: int | None, dask: str | None, runs: float) -> Workers:
         raise BadInput(f"--dask requires Dask; {how_to_install('dask')}")
     if dask == "local" and find_spec("cryptography") is None:
         raise BadInput(f"--dask local requires the package cryptography; {how_to_install('dask')}")
-    from playground.experiments.sweeps.dask_workers import DaskWorkers
+    from playground.experiments.sweeps import DaskWorkers
 
     return DaskWorkers(dask, jobs)
 
@@ -267,7 +272,7 @@ class Follower:
         self._store = store
         self._progress = progress
         self._speak = speak
-        self.outcomes = {scenario.typed: Outcomes(known, product_names(scenario.spec)) for scenario in scenarios}
+        self.outcomes = {scenario.typed: Outcomes(known, imitated_products(scenario.spec)) for scenario in scenarios}
         self._printed = 0
         self.first_failure: SeedResult | None = None
 

@@ -14,15 +14,11 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from playground.experiments.sweeps.batch import SeedResult
-from playground.experiments.sweeps.history import facts, name_of
-from playground.experiments.sweeps.store import Store, Summary, Total
-from playground.io.errors import BadInput
-from playground.io.output_file import Output, outputs
-from playground.io.terminal import say, tell
-from playground.record.run_record import EXERCISED
-from playground.report.junit import Case, Suite, annotate, junit
-from playground.scripts.files.scenario import Scenario
+from playground.experiments.sweeps import SeedResult, Store, Summary, Total, facts, name_of
+from playground.io import BadInput, Output, outputs, say, tell
+from playground.record import EXERCISED
+from playground.report import Case, Suite, annotate, as_junit_xml
+from playground.scripts.files import Scenario
 
 MOST_ON_A_PAGE = 200
 """Failures."""
@@ -51,7 +47,7 @@ class Files:
         if output := self._outputs.get("--junit"):
             figures = {total["scenario"]: total.get("figures", {}) for total in facts(summary)["scenarios"]}
             totals = ((total, store.runs(summary.id, total.scenario)) for total in summary.totals)
-            output.write(junit([_suite(total, runs, figures[name_of(total)]) for total, runs in totals]))
+            output.write(as_junit_xml([_suite(total, runs, figures[name_of(total)]) for total, runs in totals]))
         failures = list(islice(store.runs(summary.id, failed=True), MOST_ON_A_PAGE))
         named = {scenario.typed: scenario for scenario in scenarios}
         for total in summary.totals:
@@ -59,7 +55,7 @@ class Files:
                 annotate(named[total.scenario], case, self.speak)
         first = next((_as_run(named[failure.scenario], failure) for failure in failures if failure.digest), None)
         if output := self._outputs.get("--html"):
-            from playground.export.page import sweep_page
+            from playground.export import sweep_page
 
             output.write(sweep_page(facts(summary), failures, first))
         if (output := self._outputs.get("--shrink")) and first is not None:

@@ -27,38 +27,58 @@ from typing import Any
 from msgspec.structs import replace
 from rich.text import Text
 
-from playground.checks.evidence import Remark
+from playground.checks import Remark
 from playground.cli.habits import STANDARD_OUTPUT
-from playground.cluster.saved_files import keep_new
-from playground.config.own_code import NO_OPTIONS, node_options
-from playground.experiments.causes import refuse_empty
-from playground.experiments.sweeps.progress import SweepProgress, span
-from playground.io.deadline import TimeIsUp, deadline
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, as_command, visible
-from playground.io.long_computations import LONG_COMPUTATIONS, without_long_computations
-from playground.io.output_file import Output, outputs
-from playground.io.run_limits import without_real_io
-from playground.io.terminal import say_json, tell
-from playground.report.junit import Suite, junit
-from playground.text.console import Report
-from playground.usercode.hosts.program.checks import AT_LEAST_ONCE
-from playground.usercode.hosts.program.env import masked, masked_data, names_of, replay_reminder, with_values
-from playground.usercode.testing import report
-from playground.usercode.testing.failure import Failure
-from playground.usercode.testing.memory import Memory
-from playground.usercode.testing.options import EFFORT_OPTIONS, REPORT_OPTIONS, Limits, Options, limits_of
-from playground.usercode.testing.preparation import Experiment, prepare
-from playground.usercode.testing.programs.command_lines import stem_of
-from playground.usercode.testing.programs.setup import setup_of
-from playground.usercode.testing.recipe import flags_of, is_a_failure_file, recipe_in, version_of
-from playground.usercode.testing.retrial import Retrial
-from playground.usercode.testing.run_report import Row
-from playground.usercode.testing.saving import saved
-from playground.usercode.testing.search import Examination
-from playground.usercode.testing.second_look import is_only_slow
-from playground.usercode.testing.slowness import SlowDryRun, profile_slow_run
-from playground.usercode.testing.sources import IN_WORDS, Kind, kind_of
+from playground.cluster import keep_new
+from playground.config import NO_OPTIONS, node_options
+from playground.experiments import refuse_empty
+from playground.experiments.sweeps import SweepProgress, span
+from playground.io import (
+    LONG_COMPUTATIONS,
+    BadInput,
+    Output,
+    TimeIsUp,
+    as_argument,
+    as_command,
+    outputs,
+    say_json,
+    tell,
+    visible,
+    with_deadline,
+    without_long_computations,
+    without_real_io,
+)
+from playground.report import Suite, as_junit_xml
+from playground.text import Report
+from playground.usercode.hosts.program import AT_LEAST_ONCE, masked, masked_data, names_of, replay_reminder, with_values
+from playground.usercode.testing import (
+    EFFORT_OPTIONS,
+    IN_WORDS,
+    REPORT_OPTIONS,
+    Examination,
+    Experiment,
+    Failure,
+    Kind,
+    Limits,
+    Memory,
+    Options,
+    Retrial,
+    Row,
+    SlowDryRun,
+    flags_of,
+    is_a_failure_file,
+    is_only_slow,
+    kind_of,
+    limits_of,
+    prepare,
+    profile_slow_run,
+    recipe_in,
+    report,
+    saved,
+    setup_of,
+    stem_of,
+    version_of,
+)
 
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 """The Rich style for each value of `Row.style`."""
@@ -144,7 +164,7 @@ def test_code(
     _write_reports(build_json, build_suite, files, options)
 
     if options.pdb is not None and not examination.is_interrupted:
-        from playground.usercode.testing.debugger import debug
+        from playground.usercode.testing import debug
 
         debug(examination, options.pdb)
     return examination.exit_code
@@ -234,7 +254,7 @@ def _preparation_deadline(limits: Limits) -> Iterator[None]:
     progress = SweepProgress(total=math.inf, limit=math.inf)
     end = monotonic() + limits.sweep_time if limits.total_time < math.inf else math.inf
     try:
-        with deadline(end, lambda: progress.show_words(f"Running without faults ({span(progress.elapsed)})")):
+        with with_deadline(end, lambda: progress.show_words(f"Running without faults ({span(progress.elapsed)})")):
             yield
     finally:
         progress.hide()
@@ -407,7 +427,7 @@ def _write_reports(
     if "--junit" in files:
         suite = build_suite()
         cases = [case._replace(complaint=masked(case.complaint, options.env)) for case in suite.cases]
-        files["--junit"].write(junit([suite._replace(cases=cases)]))
+        files["--junit"].write(as_junit_xml([suite._replace(cases=cases)]))
 
 
 def _print_rows(rows: Sequence[Row], console: Report) -> None:

@@ -10,24 +10,18 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.cli.handlers.opening import opened
-from playground.cluster.recording import Recording
-from playground.debugger.saved_runs.saving import origin_of, stored_run_of
-from playground.debugger.sharing.script_links import site_address
-from playground.debugger.sharing.sharing import as_line, moment_of
-from playground.debugger.time_travel.comparison import Divergence, divergence, with_settings
-from playground.experiments.compare.comparison_document import comparison_sections
-from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.experiment import Column, Experiment, Variant, unjudged
-from playground.export.comparison_json import diff_as_json
-from playground.io.errors import ANOTHER_RUN, BadInput
-from playground.io.terminal import say, say_json, tell
-from playground.record.metrics import ELECTIONS
-from playground.record.run_record import RunRecord
-from playground.scripts.files.compared_designs import heading_of
-from playground.scripts.files.estimate import announce_cost
-from playground.scripts.files.scenario import Scenario
-from playground.system_api.planted_bugs.mutation import planted_now
-from playground.text.console import plain_lines, width_of_tables
+from playground.cluster import Recording
+from playground.debugger.saved_runs import origin_of, stored_run_of
+from playground.debugger.sharing import as_line, moment_of, site_address
+from playground.debugger.time_travel import Divergence, divergence, with_settings
+from playground.experiments import Column, Experiment, Variant, unjudged
+from playground.experiments.compare import ComparisonTable, comparison_sections
+from playground.export import diff_as_json
+from playground.io import ANOTHER_RUN, BadInput, say, say_json, tell
+from playground.record import ELECTIONS, RunRecord
+from playground.scripts.files import Scenario, announce_cost, heading_of
+from playground.system_api import planted_now
+from playground.text import plain_lines, width_of_tables
 
 
 def share(

@@ -12,17 +12,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import counted
-from playground.debugger.sharing.links import script_in
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.io.input_file import read_text
-from playground.io.notices import inform, warn
+from playground.debugger.sharing import script_in
+from playground.io import BadInput, inform, read_text, visible, warn
 from playground.model.catalogue import system_called
-from playground.scripts.files.built_in import SCRIPT_SUFFIX, SCRIPTS, source_of
-from playground.teaching.lessons.catalogue import HOME
-from playground.teaching.lessons.check import Flaw, Proof
-from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.progress import LessonSession
+from playground.scripts.files import SCRIPT_SUFFIX, SCRIPTS, source_of
+from playground.teaching.lessons import HOME, Course, Flaw, LessonSession, Proof
 
 if TYPE_CHECKING:
     from playground.teaching.walkthroughs import Walkthrough
@@ -94,9 +88,8 @@ def check_script(name: str, options: dict[str, Any]) -> Proof:
 
 def _read(name: str, options: dict[str, Any], *, compares: bool) -> Walkthrough:
     """Build the walkthrough of a link, of a file or, if there is no such file, of the example with that name."""
-    from playground.scripts.files.scenario import load
-    from playground.teaching.walkthroughs import walkthrough_of
-    from playground.teaching.walkthroughs.linked import linked_walkthrough
+    from playground.scripts.files import load
+    from playground.teaching.walkthroughs import linked_walkthrough, walkthrough_of
 
     if packed := script_in(name):
         return linked_walkthrough(

@@ -13,20 +13,31 @@ from algorithms.machine import Failed
 from playground.cluster.commands.implied_targets import in_view
 from playground.cluster.commands.topology import arrange, topology_of
 from playground.cluster.session import Session
-from playground.io.errors import BadInput
-from playground.language import Ask, Command, parse, write
-from playground.language.names import next_name
-from playground.language.validity import (
+from playground.io import BadInput
+from playground.language import (
     ADD_NODE,
     REMOVE_NODE,
     changing_members,
+    next_name,
+    parse,
     resizing_service,
     service_to_change,
+    write_command,
 )
-from playground.model.requests import as_node_shutdown, nodes_of, request_of, single_of, verb_of
-from playground.model.values import Group, OnNodes, name_of, names_in
-from playground.system_api.inspection import Farewell, Welcome
-from playground.system_api.running import Done
+from playground.model import (
+    Ask,
+    Command,
+    Group,
+    OnNodes,
+    as_node_shutdown,
+    name_of,
+    names_in,
+    nodes_of,
+    request_of,
+    single_of,
+    verb_of,
+)
+from playground.system_api import Done, Farewell, Welcome
 
 
 def carry_out(
@@ -64,7 +75,7 @@ def commands_to_add(session: Session, command: Ask, names: Container[str] = ()) 
     if _is_inside(session, command, name) and name not in removed_nodes(session):
         raise BadInput(f"{name} is already in the cluster")
     further = _further_commands(session, name) if is_new else _votes_for(session, command, name)
-    return [write(command), *further]
+    return [write_command(command), *further]
 
 
 def _is_inside(session: Session, command: Ask, name: str) -> bool:

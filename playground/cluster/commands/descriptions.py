@@ -5,13 +5,12 @@ The captions of `narration` are full instructions, which are too long for a labe
 
 from __future__ import annotations
 
-from playground.language import Command, write_who
-from playground.language.faults import label_of
-from playground.language.write import write_briefly
-from playground.model.values import (
+from playground.language import label_of, write_briefly, write_who
+from playground.model import (
     ZONE,
     Calm,
     Choice,
+    Command,
     Group,
     InZone,
     OnLinks,
@@ -23,7 +22,7 @@ from playground.model.values import (
     names_in,
     with_zones,
 )
-from playground.text.phrases import listed
+from playground.text import listed
 
 _EVERYONE = (Some(Choice.EVERYONE),)
 

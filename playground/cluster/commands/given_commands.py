@@ -14,11 +14,20 @@ from nodes import faults
 from playground.cluster.commands.halts import Halt
 from playground.cluster.commands.standing_faults import DOWN, StandingFault, StandingFaults, is_repair
 from playground.cluster.recording import Intervention
-from playground.language import Ask, Command, faults_of, parse
-from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.model.requests import nodes_of, request_of, verb_of
-from playground.model.sockets import is_socket_line
-from playground.model.values import OnLinks, OnNodes, Partition, SetLoad, names_in
+from playground.language import ADD_NODE, REMOVE_NODE, faults_of, parse
+from playground.model import (
+    Ask,
+    Command,
+    OnLinks,
+    OnNodes,
+    Partition,
+    SetLoad,
+    is_socket_line,
+    names_in,
+    nodes_of,
+    request_of,
+    verb_of,
+)
 
 
 @dataclass(eq=False)

@@ -7,13 +7,10 @@ from msgspec.structs import astuple, replace
 
 from nodes.random_streams import RandomStream
 from playground.cluster.session import Session
-from playground.config.own_code import is_hosted
-from playground.io.errors import BadInput
-from playground.language import Ask, Command, Names, bind, parse, resolve, write
-from playground.language.table import language
-from playground.language.validity import bare_names
-from playground.model.requests import request_of
-from playground.model.values import Group, InRole, OnNodes
+from playground.config import is_hosted
+from playground.io import BadInput
+from playground.language import Names, bare_names, bind, language, parse, resolve_command, write_command
+from playground.model import Ask, Command, Group, InRole, OnNodes, request_of
 
 
 def in_view(session: Session, line: str, service: str) -> str:
@@ -28,15 +25,15 @@ def in_view(session: Session, line: str, service: str) -> str:
         if role in language().roles and role not in session.world.names
     )
     meanings: dict[str, Group] = {role: (InRole(role, service),) for role in roles}
-    if (command := read(session, line)) is None:
+    if (command := read_command(session, line)) is None:
         return line
     bound = _to_the_service(session, bind(command, meanings), service)
     if isinstance(bound, Ask) and bound.client is None:
         bound = _from_a_live_client(session, bound)
-    return line if bound == command and _parsed(line, None) is not None else write(bound)
+    return line if bound == command and _parsed(line, None) is not None else write_command(bound)
 
 
-def read(session: Session, line: str) -> Command | None:
+def read_command(session: Session, line: str) -> Command | None:
     """The line as it reads once it is known that `from` or `the` is no machine; None if it is no command."""
     names = bare_names(session.spec, tuple(session.world.names))
     return _parsed(line, names) or _parsed(line, None)
@@ -81,7 +78,7 @@ def _from_a_live_client(session: Session, ask: Ask) -> Ask:
     if is_hosted(spec) or (row is not None and row.picks_client):
         return ask
     try:
-        usual = resolve(ask, world, spec, RandomStream(session.seed, "key"))
+        usual = resolve_command(ask, world, spec, RandomStream(session.seed, "key"))
     except BadInput:
         return ask
     if not isinstance(usual, Ask) or usual.client != spec.clients[0]:

@@ -8,11 +8,10 @@ from typing import NamedTuple
 from algorithms.units import MS
 from playground.cluster.session import Session
 from playground.cluster.timelines import state_of
-from playground.config.production import longest_reaction
-from playground.health.member_changes import Obstacle
-from playground.language import Ask, Command
-from playground.model.requests import verb_of
-from playground.text.phrases import lasting
+from playground.config import longest_reaction
+from playground.health import Obstacle
+from playground.model import Ask, Command, verb_of
+from playground.text import lasting
 
 POLL_INTERVAL = 100 * MS
 """How often an operator checks the state of the cluster."""

@@ -12,14 +12,12 @@ from playground.cluster.commands.add_and_remove_nodes import removed_nodes
 from playground.cluster.commands.one_move_at_a_time import Delay, until_accepted
 from playground.cluster.session import Session
 from playground.cluster.timelines import title_of
-from playground.config.production import longest_reaction
-from playground.health.values import Health
-from playground.io.errors import BadInput
-from playground.language import Ask, Command, resolve, write
-from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.model.requests import repetitions, verb_of, with_nodes
-from playground.model.values import Named, Several
-from playground.text.phrases import lasting
+from playground.config import longest_reaction
+from playground.health import Health
+from playground.io import BadInput
+from playground.language import ADD_NODE, REMOVE_NODE, resolve_command, write_command
+from playground.model import Ask, Command, Named, Several, repetitions, verb_of, with_nodes
+from playground.text import lasting
 
 GRID = 100_000
 """How often an operator looks whether a change is done (us)."""
@@ -33,7 +31,7 @@ def one_by_one(session: Session, command: Command) -> tuple[Command, ...]:
     if not (isinstance(command, Ask) and isinstance(command.request, Several)):
         return (command,)
     session.run_until(session.world.now)  # The count must see what earlier commands of this instant have done.
-    resolve(command, session.world, session.spec, RandomStream(session.seed, "dry run"))
+    resolve_command(command, session.world, session.spec, RandomStream(session.seed, "dry run"))
 
     if leaving := leaving_nodes(session, command):
         single = command.request.request
@@ -84,7 +82,7 @@ def _requests_since(session: Session, asked_before: int) -> list[tuple[str, Reco
     answers = session.answers
     answers.copy_outcomes_from(session.world)
     latest = list(answers.requests.items())[asked_before:]
-    return [(write(replace(ask, client=None)), answers.outcome(number)) for number, ask in latest]
+    return [(write_command(replace(ask, client=None)), answers.outcome(number)) for number, ask in latest]
 
 
 def _why_unfinished(session: Session, asked_before: int, healthy_before: list[str]) -> str:

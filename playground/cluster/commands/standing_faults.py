@@ -12,12 +12,10 @@ from msgspec.structs import replace
 from nodes import faults
 from nodes.faults import Fault
 from nodes.touches import Harm, Target, Touch
-from playground.cluster.event_log.faults import fault_line
+from playground.cluster.event_log import fault_line
 from playground.cluster.session import Session
-from playground.language import Command, faults_of, parse
-from playground.language.faults import undoing
-from playground.model.log_line import Sort
-from playground.model.values import Named, OnLinks, OnNodes, SetLoad
+from playground.language import faults_of, parse, undoing
+from playground.model import Command, Named, OnLinks, OnNodes, SetLoad, Sort
 
 DOWN = tuple(kind for kind in faults.kinds_that(Target.PROCESS, Harm.STOPS) if kind.TOUCH.lasts)
 """The faults that keep a node down until it is restarted."""

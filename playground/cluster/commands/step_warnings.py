@@ -21,13 +21,24 @@ from playground.cluster.commands.add_and_remove_nodes import removed_nodes, remo
 from playground.cluster.commands.no_effect import ends_partition, why_clock_is_unread, why_void
 from playground.cluster.commands.standing_faults import StandingFault, StandingFaults
 from playground.cluster.session import Session
-from playground.health.servers import degradation
-from playground.language import Ask, Command, parse, write
-from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.model.load import busy_clients
-from playground.model.requests import nodes_of, verb_of
-from playground.model.values import Choice, HealAll, Named, OnLinks, OnNodes, Partition, Some, names_in
-from playground.text.phrases import listed, they
+from playground.health import degradation
+from playground.language import ADD_NODE, REMOVE_NODE, parse, write_command
+from playground.model import (
+    Ask,
+    Choice,
+    Command,
+    HealAll,
+    Named,
+    OnLinks,
+    OnNodes,
+    Partition,
+    Some,
+    busy_clients,
+    names_in,
+    nodes_of,
+    verb_of,
+)
+from playground.text import listed, they
 
 MOST_NAMED = 12
 NOT_ADDED = "not added"
@@ -203,7 +214,7 @@ class StepWarnings:
             if why := session.system(service.name).inspection.why_clock_is_ignored(service):
                 writers = [client for client, name in busy_clients(session.spec) if name == service.name]
                 client = Named((*writers, *session.spec.clients)[0])
-                remedy = write(replace(command, nodes=(client,)))
+                remedy = write_command(replace(command, nodes=(client,)))
                 self.note(line, "unread clock", f'"{_brief(command)}" {why}', "skew a client", remedy)
         reasons = [why_clock_is_unread(session.world.node(skew.node)) for skew in skews]
         if all(reasons) and not any(skew.monotonic for skew in skews):
@@ -219,7 +230,7 @@ class StepWarnings:
             others = tuple(who for who in last if names_in((who,))[0] in clients)
             whole = Partition((*first, (Some(Choice.REST), *others)))
             text = f"{they(bridges, 'is', 'are', MOST_NAMED)} not in any group and can still reach every side"
-            self.note(line, "bridge", text, "include every server", write(whole))
+            self.note(line, "bridge", text, "include every server", write_command(whole))
 
     def look(self) -> None:
         """See which faults of links have met a packet. Call it before faults end, which removes the evidence."""
@@ -374,5 +385,5 @@ def _untouched(standing: StandingFault) -> StepWarning:
 
 def _brief(command: Command) -> str:
     """The command, or only its verb if a selector has made it long."""
-    text = write(command)
+    text = write_command(command)
     return text if len(text) <= 4 * MOST_NAMED else f"{text.partition(' ')[0]} ..."

@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from nodes.world import World
 from playground.cluster.session import Session
-from playground.health.state import ServiceState
-from playground.text.phrases import listed
+from playground.health import ServiceState
+from playground.text import listed
 
 Names = tuple[str, ...]
 

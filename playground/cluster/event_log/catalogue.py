@@ -20,8 +20,8 @@ from playground.cluster.event_log.common_sentences import (
 from playground.cluster.event_log.fault_sentences import fault_words
 from playground.cluster.event_log.faults import fault_line
 from playground.cluster.event_log.sentences import log_of
-from playground.language.faults import DESCRIPTIONS
-from playground.model.chapter import Chapter
+from playground.language import DESCRIPTIONS
+from playground.model import Chapter
 
 INTRODUCTION = (
     "Each line is an example of one kind of event. n1, n2 and so on are servers; c1, c2 and so on are clients."

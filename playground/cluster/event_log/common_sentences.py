@@ -7,7 +7,7 @@ import re
 from algorithms.machine import Rule, Words
 from nodes.disk import WRITE_FAILED
 from nodes.losses import BY_CHANCE, DROPPED, IS_CUT, IS_DOWN, NO_SERVICE, NO_TARGET, WENT_DOWN
-from playground.model.chapter import Chapter
+from playground.model import Chapter
 
 UNCITED = Rule("", "")
 

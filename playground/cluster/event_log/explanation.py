@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterable, Sequence
 
 from msgspec.structs import replace
 
-from playground.checks.verdict import Finding
+from playground.checks import Finding
 from playground.cluster.event_log.log import merged
 from playground.cluster.event_log.sentences import sentence
-from playground.model.log_line import LogLine, Sort
+from playground.model import LogLine, Sort
 
 LAST = 20
 """How many events a report shows for the first violation."""
@@ -29,7 +29,9 @@ NAME = re.compile(r"[A-Za-z_][\w./-]*\d")
 """A name with a number, such as a node, a key or a partition, in the sentence of a finding."""
 
 
-def explanation(lines: Iterable[LogLine], finding: Finding, service: str = "", limit: int = LAST) -> Sequence[LogLine]:
+def events_before(
+    lines: Iterable[LogLine], finding: Finding, service: str = "", limit: int = LAST
+) -> Sequence[LogLine]:
     """The last `limit` events before the finding, without routine and without other services than `service`.
 
     Up to half of them are faults, however long ago, because most failures begin with one. A quarter is for events about
@@ -99,4 +101,4 @@ def evidence(
     """The few events on the finding's servers that explain it; for a finding without servers, on any node."""
     servers = [node for node in finding.nodes if node not in clients]
     own = [line for line in lines if not servers or not line.node or line.node in servers]
-    return explanation(own, finding, service, EVIDENCE) if finding.at is not None else ()
+    return events_before(own, finding, service, EVIDENCE) if finding.at is not None else ()

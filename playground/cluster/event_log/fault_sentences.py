@@ -9,8 +9,8 @@ from algorithms.wording import value_names
 from nodes import faults
 from nodes.faults import Fault, LinkFault
 from playground.cluster.event_log.faults import LinkSet, fault_line, link_words, ways_of
-from playground.language.faults import values_of, wording_of
-from playground.text.values import join_with_and
+from playground.language import values_of, wording_of
+from playground.text import join_with_and
 
 
 def says(sentence: str, /, **values: object) -> Words:

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from nodes.faults import Fault, LinkFault, OfKind, Partition, When
-from playground.io.amounts import duration
-from playground.language.faults import values_of, wording_of
-from playground.model.log_line import Sort
+from playground.io import duration
+from playground.language import values_of, wording_of
+from playground.model import Sort
 
 Line = tuple[Sort, str, str]
 """The sort, the node concerned (may be empty) and the words."""

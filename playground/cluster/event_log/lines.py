@@ -9,8 +9,8 @@ import msgspec
 from algorithms.machine import Record
 from playground.cluster.event_log.log import merged
 from playground.cluster.event_log.sentences import reason_for_all_attempts, repeats, sentence
-from playground.io.escaping import visible, visible_sentence
-from playground.model.log_line import LogLine, Sort
+from playground.io import visible, visible_sentence
+from playground.model import LogLine, Sort
 
 TIME_WIDTH = 11
 """The columns of an event's time. Two spaces and its sentence follow."""

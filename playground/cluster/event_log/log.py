@@ -17,11 +17,11 @@ from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
 from playground.cluster.event_log import common_sentences
 from playground.cluster.event_log.fault_sentences import fault_words, links_words
 from playground.cluster.event_log.faults import directions, fault_line, link_words
-from playground.model.log_line import LogLine, Sort
-from playground.system_api.registry import system_of
+from playground.model import LogLine, Sort
+from playground.system_api import system_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 TOGETHER = 8
 TOGETHER_TIME = 50_000

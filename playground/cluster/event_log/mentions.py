@@ -12,8 +12,8 @@ from msgspec.structs import asdict, astuple
 
 from algorithms.machine import Note, Record, Words
 from playground.cluster.event_log.common_sentences import AS_SAVED
-from playground.language.names import words_in
-from playground.model.log_line import LogLine
+from playground.language import words_in
+from playground.model import LogLine
 
 NOT_NODES = frozenset((
     # What users have named or stored.

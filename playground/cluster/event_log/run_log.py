@@ -10,16 +10,15 @@ from msgspec.structs import replace
 
 from algorithms.machine import Answer, Asked, Failed, Note, Received, Unknown
 from nodes.observation import Injected, Observation, Turn
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult
 from playground.cluster.event_log.common_sentences import CLEARER, REFUSED, UNKNOWN, command_words
 from playground.cluster.event_log.log import EventLog
-from playground.model.log_line import LogLine, Sort
-from playground.model.sockets import is_socket_line
+from playground.model import LogLine, Sort, is_socket_line
 
 if TYPE_CHECKING:
     from nodes.world import World
     from playground.cluster.recording import Intervention
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 MOST_LISTED = 8
 """In a cluster of more nodes, a fault of the links to all of them does not name each."""

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from playground.cluster.event_log.mentions import names_in_fields, quoted_texts
 from playground.cluster.event_log.sentences import is_routine, sentence
-from playground.model.log_line import LogLine, Sort
+from playground.model import LogLine, Sort
 
 
 class Selection:

@@ -11,10 +11,9 @@ from nodes.faults import Fault
 from playground.cluster.event_log.fault_sentences import fault_words
 from playground.cluster.event_log.faults import fault_line
 from playground.cluster.event_log.mentions import mentioned_nodes
-from playground.model.log_line import LogLine, Sort
-from playground.system_api.registry import system_of
-from playground.system_api.service_log import ServiceNotes
-from playground.text.values import join_with_and
+from playground.model import LogLine, Sort
+from playground.system_api import ServiceNotes, system_of
+from playground.text import join_with_and
 
 MAX_NAMES = 5
 

@@ -9,3 +9,29 @@ A recording has up to 64 digests along the run, a share line up to 8, and a less
 first two also have hashes of programs' files, and the versions of their libraries. The dashboard and a served
 cluster write the recipe immediately, and then replay the run to add its record.
 """
+
+# mypy: implicit-reexport
+lazy from .as_typed import AsTyped
+lazy from .comparing import Comparison, Divergence, applicable, compare, is_known, unverified, with_advice
+lazy from .loading import NOT_SAVED, playable
+lazy from .saving import (
+    OriginRecorder,
+    how_to_replay,
+    keep_with_record,
+    of_the_systems,
+    only_allowing,
+    origin_of,
+    report_line,
+    stored_run_of,
+)
+lazy from .telling import (
+    Account,
+    about,
+    account,
+    note_lines,
+    saved_events,
+    unplayable_account,
+    verdict_lines,
+    whole_account,
+)
+lazy from .verdicts import TodaysVerdict, todays_verdict, unrepeated_checks

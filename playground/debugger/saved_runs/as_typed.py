@@ -7,13 +7,11 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
 
-from playground.cluster.file_access import reads_a_file
-from playground.cluster.recording import Intervention, Name, Recording
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
+from playground.cluster import Intervention, Name, Recording, reads_a_file
+from playground.io import BadInput, brief
 from playground.language import parse
-from playground.model.values import Group, Named, OnNodes
-from playground.runner.run import Run
+from playground.model import Group, Named, OnNodes
+from playground.runner import Run
 
 WHERE = "the recording"
 GRID = 5_000

@@ -11,17 +11,10 @@ from msgspec.structs import replace
 
 from nodes.observation import Observation
 from nodes.world import World
-from playground.cluster.digest import Digest
-from playground.cluster.failure import crash_handler
-from playground.cluster.recording import Recording, StoredRun, Unplayable
-from playground.cluster.session import Session
+from playground.cluster import Digest, Recording, Session, StoredRun, Unplayable, crash_handler
 from playground.debugger.saved_runs.saving import changes_since
-from playground.io.browser import hint
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.release import RELEASE_0BE8155, VERSION, this_release
-from playground.system_api.planted_bugs.catalogue import planted_bugs, with_bug
-from playground.system_api.planted_bugs.mutation import planted_now
+from playground.io import RELEASE_0BE8155, VERSION, BadInput, brief, hint, this_release
+from playground.system_api import all_planted_bugs, planted_now, with_bug
 
 STRIDE = 100_000
 """Virtual time after which a replay looks whether it has diverged, microseconds."""
@@ -170,7 +163,7 @@ def _may_lack_its_bug(stored: StoredRun) -> bool:
 
 def is_known(bug: str) -> bool:
     """Whether a run with this planted bug, or with none, can be played."""
-    return bug in ("", planted_now()) or bug in planted_bugs()
+    return bug in ("", planted_now()) or bug in all_planted_bugs()
 
 
 def compare(

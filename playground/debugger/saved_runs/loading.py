@@ -4,15 +4,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from playground.cluster.recording import Recording, Unplayable
+from playground.cluster import Recording, Unplayable
 from playground.debugger.saved_runs.comparing import applicable, compare
 from playground.debugger.saved_runs.telling import whole_account
-from playground.debugger.sharing.sharing import stored_or_scenario
-from playground.io.browser import hint
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.scripts.files.scenario import Scenario
-from playground.system_api.planted_bugs.mutation import planted_now
+from playground.debugger.sharing import stored_or_scenario
+from playground.io import BadInput, brief, hint
+from playground.scripts.files import Scenario
+from playground.system_api import planted_now
 
 NOT_SAVED = "not the saved run"
 

@@ -10,38 +10,35 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from nodes.observation import Observation, Observer
-from playground.checks.histories.history import NotDone
-from playground.checks.histories.lines import write_histories
-from playground.checks.verdict import CheckResult
-from playground.cluster.digest import Digest
-from playground.cluster.event_log.lines import json_lines
-from playground.cluster.event_log.run_log import RunLog, together, violations
-from playground.cluster.failure import EXCEPTION, Crash, how_to_see
-from playground.cluster.origin import (
+from playground.checks import CheckResult, NotDone, write_histories
+from playground.cluster import (
+    EXCEPTION,
     MOST_CHECKPOINTS,
     PREFIX,
     Checkpoint,
+    Crash,
+    Digest,
     Origin,
     PackedLines,
+    Recording,
     SavedCheck,
     SavedNote,
+    Session,
+    StoredRun,
     Verdict,
+    has_events,
+    how_to_see,
+    keep_recording,
+    replace_record,
 )
-from playground.cluster.recording import Recording, StoredRun
-from playground.cluster.saved_files import has_events, keep_recording, replace_record
-from playground.cluster.session import Session
-from playground.io.errors import BadInput, RunFailed
-from playground.io.escaping import brief
-from playground.io.release import this_release
-from playground.model.spec import Spec
-from playground.record.run_record import LIVENESS, STEPS, RunRecord, outcome_of
-from playground.report.json_report import as_json
-from playground.report.junit import complaint_of
-from playground.runner.expectations import check_names
-from playground.runner.run import Run, played
-from playground.scripts.files.scenario import Expectations, Scenario
-from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.system_api.registry import system_of
+from playground.cluster.event_log import RunLog, json_lines, together, violations
+from playground.io import BadInput, RunFailed, brief, this_release
+from playground.model import Spec
+from playground.record import LIVENESS, STEPS, RunRecord, outcome_of
+from playground.report import as_json, complaint_of
+from playground.runner import Run, check_names, played
+from playground.scripts.files import Expectations, Scenario
+from playground.system_api import system_of, with_bug
 
 LONGEST_DETAIL = 500
 MOST_NAMED = 5

@@ -12,16 +12,12 @@ from typing import Any
 import msgspec
 
 from algorithms.machine import Words, counted
-from playground.cluster.event_log.common_sentences import AS_SAVED
-from playground.cluster.event_log.lines import text_lines
-from playground.cluster.origin import Instant, Origin, PackedLines, SavedCheck
-from playground.cluster.recording import RunRecord, StoredRun, Unplayable
+from playground.cluster import Instant, Origin, PackedLines, RunRecord, SavedCheck, StoredRun, Unplayable
+from playground.cluster.event_log import AS_SAVED, text_lines
 from playground.debugger.saved_runs.comparing import Divergence
-from playground.io.browser import hint
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible
-from playground.model.log_line import LogLine, Sort
-from playground.system_api.registry import system_of
+from playground.io import BadInput, brief, hint, visible
+from playground.model import LogLine, Sort
+from playground.system_api import system_of
 
 SHOWN = 12
 """Lines of the history, and of the events, in a short account."""

@@ -9,14 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from playground.checks.verdict import CheckResult
-from playground.cluster.origin import Origin, SavedCheck, Verdict
+from playground.checks import CheckResult
+from playground.cluster import Origin, SavedCheck, Verdict
 from playground.debugger.saved_runs.saving import of_the_systems, verdict_of
 from playground.debugger.violations import expectations_of
-from playground.io.escaping import brief
-from playground.record.run_record import EXERCISED, LIVENESS, STEPS
-from playground.runner.expectations import expected
-from playground.runner.run import Run
+from playground.io import brief
+from playground.record import EXERCISED, LIVENESS, STEPS
+from playground.runner import Run, expected
 
 NOT_REPEATED = (LIVENESS, STEPS, EXERCISED)
 """The checks that need the scenario."""

@@ -14,3 +14,16 @@ action is listed above the rows too. A closing remark holds at the end of the di
 
 Copies and equal answers within 20 ms share a row, with the time of the first, if that changes no column's order.
 """
+
+# mypy: implicit-reexport
+lazy from .arranging import arranged, everything
+lazy from .conversation import Conversation
+lazy from .events import CLOCKS
+lazy from .formats import as_mermaid, as_text
+lazy from .layout import Ink, Layout, Line, Span, joined
+lazy from .reaction import RECENT, before_settling, first_fault, last_action, latest_reaction, reaction_in
+lazy from .reasons import of_answer
+lazy from .rows import Choice, Excerpt, Fold, Messages, Row, SequenceDiagram, Stretch, services_in
+lazy from .selection import ColumnValue, Selection
+lazy from .spread import SpreadLayout
+lazy from .wording import details_of, seconds, words_of

@@ -24,10 +24,8 @@ from playground.debugger.sequence.rows import (
     phrase_of,
 )
 from playground.debugger.sequence.wording import action_words
-from playground.debugger.why.graph import Flight, Point
-from playground.debugger.why.roles import PAUSED
-from playground.debugger.why.summary import trigger_words
-from playground.io.escaping import visible
+from playground.debugger.why import PAUSED, Flight, Point, trigger_words
+from playground.io import visible
 
 TOGETHER = 20_000
 """What shares a row has happened within this time (us)."""

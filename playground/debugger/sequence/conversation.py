@@ -6,16 +6,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from nodes.faults import FireTimer
-from playground.cluster.recording import Recording
+from playground.cluster import Recording
 from playground.debugger.sequence.arranging import arranged, everything
 from playground.debugger.sequence.events import EventLayout
 from playground.debugger.sequence.layout import Column, Layout
 from playground.debugger.sequence.rows import Choice, Mark, Marks, Messages, Row, SequenceDiagram, Stretch, speech_of
 from playground.debugger.sequence.selection import ColumnValue, Selection
 from playground.debugger.sequence.spread import MOST_SPREAD, SpreadLayout
-from playground.debugger.why.graph import Flight, Graph
-from playground.debugger.why.summary import is_routine
-from playground.io.escaping import brief, visible
+from playground.debugger.why import Flight, Graph, is_routine
+from playground.io import brief, visible
 
 LONGEST_READING = 60
 

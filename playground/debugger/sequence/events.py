@@ -15,7 +15,7 @@ from playground.debugger.sequence.layout import ENDS, SENDS, SOLID, Column, Ink,
 from playground.debugger.sequence.rows import Arrow, DeliveryStatus, Messages, SequenceDiagram
 from playground.debugger.sequence.spread import SpreadLayout, write
 from playground.debugger.sequence.wording import words_of
-from playground.debugger.why.graph import Flight, Point
+from playground.debugger.why import Flight, Point
 
 CLOCKS = ("none", "wall", "lamport", "vector")
 LANES = 3

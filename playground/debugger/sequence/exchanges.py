@@ -8,10 +8,7 @@ from itertools import pairwise
 from algorithms.machine import Answer, Asked
 from playground.debugger.sequence.rows import Choice, Mark, Stretch, examples_of, speech_of
 from playground.debugger.sequence.wording import SLOW
-from playground.debugger.why.absence import absences, delayed_by, lost_by
-from playground.debugger.why.evidence import evidence
-from playground.debugger.why.graph import Flight, Point
-from playground.debugger.why.in_force import is_needless
+from playground.debugger.why import Flight, Point, absences, delayed_by, is_needless, lost_by, supporting_receipts
 
 MOST_OF_A_REQUEST = 40
 """The most messages that are drawn for one request."""
@@ -155,7 +152,7 @@ def _behind(answered: Point) -> Iterator[Flight]:
     answer = answered.received
     if answer is not None:
         yield answer
-        for point in (answer.sender, *(receipts[0] for receipts in evidence(answer.sender))):
+        for point in (answer.sender, *(receipts[0] for receipts in supporting_receipts(answer.sender))):
             if point.received is not None:
                 yield from filter(None, (point.received, point.received.sender.received))
 

@@ -11,7 +11,7 @@ from algorithms.machine import counted
 from playground.debugger.sequence.layout import Layout
 from playground.debugger.sequence.rows import Arrow, DeliveryStatus, Fold, Messages, Order, Row, SequenceDiagram
 from playground.debugger.sequence.wording import remark_on, seconds, words_of
-from playground.io.escaping import visible
+from playground.io import visible
 
 SEQUENCE_HEADING = "Playground sequence diagram of "
 MERMAID_HEADING = "sequenceDiagram\n    %% Written by playground trace."

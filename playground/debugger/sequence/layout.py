@@ -13,7 +13,7 @@ from rich.cells import cell_len, chop_cells
 
 from playground.debugger.sequence.rows import DeliveryStatus, Fold, Marks, Messages, Row, SequenceDiagram
 from playground.debugger.sequence.wording import remark_on, seconds, words_of
-from playground.debugger.why.roles import DOWN, PAUSED
+from playground.debugger.why import DOWN, PAUSED
 
 SENDS = "●"
 DECIDES = "◆"

@@ -5,24 +5,21 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from algorithms.machine import counted
-from playground.cluster.event_log.sentences import log_of, note_clause
+from playground.cluster.event_log import log_of, note_clause
 from playground.debugger.sequence.rows import Mark, Stretch
 from playground.debugger.sequence.wording import seconds
-from playground.debugger.why.chains import is_repair
-from playground.debugger.why.graph import Graph, Point
-from playground.debugger.why.in_force import in_force, parts_of
-from playground.debugger.why.summary import fault_words, is_routine
-from playground.io.escaping import brief
+from playground.debugger.why import Graph, Point, active_faults, fault_words, is_repair, is_routine, parts_of
+from playground.io import brief
 from playground.language import faults_of, parse
-from playground.model.log_line import Sort
+from playground.model import Sort
 
 MOST_FAULTS = 3
 
 
 def other_faults(graph: Graph, at: int, drawn: Collection[Point] = ()) -> Iterator[str]:
     """The faults that are in force as the instant `at` begins (us), without those that have a row."""
-    earlier = [fault for fault in dict.fromkeys(in_force(graph, at - 1).values()) if fault not in drawn]
-    left = in_force(graph, at)
+    earlier = [fault for fault in dict.fromkeys(active_faults(graph, at - 1).values()) if fault not in drawn]
+    left = active_faults(graph, at)
     if older := sum(fault in left.values() for fault in earlier[:-MOST_FAULTS]):
         yield f"Still active: {counted(older, 'older fault')}."
     for point in earlier[-MOST_FAULTS:]:

@@ -14,25 +14,18 @@ from algorithms.machine import Note
 from algorithms.units import SECOND
 from algorithms.wording import filled
 from nodes.faults import LinkFault, lifts_capacity
-from playground.cluster.commands.add_and_remove_nodes import changes_nodes
-from playground.cluster.event_log.sentences import log_of
-from playground.cluster.recording import Intervention, Recording
-from playground.config.production import longest_reaction
+from playground.cluster import Intervention, Recording, changes_nodes
+from playground.cluster.event_log import log_of
+from playground.config import longest_reaction
 from playground.debugger.sequence.arranging import TOGETHER, actions_in, everything
 from playground.debugger.sequence.exchanges import around
 from playground.debugger.sequence.preface import earlier_move, idle_commands, other_faults
 from playground.debugger.sequence.rows import Excerpt, Mark, Stretch
-from playground.debugger.time_travel.keyframes import Keyframes
-from playground.debugger.why.absence import first_of_series
-from playground.debugger.why.graph import Graph, Point
-from playground.debugger.why.in_force import in_force
-from playground.debugger.why.stretch import graph_of
-from playground.debugger.why.summary import is_routine
-from playground.language import Ask, Command, faults_of, parse, write
-from playground.model.log_line import QUIET
-from playground.model.values import Calm
-from playground.narration.follow.action import ActionFollower
-from playground.narration.follow.ending import IDLE_TIMEOUT, LONGEST, SHORTEST, SHORTEST_WHILE_HINDERED
+from playground.debugger.time_travel import Keyframes
+from playground.debugger.why import Graph, Point, active_faults, first_of_series, graph_of, is_routine
+from playground.language import faults_of, parse, write_command
+from playground.model import QUIET, Ask, Calm, Command
+from playground.narration.follow import IDLE_TIMEOUT, LONGEST, SHORTEST, SHORTEST_WHILE_HINDERED, ActionFollower
 
 RECENT = 300_000
 """So much of a run without actions is drawn (us)."""
@@ -93,7 +86,7 @@ def before_settling(recording: Recording) -> Recording:
     ]
     if (
         not commands
-        or commands[-1].text != write(Calm())
+        or commands[-1].text != write_command(Calm())
         or any(command.at == commands[-1].at for command in commands[:-1])
     ):
         return recording
@@ -187,7 +180,7 @@ def _follow(graph: Graph, service: str, since: int, stops_when_over: bool) -> _W
     acted_at = max([since, *(action.at for action in actions_for(recording, service))])
     slowest = longest_reaction(recording.spec)
     # The walk may take an earlier fault's timeout for the reaction, and end before the real one.
-    shortest = SHORTEST + slowest if in_force(graph, since - 1) or acted_at > since + NEARBY else 0
+    shortest = SHORTEST + slowest if active_faults(graph, since - 1) or acted_at > since + NEARBY else 0
     for now in chain(range(since, recording.until, GRID), [recording.until]):
         _play_until(graph, recording, now)
         follower.look()

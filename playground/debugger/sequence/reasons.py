@@ -7,9 +7,7 @@ from collections.abc import Iterator
 from playground.debugger.sequence.preface import last_repair, other_faults
 from playground.debugger.sequence.rows import Choice, Excerpt, Mark, Stretch, examples_of, phrase_of
 from playground.debugger.sequence.wording import action_words
-from playground.debugger.why.graph import Flight
-from playground.debugger.why.summary import Reason, Weight
-from playground.debugger.why.why import Explanation
+from playground.debugger.why import Explanation, Flight, Reason, Weight
 
 
 def of_answer(answer: Explanation, is_short: bool) -> Excerpt:

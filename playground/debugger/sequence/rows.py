@@ -8,11 +8,9 @@ from enum import Enum
 from typing import NamedTuple
 
 from algorithms.machine import Note
-from playground.debugger.why.diagram import Diagram
-from playground.debugger.why.graph import Flight, Point
-from playground.model.spec import Spec
-from playground.system_api.registry import system_of
-from playground.system_api.speech import Speech
+from playground.debugger.why import Diagram, Flight, Point
+from playground.model import Spec
+from playground.system_api import Speech, system_of
 
 
 def speech_of(flight: Flight) -> Speech:

@@ -9,9 +9,9 @@ from msgspec.structs import asdict
 
 from algorithms.machine import Note, Record, type_name
 from algorithms.wording import filled, value_names
-from playground.cluster.session import Session
-from playground.io.escaping import visible
-from playground.system_api.speech import shown
+from playground.cluster import Session
+from playground.io import visible
+from playground.system_api import shortened_name
 
 
 class ColumnValue(NamedTuple):
@@ -62,5 +62,5 @@ def _parts(record: Record, outer: Mapping[str, object]) -> Iterator[tuple[str, M
 
 
 def _words(template: str, values: Mapping[str, object]) -> str:
-    texts = {name: shown(str(values[name]).strip()) for name in value_names(template) if name in values}
+    texts = {name: shortened_name(str(values[name]).strip()) for name in value_names(template) if name in values}
     return visible(filled(template, texts))

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
 from nodes.faults import Fault, LinkFault, Partition
-from playground.cluster.event_log.sentences import log_of, note_clause, reason_for_all_attempts, subject
+from playground.cluster.event_log import log_of, note_clause, reason_for_all_attempts, subject
 from playground.debugger.sequence.rows import (
     Arrow,
     DeliveryStatus,
@@ -19,11 +19,9 @@ from playground.debugger.sequence.rows import (
     phrase_of,
     speech_of,
 )
-from playground.debugger.why.graph import Graph, Point
-from playground.debugger.why.summary import fault_words
-from playground.io.escaping import visible
-from playground.text.phrases import lasting
-from playground.text.values import join_with_and
+from playground.debugger.why import Graph, Point, fault_words
+from playground.io import visible
+from playground.text import join_with_and, lasting
 
 SLOW = 40_000
 """A message that has taken this long says so (us)."""

@@ -10,28 +10,31 @@ from contextlib import suppress
 import tomli_w
 from msgspec.structs import replace
 
-from playground.cluster.commands.add_and_remove_nodes import adds_node, carry_out
-from playground.cluster.commands.one_move_at_a_time import would_wait
-from playground.cluster.recording import Intervention, Recording
-from playground.cluster.session import Session, play_again
-from playground.config.default_cluster import CLUSTERS, TILES, named_cluster
-from playground.config.table_conversion import differences
-from playground.config.variation import varied
+from playground.cluster import Intervention, Recording, Session, adds_node, carry_out, play_again, would_wait
+from playground.config import CLUSTERS, TILES, differences, named_cluster, varied
 from playground.debugger.sharing.final_outcomes import final_outcomes
 from playground.debugger.sharing.script_checks import PlacedStep
 from playground.debugger.sharing.sharing import as_scenario, timed_step, timed_steps
-from playground.debugger.time_travel.branches import Caption
-from playground.io.errors import BadInput
-from playground.io.release import SIGNATURE, VERSION
-from playground.language import Ask, Command, Who, parse, write, write_duration
-from playground.model.requests import nodes_of, request_of
-from playground.model.spec import Spec
-from playground.model.steps import Wait
-from playground.model.values import Choice, Group, Named, OnLinks, Partition, Some
-from playground.record.weaknesses import may_fail_line
-from playground.scripts.files.scenario import Scenario, read_scenario, script_scenario
-from playground.scripts.files.script_comments import as_comment, tiles_comment
-from playground.scripts.files.script_header import SETTLE
+from playground.debugger.time_travel import Caption
+from playground.io import SIGNATURE, VERSION, BadInput, write_duration
+from playground.language import parse, write_command
+from playground.model import (
+    Ask,
+    Choice,
+    Command,
+    Group,
+    Named,
+    OnLinks,
+    Partition,
+    Some,
+    Spec,
+    Wait,
+    Who,
+    nodes_of,
+    request_of,
+)
+from playground.record import may_fail_line
+from playground.scripts.files import SETTLE_KEY, Scenario, as_comment, read_scenario, script_scenario, tiles_comment
 
 TITLE = "A session on the screen"
 ADD_NODE = "add node"
@@ -42,7 +45,7 @@ Inserts = Sequence[Caption | PlacedStep]
 """The captions and the steps that go between the commands. They lie within the run, and are in its order."""
 
 
-def as_script(
+def script_of_run(
     run: Recording, seen: Collection[str] = (), captions: Inserts = (), source: Scenario | None = None
 ) -> str | None:
     """A script with the same history up to the run's end; None if `use` and `set` cannot describe its cluster.
@@ -56,8 +59,8 @@ def as_script(
     steps, may_fail = _steps(run, header, captions)
     if source is not None:
         may_fail = tuple(dict.fromkeys((*source.expect.may_fail, *may_fail)))
-        if SETTLE in source.script_text:
-            header = header.removesuffix("\n") + f"set {SETTLE}={write_duration(source.expect.settle)}\n\n"
+        if SETTLE_KEY in source.script_text:
+            header = header.removesuffix("\n") + f"set {SETTLE_KEY}={write_duration(source.expect.settle)}\n\n"
     header = accepting(header, may_fail)
     if seen and not _has_usual_tiles(run, seen):
         header = header.removesuffix("\n") + tiles_comment(tuple(seen)) + "\n"
@@ -91,7 +94,7 @@ def as_file(
 ) -> str:
     """A script, unless the path ends in .toml or the cluster needs TOML. Only a script uses the last two arguments."""
     if not path.lower().endswith(".toml"):
-        return as_script(run, seen, captions, source) or _as_full_scenario(run)
+        return script_of_run(run, seen, captions, source) or _as_full_scenario(run)
     if any(service.name in seen for service in run.spec.services[TILES:]):
         return _as_full_scenario(run)  # With a preset, the brief report would omit that service.
     match _cluster_of(run):
@@ -212,7 +215,7 @@ def _actions(run: Recording) -> Iterator[tuple[int, Intervention]]:
         if isinstance(command, Ask) and adds_node(command):
             machines += (who for who in nodes_of(command.request) if who not in machines)
         if isinstance(command, Partition | OnLinks):
-            yield place, replace(recorded, text=write(_with_star(command, tuple(machines), run.spec.clients)))
+            yield place, replace(recorded, text=write_command(_with_star(command, tuple(machines), run.spec.clients)))
         else:
             yield place, replace(recorded, text=ADD_NODE if covered else _as_typed(recorded))
         place += covered or 1
@@ -259,5 +262,5 @@ def _as_typed(recorded: Intervention) -> str:
         if isinstance(typed := parse(recorded.typed or recorded.text), Ask) and not nodes_of(typed.request):
             row = request_of(type(typed.request))
             if row is not None and row.read_in is None and row.resolve is None:
-                return write(typed)
+                return write_command(typed)
     return recorded.text

@@ -12,16 +12,14 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.cluster.recording import Intervention, Recording
-from playground.config.own_code import is_hosted, programs_of
-from playground.io.errors import BadInput, RunFailed
-from playground.language import Ask, parse
-from playground.model.steps import At
-from playground.runner.run import Run
-from playground.runner.shortcuts import may_lose_writes
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.claims import should_say_refused
-from playground.scripts.steps.script import Script
+from playground.cluster import Intervention, Recording
+from playground.config import is_hosted, programs_of
+from playground.io import BadInput, RunFailed
+from playground.language import parse
+from playground.model import Ask, At
+from playground.runner import Run, may_lose_writes
+from playground.scripts.files import Scenario
+from playground.scripts.steps import Script, should_say_refused
 
 LATER_REJECTION = "it did not succeed in the saved scenario"
 

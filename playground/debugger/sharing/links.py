@@ -9,8 +9,7 @@ import re
 from typing import NamedTuple
 from urllib.parse import parse_qsl
 
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief
+from playground.io import BadInput, as_argument, brief
 
 LINK = re.compile(r"<?https?://[^#\s]*(?:#([^>]*))?>?")
 """Mail programs put a link between angle brackets, and wrap it."""

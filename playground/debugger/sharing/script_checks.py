@@ -9,15 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from playground.cluster.recording import Intervention, Recording
-from playground.debugger.time_travel.branches import Caption
+from playground.cluster import Intervention, Recording
+from playground.debugger.time_travel import Caption
 from playground.language import write_step
-from playground.model.line import Line
-from playground.model.steps import Expect, ExpectFor, Let, Show, Sometimes, WaitUntil
-from playground.scripts.conditions.evaluation import asks_for_figures
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.files.script_comments import commentary_of
-from playground.scripts.steps.script import Script
+from playground.model import Expect, ExpectFor, Let, Line, Show, Sometimes, WaitUntil
+from playground.scripts.conditions import asks_for_figures
+from playground.scripts.files import Scenario, commentary_of
+from playground.scripts.steps import Script
 
 
 class PlacedStep(NamedTuple):

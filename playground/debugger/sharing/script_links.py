@@ -19,25 +19,25 @@ from typing import Annotated, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from playground.cluster.file_access import reads_a_file
-from playground.cluster.saved_files import keep_new
-from playground.io.browser import IN_BROWSER
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief
-from playground.io.folders import state_folder
-from playground.io.input_file import KB, decoded, written
-from playground.io.ranges import WHOLE
-from playground.io.unpacking import Damaged, unpack
-from playground.language import write
+from playground.cluster import keep_new, reads_a_file
+from playground.io import (
+    IN_BROWSER,
+    KB,
+    WHOLE,
+    BadInput,
+    Damaged,
+    as_argument,
+    brief,
+    decoded,
+    size_with_unit,
+    state_folder,
+    unpack,
+)
+from playground.language import write_command
 from playground.migrations import migrate_link
-from playground.model.steps import commands_in
-from playground.model.untrusted import check_budget, confined
-from playground.runner.run import Run
-from playground.scripts.files.chaos_script import SCRIPT_SUFFIX, is_script
-from playground.scripts.files.compared_designs import designs_of
-from playground.scripts.files.estimate import estimate_of
-from playground.scripts.files.scenario import Scenario, read_file
-from playground.scripts.files.what_if import edited
+from playground.model import check_budget, commands_in, confined
+from playground.runner import Run
+from playground.scripts.files import SCRIPT_SUFFIX, Scenario, designs_of, edited, estimate_of, is_script, read_file
 
 MOST_BYTES = 50 * KB
 """The size of a link's script after decompression."""
@@ -86,7 +86,7 @@ def pack(text: str, path: str, seed: int | None = None, settings: Sequence[str] 
     )
     content = f"{_PINNED}{msgspec.json.encode(pins).decode()}\n{text}".encode()
     if len(content) > MOST_BYTES:
-        raise BadInput(f"the script is too large for a link: the limit is {written(MOST_BYTES)}")
+        raise BadInput(f"the script is too large for a link: the limit is {size_with_unit(MOST_BYTES)}")
     return urlsafe_b64encode(zlib.compress(content, 9)).decode().rstrip("=")
 
 
@@ -176,4 +176,6 @@ def _reject_outside_world(scenario: Scenario) -> None:
         for command in commands_in(line.step):
             if reads_a_file(command):
                 place = f"{scenario.where}, line {line.number}"
-                raise BadInput(f"{place}: a link may not read files, as this step does: {brief(write(command))}")
+                raise BadInput(
+                    f"{place}: a link may not read files, as this step does: {brief(write_command(command))}"
+                )

@@ -9,11 +9,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import NamedTuple
 
-from playground.model.spec import Spec
-from playground.model.steps import At
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.files.script_comments import as_comment, commentary_of, tiles_comment, tiles_in
-from playground.scripts.steps.script import Script
+from playground.model import At, Spec
+from playground.scripts.files import Scenario, as_comment, commentary_of, tiles_comment, tiles_in
+from playground.scripts.steps import Script
 
 
 class UpcomingCaption(NamedTuple):

@@ -12,23 +12,29 @@ from collections.abc import Sequence
 import msgspec
 import tomli_w
 
-from playground.cluster import recording
-from playground.cluster.origin import Origin
-from playground.cluster.recording import Intervention, Recording, StoredRun
-from playground.config.own_code import hosting, is_hosted
-from playground.config.table_conversion import cluster_table, workload_table
+from playground.cluster import Intervention, Origin, Recording, StoredRun, read, save
+from playground.config import cluster_table, hosting, is_hosted, workload_table
 from playground.debugger.sharing.links import Address, address_in
 from playground.debugger.sharing.script_links import linked_scenario
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief, visible
-from playground.io.input_file import RECORDING, encoding_of, read_bytes
-from playground.io.release import SIGNATURE, this_release
-from playground.io.unpacking import Damaged, room_for, unpack
-from playground.language import read_duration, write_duration
-from playground.model.spec import Spec
-from playground.runner.run import played
-from playground.scripts.files.built_in import all_names, is_built_in
-from playground.scripts.files.scenario import Expectations, Scenario, load
+from playground.io import (
+    RECORDING,
+    SIGNATURE,
+    BadInput,
+    Damaged,
+    brief,
+    encoding_of,
+    nearest,
+    read_bytes,
+    read_duration,
+    room_for,
+    this_release,
+    unpack,
+    visible,
+    write_duration,
+)
+from playground.model import Spec
+from playground.runner import played
+from playground.scripts.files import Expectations, Scenario, all_names, is_built_in, load
 
 VERSION = 1
 LINE = re.compile(r"\s*playground([0-9]{1,6}):(.*)", re.DOTALL)
@@ -39,7 +45,7 @@ WITH_SEED = re.compile(r"(.+)@(-?[0-9]{1,18})(?::([a-z][a-z0-9,=-]*))?")
 
 def as_line(run: Recording, origin: Origin | None = None) -> str:
     """The compressed recording, in characters that neither a shell nor a URL needs to have quoted."""
-    packed = zlib.compress(msgspec.json.format(recording.save(run, origin and origin.short()), indent=-1), 9)
+    packed = zlib.compress(msgspec.json.format(save(run, origin and origin.short()), indent=-1), 9)
     return f"playground{VERSION}:{urlsafe_b64encode(packed).decode().rstrip('=')}"
 
 
@@ -54,7 +60,7 @@ def read_line(line: str) -> StoredRun:
         content = unpack(lambda: b64decode(f"{found[2]}==", b"-_"), room_for(len(line), RECORDING), "the line")
     except Damaged:
         raise BadInput("the line is damaged or truncated; copy the whole line again") from None
-    return recording.read(content, "the line", len(line))
+    return read(content, "the line", len(line))
 
 
 # ---------------------------------------------------------------- a scenario
@@ -140,7 +146,7 @@ def _stored_in(content: bytes, where: str) -> StoredRun:
     if address := _address_in(content):
         return _linked_run(address)
     line = _line_in(content)
-    return read_line(line) if line else recording.read(content, where)
+    return read_line(line) if line else read(content, where)
 
 
 def _address_in(content: bytes) -> Address | None:
@@ -157,7 +163,7 @@ def _line_in(content: bytes) -> str:
 
 def _linked_run(address: Address) -> StoredRun:
     if address.script:
-        from playground.debugger.saved_runs.saving import stored_run_of
+        from playground.debugger.saved_runs import stored_run_of
 
         return stored_run_of(linked_scenario(address.script))
     if not address.run:

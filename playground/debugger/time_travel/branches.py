@@ -10,21 +10,17 @@ from functools import cached_property
 from itertools import count
 from typing import NamedTuple
 
-from playground.cluster.recording import Intervention, Recording
-from playground.cluster.session import Session
-from playground.config.variation import varied
-from playground.debugger.sharing.script_notes import Preface, UpcomingCaption
+from playground.cluster import Intervention, Recording, Session
+from playground.config import varied
+from playground.debugger.sharing import Preface, UpcomingCaption
 from playground.debugger.time_travel.chronicle import Chronicle
 from playground.debugger.time_travel.keyframes import Keyframes
 from playground.debugger.time_travel.same_faults import SameFaults, acks_set_by
-from playground.io.browser import hint
-from playground.io.errors import BadInput
-from playground.language import write
-from playground.language.names import no_such
-from playground.model.spec import Spec
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.script import Script
-from playground.scripts.steps.state import LONGEST_WAIT
+from playground.io import BadInput, hint
+from playground.language import no_such, write_command
+from playground.model import Spec
+from playground.scripts.files import Scenario
+from playground.scripts.steps import LONGEST_WAIT, Script
 
 LOOK = 50_000
 """How often a repeated command looks for the leader that it awaits (us)."""
@@ -119,7 +115,7 @@ class Branches:
     def steps(self) -> set[str]:
         """The commands of the scenario, which must be set first."""
         lines = self.scenario.lines if self.scenario else ()
-        return {write(action.command) for line in lines for action in getattr(line.step, "actions", ())}
+        return {write_command(action.command) for line in lines for action in getattr(line.step, "actions", ())}
 
     @property
     def names(self) -> list[str]:

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING
 from msgspec import Struct, field
 
 if TYPE_CHECKING:
-    from playground.health.values import Line
-    from playground.narration.live.monitor import Monitor
-    from playground.record.measured.history import RequestHistory
+    from playground.health import Line
+    from playground.narration import Monitor
+    from playground.record import RequestHistory
 
 
 class Chronicle(Struct, frozen=True):

@@ -14,22 +14,18 @@ import msgspec
 
 from algorithms.machine import Answer, Asked, Invoke, Note, Received, Record, Send, SetTimer, TimerFired, type_name
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
-from playground.cluster.digest import without_notes
-from playground.cluster.event_log.sentences import fault_sentence, note_clause
-from playground.cluster.recording import Recording
-from playground.cluster.session import JOB_STRIDE, play_again
-from playground.config.variation import varied
+from playground.cluster import JOB_STRIDE, Recording, play_again, without_notes
+from playground.cluster.event_log import fault_sentence, note_clause
+from playground.config import varied
 from playground.debugger.time_travel.keyframes import Keyframe
 from playground.debugger.time_travel.same_faults import with_further_servers
-from playground.debugger.why.sentences import completion_words, request_words
-from playground.io.amounts import duration
-from playground.io.escaping import brief
-from playground.model.spec import Spec
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.files.what_if import edited
-from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.text.values import difference, field_words, spaced
+from playground.debugger.why import completion_words, request_words
+from playground.io import brief, duration
+from playground.model import Spec
+from playground.runner import Run
+from playground.scripts.files import Scenario, edited
+from playground.system_api import with_bug
+from playground.text import difference, field_words, spaced
 
 AT_ONCE = 2_000
 """So many observations of one run are made before it is the other's turn."""

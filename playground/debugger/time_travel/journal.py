@@ -12,8 +12,7 @@ from typing import NamedTuple
 from algorithms.machine import Note, Started
 from nodes.faults import Kill, PowerLoss, Restart, StopService
 from nodes.observation import NO_SERVICE, Crashed, Injected, Observation, Turn, Watch
-from playground.cluster.commands.no_effect import changes_nothing
-from playground.cluster.session import Session
+from playground.cluster import Session, changes_nothing
 
 MOST_FAULTS = 2_000
 """Older faults are forgotten."""

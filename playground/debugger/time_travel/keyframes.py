@@ -22,11 +22,10 @@ from weakref import WeakKeyDictionary
 
 from algorithms.machine import Record
 from nodes.world import World
-from playground.cluster.recording import Intervention
-from playground.cluster.session import Session
+from playground.cluster import Intervention, Session
 from playground.debugger.time_travel.journal import NO_PAST, Journal, past_of
-from playground.io.garbage import without_collector
-from playground.system_api.system import System
+from playground.io import without_collector
+from playground.system_api import System
 
 BUDGET = 80 * 2**20
 """Bytes of all keyframes together, with the records that only they keep alive."""

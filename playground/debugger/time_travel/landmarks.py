@@ -9,7 +9,7 @@ from playground.debugger.time_travel.branches import Branch, Branches
 from playground.debugger.time_travel.keyframes import Keyframe
 
 if TYPE_CHECKING:
-    from playground.debugger.why.graph import Point
+    from playground.debugger.why import Point
 
 POINTS: dict[str, Callable[[Point], object]] = {
     "turn": lambda point: point.turn,
@@ -34,7 +34,7 @@ def landmark(
     if unit == "outcome":
         return _nearest(branch.seen.instants_of_outcomes((service, *shown)), now, forward)
     from playground.debugger.violations import checked  # The screen imports `UNITS` as it starts.
-    from playground.debugger.why.graph import Graph
+    from playground.debugger.why import Graph
 
     run = branch.recording(seed)
     if unit == "mark":

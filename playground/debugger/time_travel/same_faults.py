@@ -10,19 +10,12 @@ from collections.abc import Collection, Sequence
 
 from msgspec.structs import replace
 
-from playground.cluster.commands.add_and_remove_nodes import add_everywhere, adds_node, free_name
-from playground.cluster.recording import Intervention
-from playground.cluster.session import Session
-from playground.config.product_names import replace_product_names
-from playground.config.setting_names import meanings_of
-from playground.config.variation import key_of
-from playground.io.errors import BadInput
-from playground.language import Ask, Command, parse, write
-from playground.language.resolve import affected_nodes, bind
-from playground.model.requests import nodes_of
-from playground.model.spec import Spec
-from playground.model.values import Group, Named, OnLinks, Partition, names_in
-from playground.system_api.spelling import CLIENT
+from playground.cluster import Intervention, Session, add_everywhere, adds_node, free_name
+from playground.config import key_of, meanings_of, replace_product_names
+from playground.io import BadInput
+from playground.language import affected_nodes, bind, parse, write_command
+from playground.model import Ask, Command, Group, Named, OnLinks, Partition, Spec, names_in, nodes_of
+from playground.system_api import CLIENT
 
 
 class SameFaults:
@@ -72,8 +65,8 @@ class SameFaults:
                 for old, new in zip(names_in(affected_nodes(decided)), names_in(affected_nodes(done)), strict=False):
                     if new not in self._counterparts.values():
                         self._counterparts.setdefault(old, new)
-                if write(command) != write(parse(typed)):
-                    self.remarks.append(f'"{typed}" is "{write(command)}"')
+                if write_command(command) != write_command(parse(typed)):
+                    self.remarks.append(f'"{typed}" is "{write_command(command)}"')
         except BadInput as error:
             self.remarks.append(f'"{typed}" is left out: {error}')
             if not given.is_request:
@@ -128,7 +121,7 @@ def with_further_servers(recorded: Intervention, old: Collection[str], new: Sequ
     command = parse(recorded.text)
     if not set(old) <= set(_named(command)):
         return recorded
-    return replace(recorded, text=write(_covering(command, new)))
+    return replace(recorded, text=write_command(_covering(command, new)))
 
 
 def _covering(command: Command, servers: Sequence[str]) -> Command:

@@ -6,3 +6,18 @@ necessary with `probes`, and `chains` walks back from it. `summary` shortens the
 
 A run records no causes, so all of this costs nothing until somebody asks. Nothing here imports a system.
 """
+
+# mypy: implicit-reexport
+lazy from .absence import absences, delayed_by, first_of_series, lost_by
+lazy from .chains import is_repair
+lazy from .diagram import Diagram, as_perfetto, as_shiviz, as_svg
+lazy from .evidence import supporting_receipts
+lazy from .graph import Flight, Graph, Point, clocks
+lazy from .in_force import active_faults, is_needless, parts_of
+lazy from .latest_change import find_latest_change
+lazy from .replicas import LATER
+lazy from .roles import DOWN, PAUSED, Roles
+lazy from .sentences import completion_words, request_words
+lazy from .stretch import Question, explained, graph_of
+lazy from .summary import Reason, Weight, fault_words, is_routine, trigger_words
+lazy from .why import ROLE, Explanation, explain_subject, of_event, of_line, of_role, of_violation

@@ -10,11 +10,11 @@ from nodes import faults
 from nodes.agenda import is_of_kind
 from nodes.losses import LOSING, NO_CONNECTION, SHED
 from nodes.tcp.recovery import RTO_MAX, RTO_MIN
-from playground.cluster.event_log.faults import fault_line
+from playground.cluster.event_log import fault_line
 from playground.debugger.why.graph import Flight, Graph, Point
 from playground.debugger.why.in_force import is_needless
 from playground.debugger.why.roles import DOWN, PAUSED
-from playground.model.log_line import Sort
+from playground.model import Sort
 
 STALLING = tuple(dict.fromkeys(kind for kinds in LOSING.values() for kind in kinds))
 HEALS = (faults.Heal, faults.Calm, faults.HealLink, faults.Release)

@@ -24,8 +24,7 @@ from collections.abc import Iterator
 
 from algorithms.machine import Invoke, Note, Words, counted
 from nodes.faults import FireTimer
-from playground.cluster.event_log.faults import fault_line
-from playground.cluster.event_log.sentences import log_of, note_clause
+from playground.cluster.event_log import fault_line, log_of, note_clause
 from playground.debugger.why.absence import (
     MissingMessages,
     absences,
@@ -36,7 +35,7 @@ from playground.debugger.why.absence import (
     resignation,
     timer_origin,
 )
-from playground.debugger.why.evidence import evidence
+from playground.debugger.why.evidence import supporting_receipts
 from playground.debugger.why.graph import UNTRACED, Flight, Graph, Point
 from playground.debugger.why.reliance import Field, decision_carried_by, relied_on
 from playground.debugger.why.summary import (
@@ -50,10 +49,10 @@ from playground.debugger.why.summary import (
     passing_words,
     trigger_words,
 )
-from playground.io.amounts import duration
-from playground.model.log_line import Sort
-from playground.system_api.service_log import EarlierNote
-from playground.text.values import join_with_and
+from playground.io import duration
+from playground.model import Sort
+from playground.system_api import EarlierNote
+from playground.text import join_with_and
 
 MAX_CHAIN_TURNS = 14
 """The maximum number of turns in a chain. The user can continue from the last one with another query."""
@@ -247,7 +246,7 @@ def _turn_reasons(graph: Graph, point: Point, is_subject: bool) -> Iterator[Reas
     needs = None if _begins_operation(point) else graph.untraced_cause(point)
     yield Reason(point, str(point), citations, flights=flights, said=short_text, weight=weight, needs=needs)
 
-    for receipts in evidence(point):
+    for receipts in supporting_receipts(point):
         flights = tuple(receipt.received for receipt in receipts if receipt.received)
         alternative = ", or on a later one" if len(flights) > 1 else ""
         yield Reason(receipts[0], f"also depends on {flights[0]}{alternative}", aside=True, flights=flights)

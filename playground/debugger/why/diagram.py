@@ -12,9 +12,8 @@ import msgspec
 
 from playground.debugger.why.graph import Flight, Graph, Point, clocks
 from playground.debugger.why.roles import DOWN, PAUSED
-from playground.io.amounts import time_ticks
-from playground.io.escaping import visible
-from playground.text.svg import Svg, element, picture
+from playground.io import time_ticks, visible
+from playground.text import Svg, element, picture
 
 SHIVIZ = r"(?<host>\S*) (?<clock>{.*})\n(?<event>.*)"
 """The expression with which ShiViz reads a log. It expects it in a file's first line."""

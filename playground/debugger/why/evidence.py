@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from algorithms.machine import Answer, Effect, Machine, Note, Send, WallClock
-from playground.debugger.time_travel.keyframes import Snapshot
+from playground.debugger.time_travel import Snapshot
 from playground.debugger.why.graph import Point
 
 WINDOW = 120
@@ -19,7 +19,7 @@ REPEATS = 4
 """The most messages of one sender that may say the same."""
 
 
-def evidence(point: Point) -> list[list[Point]]:
+def supporting_receipts(point: Point) -> list[list[Point]]:
     """The receipts of messages like the point's own, from other nodes, without which it would decide otherwise.
 
     There is a list for each sender, oldest first. It has several only if any one of them would have been enough.

@@ -34,19 +34,15 @@ from nodes.agenda import Arrival
 from nodes.faults import Fault, Kill, LinkFault, PowerLoss, Restart, StopService
 from nodes.losses import SENT_AGAIN
 from nodes.observation import Crashed, Injected, Observation, Turn, Watch
-from playground.cluster.commands.no_effect import changes_nothing
-from playground.cluster.event_log.faults import fault_line
-from playground.cluster.event_log.mentions import mentioned_nodes
-from playground.cluster.event_log.sentences import note_clause
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session
-from playground.debugger.time_travel.keyframes import Keyframe, Snapshot
+from playground.cluster import Recording, Session, changes_nothing
+from playground.cluster.event_log import fault_line, mentioned_nodes, note_clause
+from playground.debugger.time_travel import Keyframe, Snapshot
 from playground.debugger.why.roles import Roles
 from playground.debugger.why.sentences import completion_words, contents_words, request_words
-from playground.io.job import checkpoint
+from playground.io import checkpoint
+from playground.model import ServiceSpec
 from playground.model.catalogue import BUILT_IN, OWN_CODE
-from playground.model.spec import ServiceSpec
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 ENDS = (Kill, PowerLoss, Restart)
 TURNS_PER_STATE = 1_000

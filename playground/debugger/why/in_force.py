@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from nodes import faults
-from playground.cluster.commands.standing_faults import DOWN, Part, ended_parts, lasting_parts
+from playground.cluster import DOWN, Part, ended_parts, lasting_parts
 from playground.debugger.why.graph import Graph, Point
 
 
@@ -14,7 +14,7 @@ def parts_of(graph: Graph, point: Point) -> Iterator[Part]:
     return (part for fault in point.faults for part in lasting_parts(fault, graph.session.world.names))
 
 
-def in_force(graph: Graph, at: int) -> dict[Part, Point]:
+def active_faults(graph: Graph, at: int) -> dict[Part, Point]:
     """What is broken after the faults of the instant `at` (us), and by which of them, oldest first."""
     found: dict[Part, Point] = {}
     for point in graph.faults:

@@ -7,9 +7,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.cluster.event_log.mentions import mentioned_nodes
-from playground.cluster.event_log.sentences import sentence
-from playground.model.log_line import LogLine, Sort
+from playground.cluster.event_log import mentioned_nodes, sentence
+from playground.model import LogLine, Sort
 
 RESULTS = (Sort.LEADER, Sort.EPOCH, Sort.TROUBLE)
 """The causes of such a line include the timeouts and suspicions before it."""
@@ -30,7 +29,7 @@ class Change(NamedTuple):
         return f"This is the latest change before it, {event}"
 
 
-def latest_change(lines: Iterable[LogLine], service: str, node: str) -> Change | None:
+def find_latest_change(lines: Iterable[LogLine], service: str, node: str) -> Change | None:
     """The weightiest change of the service after the last fault that was followed by any; None if the log has none."""
     changes: dict[int, dict[str, LogLine]] = {}
     latest: dict[str, str] = {}

@@ -12,15 +12,13 @@ from typing import Any
 
 import msgspec
 
-from playground.checks.histories.history import HistoryRecorder, Operation
-from playground.checks.histories.values import plain
-from playground.checks.verdict import Finding
+from playground.checks import Finding, HistoryRecorder, Operation, plain
 from playground.debugger.why.absence import MissingMessages, fates, stopped_by
 from playground.debugger.why.graph import Graph, Point
 from playground.debugger.why.roles import DOWN
-from playground.io.escaping import brief
-from playground.system_api.registry import system_of
-from playground.text.values import fields_of, format_value, join_with_and, json_text
+from playground.io import brief
+from playground.system_api import system_of
+from playground.text import fields_of, format_value, join_with_and, json_text
 
 READS = ("get", "read")
 COUNTER_FIELD = re.compile(

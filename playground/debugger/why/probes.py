@@ -13,19 +13,13 @@ from msgspec.structs import astuple, replace
 
 from algorithms.kv import Pairs
 from algorithms.machine import Record
-from playground.cluster.session import Session
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.language import parse_condition
-from playground.language.names import no_such
-from playground.language.table import question_for
-from playground.language.write import write_condition
-from playground.model import conditions
+from playground.cluster import Session
+from playground.io import BadInput, brief
+from playground.language import no_such, parse_condition, question_for, write_condition
+from playground.model import Both, Call, Condition, Either, Negation, Sum, Term, ValueComparison, Word
 from playground.model.catalogue import ANSWERED_BY, BUILT_IN, forms
-from playground.model.conditions import Call, Condition, Sum, Term, Word
-from playground.scripts.conditions.evaluation import calls_in, evaluate, format_answer, look_up
-from playground.scripts.conditions.impossible import impossible
-from playground.system_api.inspection import Inspection
+from playground.scripts.conditions import calls_in, evaluate, explain_impossible, format_answer, look_up
+from playground.system_api import Inspection
 
 Probe = Callable[[Session], object]
 """A function that reads the value to be explained from the current state of a session."""
@@ -41,7 +35,7 @@ def question_probe(subject: str, session: Session, service: str) -> tuple[str, P
     if not any(calls_in(parsed)):
         raise BadInput(f'{brief(subject)} does not refer to anything in this run; try "role(n1)", n1.term or "#48"')
     expression = with_implied_services(parsed, session, service)
-    if not isinstance(expression, Call | Sum) and (error := impossible(expression, session)):
+    if not isinstance(expression, Call | Sum) and (error := explain_impossible(expression, session)):
         raise BadInput(error)
 
     def probe(state: Session) -> str | None:
@@ -122,18 +116,18 @@ def with_implied_services(condition: Condition, session: Session, service: str) 
     In a script such a question is about the first service, but a person means the one in view.
     """
     match condition:
-        case conditions.Both(parts) | conditions.Either(parts):
+        case Both(parts) | Either(parts):
             return replace(condition, conditions=tuple(with_implied_services(part, session, service) for part in parts))
-        case conditions.Negation(part):
-            return conditions.Negation(with_implied_services(part, session, service))
-        case conditions.ValueComparison(_, left, right):
+        case Negation(part):
+            return Negation(with_implied_services(part, session, service))
+        case ValueComparison(_, left, right):
             return replace(condition, left=_term(left, session, service), right=_term(right, session, service))
         case _:
             return _term(condition, session, service)
 
 
 def _term(term: Term, session: Session, service: str) -> Term:
-    if isinstance(term, conditions.Sum):
+    if isinstance(term, Sum):
         return replace(term, left=_term(term.left, session, service), right=_term(term.right, session, service))
     if not isinstance(term, Call):
         return term

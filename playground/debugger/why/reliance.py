@@ -15,10 +15,10 @@ from itertools import filterfalse, islice
 from typing import Any, NamedTuple
 
 from algorithms.machine import Answer, Effect, Note, Record, Send
-from playground.debugger.time_travel.keyframes import Snapshot
+from playground.debugger.time_travel import Snapshot
 from playground.debugger.why.evidence import machine_after, retake, since_a_state
 from playground.debugger.why.graph import Flight, Graph, Point
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 DEEPEST = 5
 """How far below the machine a field may lie."""

@@ -11,9 +11,9 @@ from collections import Counter
 from typing import NamedTuple
 
 from nodes.world import World
-from playground.checks.verdict import Finding
+from playground.checks import Finding
 from playground.debugger.why.graph import Graph, Point
-from playground.text.values import difference, join_with_and
+from playground.text import difference, join_with_and
 
 LATER = 500_000
 """The other replicas have this long after the finding to reach the same entries (us)."""

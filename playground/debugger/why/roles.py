@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from nodes.world import World
-from playground.model.spec import Spec
-from playground.system_api.registry import system_of
+from playground.model import Spec
+from playground.system_api import system_of
 
 DOWN = "down"
 PAUSED = "paused"

@@ -5,9 +5,9 @@ from __future__ import annotations
 import msgspec
 
 from algorithms.machine import Failed, Ok, Record, Unknown
-from playground.io.escaping import brief
-from playground.model.requests import request_of
-from playground.text.values import field_words, format_value, json_text, spaced, stated_fields
+from playground.io import brief
+from playground.model import request_of
+from playground.text import field_words, format_value, json_text, spaced, stated_fields
 
 LONGEST = 80
 """The most characters of a request or an outcome."""

@@ -9,8 +9,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 
-from playground.cluster.recording import Recording
-from playground.debugger.time_travel.keyframes import Keyframe, Keyframes
+from playground.cluster import Recording
+from playground.debugger.time_travel import Keyframe, Keyframes
 from playground.debugger.why.chains import chain, is_repair
 from playground.debugger.why.graph import Flight, Graph, Point
 from playground.debugger.why.summary import is_routine

@@ -7,15 +7,13 @@ from enum import IntEnum
 from typing import NamedTuple
 
 from algorithms.machine import Answer, Asked, Note, Received, TimerFired
-from playground.cluster.event_log.mentions import mentioned_nodes
-from playground.cluster.event_log.sentences import log_of, note_clause, note_sentence
+from playground.cluster.event_log import log_of, mentioned_nodes, note_clause, note_sentence
 from playground.debugger.why.graph import Flight, Graph, Point
 from playground.debugger.why.sentences import completion_words
 from playground.language import parse
-from playground.model.log_line import Sort
-from playground.narration.captions.commands import caption
-from playground.narration.live.actions import action_lines
-from playground.text.values import join_with_and
+from playground.model import Sort
+from playground.narration import action_lines, caption
+from playground.text import join_with_and
 
 MOST_LINES = 8
 FEWEST_LINES = 4

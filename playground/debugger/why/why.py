@@ -19,9 +19,8 @@ import re
 from collections.abc import Callable
 from typing import NamedTuple
 
-from playground.checks.verdict import CheckResult, Finding
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session
+from playground.checks import CheckResult, Finding
+from playground.cluster import Recording, Session
 from playground.debugger.why.absence import (
     lost_by,
     stalled_by,
@@ -38,16 +37,12 @@ from playground.debugger.why.summary import (
     note_words,
     summary,
 )
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.language.names import no_such
-from playground.language.table import language, question_for
-from playground.model.log_line import LogLine, Sort
-from playground.narration.captions.commands import sentence
-from playground.scripts.conditions.evaluation import format_answer
-from playground.text.values import difference, format_value
-
-__all__ = ["Explanation", "Reason", "chain", "of_event", "of_line", "of_message", "of_role", "of_violation", "why"]
+from playground.io import BadInput, brief
+from playground.language import language, no_such, question_for
+from playground.model import LogLine, Sort
+from playground.narration import sentence
+from playground.scripts.conditions import format_answer
+from playground.text import difference, format_value
 
 RECENT = 2_000_000
 """The final period of a run that is searched first for a change (us). Probing every turn can cost 1 ms per turn."""
@@ -89,7 +84,7 @@ class Explanation(NamedTuple):
 # ---------------------------------------------------------------- queries
 
 
-def why(recording: Recording, subject: str, service: str = "", graph: Graph | None = None) -> Explanation:
+def explain_subject(recording: Recording, subject: str, service: str = "", graph: Graph | None = None) -> Explanation:
     """Explain `subject` as of the end of the recording. Raises BadInput if the subject is invalid.
 
     The subject is one of:
@@ -112,7 +107,9 @@ def why(recording: Recording, subject: str, service: str = "", graph: Graph | No
         explanation = of_event(graph, recording.until, (subject,), service)
         if explanation.reasons or graph.start is None:
             return explanation
-        return why(recording, subject, service)  # The node has no turn since the keyframe, so search the whole run.
+        return explain_subject(
+            recording, subject, service
+        )  # The node has no turn since the keyframe, so search the whole run.
 
     if FIELD.fullmatch(subject):
         probe = field_probe(subject, service or recording.spec.services[0].name)

@@ -20,16 +20,13 @@ from msgspec.structs import replace
 from algorithms.machine import Record
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.cluster.failure import Crash
-from playground.cluster.recording import Recording
-from playground.io.errors import BadInput
-from playground.language import Ask, parse
-from playground.model.line import Line
-from playground.model.steps import At, StepAction, Wait
-from playground.nemesis.schedule import Chaos, kinds_for, uniform_faults
-from playground.runner.leaving_out import repeat_on_existing_nodes
-from playground.runner.run import Run
-from playground.system_api.planted_bugs.catalogue import with_bug
+from playground.cluster import Crash, Recording
+from playground.io import BadInput
+from playground.language import parse
+from playground.model import Ask, At, Line, StepAction, Wait
+from playground.nemesis import Chaos, kinds_for, uniform_faults
+from playground.runner import Run, repeat_on_existing_nodes
+from playground.system_api import with_bug
 
 FEW_TURNS = 20
 """An interval of this many turns is not divided further."""

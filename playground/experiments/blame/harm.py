@@ -13,17 +13,22 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from playground.experiments.experiment import Experiment, Variant
-from playground.health.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
-from playground.language import write
-from playground.model.values import Calm
-from playground.record.fault_spans import FaultSpan
-from playground.record.measured.intervals import Interval, covered, joined, times_of
-from playground.record.run_record import RunRecord
-from playground.record.service_record import ServiceRecord
-from playground.record.words.labels import adds_nothing, numbers_of
-from playground.runner.leaving_out import Rerun
-from playground.runner.run import Run
-from playground.system_api.planted_bugs.catalogue import with_bug
+from playground.health import LONG_UNREAD, NEVER_READ, READ_TWICE
+from playground.language import write_command
+from playground.model import Calm
+from playground.record import (
+    FaultSpan,
+    Interval,
+    RunRecord,
+    ServiceRecord,
+    adds_nothing,
+    covered,
+    joined,
+    numbers_of,
+    times_of,
+)
+from playground.runner import Rerun, Run
+from playground.system_api import with_bug
 
 MOST_GROUPS = 8
 """More faults than this are left out in groups, since each try takes as long as the run."""
@@ -103,7 +108,7 @@ def ended(replayed: Run) -> Run:
     A file does not say whether it has that phase. It does if settling at its last `calm` gives the same run.
     """
     whole = replayed.recording
-    calms = [place for place, command in enumerate(whole.interventions) if command.text == write(Calm())]
+    calms = [place for place, command in enumerate(whole.interventions) if command.text == write_command(Calm())]
     if calms:
         steps = replace(whole.first(calms[-1]), until=whole.interventions[calms[-1]].at)
         with Run.guarded(steps) as run:

@@ -18,13 +18,8 @@ from playground.experiments.blame.harm import (
     Harm,
     harms,
 )
-from playground.record.run_record import RunRecord
-from playground.record.words.labels import measure_of, written
-from playground.record.words.outages import instant
-from playground.text.document import Block, Paragraph, Section, Table, bullets
-from playground.text.layout import grid
-from playground.text.phrases import lasting
-from playground.text.values import join_with_and
+from playground.record import RunRecord, instant, measure_of, written
+from playground.text import Block, Paragraph, Section, Table, bullets, grid, join_with_and, lasting
 
 LETTERS = ascii_uppercase[:MOST_GROUPS]
 LABELS = {UNSERVED: "failed or pending", SLOW: "slow requests", "unread_for": "consumer lag"}

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import CHECK, SHOWN, Cell, Row
-from playground.record.run_record import NETWORK
-from playground.text.values import join_with_and
+from playground.record import NETWORK
+from playground.text import join_with_and
 
 MOST_VALUES = 4
 """The answer quotes this many values of a metric. Of more, it quotes only the lowest and the highest."""

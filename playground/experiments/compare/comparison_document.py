@@ -12,11 +12,9 @@ from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import CHECK, Row
 from playground.experiments.compare.review import Subject, for_review
 from playground.experiments.during_faults import AVAILABILITY
-from playground.record.metrics import OUTAGE
-from playground.report.document import assumption_list
-from playground.report.sections import GROUPS, lanes_drawing
-from playground.text import layout
-from playground.text.document import (
+from playground.record import OUTAGE
+from playground.report import GROUPS, assumption_list, lanes_drawing
+from playground.text import (
     Block,
     Command,
     Document,
@@ -24,15 +22,16 @@ from playground.text.document import (
     Legend,
     Paragraph,
     Section,
+    Svg,
     Table,
     Wrap,
     bullets,
+    tag,
 )
-from playground.text.html import tag
-from playground.text.svg import Svg
+from playground.text import grid as layout_grid
 
 
-def comparison_document(
+def build_comparison_document(
     table: ComparisonTable,
     title: Paragraph,
     notes: Sequence[str],
@@ -101,7 +100,7 @@ def _full_table(table: ComparisonTable) -> Table:
     for fault in table.faults:
         for row in fault.rows:
             grid.append((f"{table.name_of(row.service)}, {fault.heading}: {row.title}", *table.cells(row)))
-    return Table(grid, layout.grid)
+    return Table(grid, layout_grid)
 
 
 def _legend(table: ComparisonTable) -> Iterator[str]:

@@ -8,10 +8,10 @@ from typing import NamedTuple
 from playground.experiments.compare.comparison_layout import setting_rows
 from playground.experiments.compare.differences import Row
 from playground.experiments.experiment import Column
-from playground.io.escaping import visible
-from playground.record.incidents.group_record import GROUP
-from playground.report.lanes import Panel, window_of
-from playground.scripts.files.compared_designs import Design
+from playground.io import visible
+from playground.record import GROUP
+from playground.report import Panel, window_of
+from playground.scripts.files import Design
 
 MOST_PANELS = 6
 """A brief comparison of more configurations than this shows the lanes of the first ones."""

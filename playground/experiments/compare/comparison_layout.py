@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from textwrap import wrap
 
-from playground.io.escaping import visible
-from playground.scripts.files.compared_designs import Design, shown_settings
-from playground.text.document import Paragraph, Table
-from playground.text.layout import table_lines
+from playground.io import visible
+from playground.scripts.files import Design, shown_settings
+from playground.text import Paragraph, Table, table_lines
 
 
 def stacked_settings(table: Table, width: int, designs: Sequence[Design]) -> list[Paragraph]:

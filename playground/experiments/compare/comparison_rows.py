@@ -17,26 +17,28 @@ from playground.experiments.compare.differences import (
 from playground.experiments.during_faults import AVAILABILITY, CLIENT_IMPACT, MEDIAN_LATENCY, UNSERVED
 from playground.experiments.experiment import Column
 from playground.experiments.significance import FEWEST_SEEDS, LARGE, VERY_LARGE, differ_much
-from playground.health.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
-from playground.model.metrics import OF_LOAD
-from playground.record.figures import ServiceFigures
-from playground.record.incidents.group_record import GROUP
-from playground.record.metrics import (
+from playground.health import LONG_UNREAD, NEVER_READ, READ_TWICE
+from playground.model import OF_LOAD
+from playground.record import (
+    DURING,
     ELECTIONS,
     EXPIRED,
     FAILED,
+    GROUP,
+    MEASURES,
+    MIN_LATENCY_GAP,
+    NETWORK,
     OUTAGE,
     RANGES,
     REQUESTS,
+    SERVICE,
     SHARDS_DOWN,
     SLOW,
     STILL_DOWN,
+    RunRecord,
+    ServiceFigures,
 )
-from playground.record.request_stats import MIN_LATENCY_GAP
-from playground.record.run_record import NETWORK, RunRecord
-from playground.record.service_record import DURING, SERVICE
-from playground.record.words.labels import MEASURES
-from playground.report.figure_table import COPIED_KEYS
+from playground.report import COPIED_KEYS
 
 BUSIEST = "busiest_share"
 LAG = "unread_for"

@@ -9,8 +9,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.decision import Outcome, decide
-from playground.cluster.commands.step_warnings import StepWarning
+from playground.checks import Outcome, decide
+from playground.cluster import StepWarning
 from playground.experiments.compare.comparison_lanes import ComparedLanes, compared_lanes
 from playground.experiments.compare.comparison_rows import (
     BUSIEST,
@@ -26,21 +26,28 @@ from playground.experiments.compare.comparison_rows import (
 from playground.experiments.compare.differences import FaultRows, Row, differences
 from playground.experiments.during_faults import AVAILABILITY
 from playground.experiments.experiment import Column
-from playground.health.backlog import NEVER_READ, READ_TWICE
-from playground.io.escaping import visible
-from playground.record.figures import ServiceFigures
-from playground.record.incidents.group_record import GROUP
-from playground.record.metrics import OUTAGE, longest_outage
-from playground.record.run_record import NETWORK, RunRecord
-from playground.record.service_record import ServiceFinding
-from playground.record.words.labels import MEASURES, measure_of, time_range
-from playground.record.words.load import lasting_overload
-from playground.record.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
-from playground.report.document import MARKS
-from playground.report.holdings_table import by_hand_words
-from playground.report.junit import complaint_of
-from playground.scripts.files.compared_designs import Design
-from playground.text.values import join_with_and
+from playground.health import NEVER_READ, READ_TWICE
+from playground.io import visible
+from playground.record import (
+    GROUP,
+    MEASURES,
+    NETWORK,
+    OUTAGE,
+    RunRecord,
+    ServiceFigures,
+    ServiceFinding,
+    lasting_overload,
+    longest_outage,
+    measure_of,
+    of_held_back,
+    of_misread,
+    of_stayed_down,
+    sentences_of,
+    time_range,
+)
+from playground.report import MARKS, by_hand_words, complaint_of
+from playground.scripts.files import Design
+from playground.text import join_with_and
 
 CHANCE = "~"
 DURING_FAULTS = "Success rates and latencies cover the requests sent during the faults."

@@ -14,15 +14,32 @@ from typing import NamedTuple
 
 from playground.experiments.experiment import Column
 from playground.experiments.significance import clearly_differ
-from playground.health.backlog import NEVER_READ, READ_TWICE
-from playground.io.escaping import visible
-from playground.record.account import ReportBlock
-from playground.record.incidents.ranking import Impact
-from playground.record.metrics import EXPIRED, OUTAGE, RANGES, SHARDS_DOWN, STARTED_AT, impact_in
-from playground.record.run_record import NETWORK, STEPS, RunRecord
-from playground.record.service_record import CLIENT, DURING, FAULT, OCCURRENCE, SERVICE, Labels, Metric, part_in
-from playground.record.words.labels import MEASURES, measure_of
-from playground.record.words.outages import instant
+from playground.health import NEVER_READ, READ_TWICE
+from playground.io import visible
+from playground.record import (
+    CLIENT,
+    DURING,
+    EXPIRED,
+    FAULT,
+    MEASURES,
+    NETWORK,
+    OCCURRENCE,
+    OUTAGE,
+    RANGES,
+    SERVICE,
+    SHARDS_DOWN,
+    STARTED_AT,
+    STEPS,
+    Impact,
+    Labels,
+    Metric,
+    ReportBlock,
+    RunRecord,
+    impact_in,
+    instant,
+    measure_of,
+    part_in,
+)
 
 # What stands in place of a service in the rows about the whole run.
 CHECK = "check"

@@ -7,15 +7,13 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.config.timings import short_timeouts
-from playground.config.variation import format_for_title
+from playground.config import format_for_title, short_timeouts
 from playground.experiments.compare.comparison_answer import listed_headings
-from playground.record.account import RunSetup
-from playground.report.setup_lines import setup_blocks
-from playground.runner.account import setup_of
-from playground.scripts.files.compared_designs import Design, heading_of
-from playground.scripts.files.scenario import Scenario
-from playground.text.document import Block, Code, Command, Document, Paragraph, Section, Tone
+from playground.record import RunSetup
+from playground.report import setup_blocks
+from playground.runner import setup_of
+from playground.scripts.files import Design, Scenario, heading_of
+from playground.text import Block, Code, Command, Document, Paragraph, Section, Tone
 
 
 class Subject(NamedTuple):

@@ -4,3 +4,11 @@ Its experiment has a variant for each of `scripts.files.single_fault`. `effects`
 has done, with the metric of `kept_failing`. `cures` proposes a design that survives, `table` merges similar effects
 into rows, `answer` has the sentence above them, and `report` what stands below. Start with `effects`.
 """
+
+# mypy: implicit-reexport
+lazy from .answer import Survey
+lazy from .cures import CureSearch, cured_lines
+lazy from .effects import with_harm_checked
+lazy from .kept_failing import kept_failing_metrics
+lazy from .report import FaultReport, TriedCure
+lazy from .table import Detail

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from playground.config.production import product_names
+from playground.config import imitated_products
 from playground.experiments.each_fault.effects import Effect, Results, effects_of
 from playground.experiments.each_fault.table import (
     either,
@@ -13,20 +13,12 @@ from playground.experiments.each_fault.table import (
     targets_in_words,
     worst_of,
 )
-from playground.experiments.sweeps.batch import SeedResult
-from playground.health.unavailability import MissingResource, Work
-from playground.model.spec import Spec
-from playground.record.run_record import STEPS
-from playground.scripts.files.single_fault import (
-    ISOLATE,
-    KILL,
-    NO_FAULT,
-    PAUSE,
-    SHUT_DOWN,
-    SingleFault,
-)
-from playground.text.phrases import lasting
-from playground.text.values import join_with_and
+from playground.experiments.sweeps import SeedResult
+from playground.health import MissingResource, Work
+from playground.model import Spec
+from playground.record import STEPS
+from playground.scripts.files import ISOLATE, KILL, NO_FAULT, PAUSE, SHUT_DOWN, SingleFault
+from playground.text import join_with_and, lasting
 
 PARTICIPLES = {SHUT_DOWN: "shut down", KILL: "killed", PAUSE: "paused", ISOLATE: "isolated"}
 NOUNS = {SHUT_DOWN: "a shutdown", KILL: "a kill", PAUSE: "a pause", ISOLATE: "an isolation"}
@@ -58,7 +50,7 @@ class Survey:
 
     def name_of(self, service: str) -> str:
         """Return the real system that a service imitates in `production`, or else the service's own name."""
-        return product_names(self.spec).get(service, service)
+        return imitated_products(self.spec).get(service, service)
 
     def answer(self) -> str:
         """The gravest findings, as a sentence without its capital and its full stop."""

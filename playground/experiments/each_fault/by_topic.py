@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from playground.experiments.each_fault.effects import Effect
-from playground.health.unavailability import Work
-from playground.io.escaping import visible
-from playground.record.figures import TopicFigures
-from playground.text.phrases import lasting
+from playground.health import Work
+from playground.io import visible
+from playground.record import TopicFigures
+from playground.text import lasting
 
 
 def topic_sentences(effects: Sequence[Effect]) -> Iterator[str]:

@@ -8,24 +8,14 @@ from string import ascii_lowercase
 
 from msgspec.structs import replace
 
-from playground.config.production import parts_of
-from playground.config.real_names import real_spelling
-from playground.config.variation import key_of
-from playground.config.zones import nodes_in, zone_names
+from playground.config import key_of, nodes_in, parts_of, real_spelling, zone_names
 from playground.experiments.each_fault.effects import Effect
-from playground.io.errors import BadInput
-from playground.language.names import next_name
-from playground.model.line import Line
-from playground.model.spec import Spec
-from playground.model.steps import After, At, Now, StepAction, requests
-from playground.model.values import Ask
-from playground.record.weaknesses import LOST
-from playground.scripts.files.scenario import Scenario
-from playground.scripts.files.single_fault import NO_FAULT
-from playground.scripts.files.what_if import edited
-from playground.system_api.cures import Cure, Exposure
-from playground.system_api.faults import write_list
-from playground.system_api.registry import system_of
+from playground.io import BadInput
+from playground.language import next_name
+from playground.model import After, Ask, At, Line, Now, Spec, StepAction, requests_in
+from playground.record import LOST
+from playground.scripts.files import NO_FAULT, Scenario, edited
+from playground.system_api import Cure, Exposure, system_of, write_list
 
 MOST_ADDED = 4
 """Servers. One broker with one separate controller needs so many to have three of each."""
@@ -55,7 +45,7 @@ class CureSearch:
 
     def _cure_in(self, layout: tuple[str, ...]) -> Cure | None:
         spec = self._spec_with(layout)
-        asked = [ask.request for line in self._scenario.lines for ask in requests(line.step)]
+        asked = [ask.request for line in self._scenario.lines for ask in requests_in(line.step)]
         cures = []
         for service, _ in parts_of(spec):
             is_harmed = any(effect.service == service.name for effect in self._harmful)

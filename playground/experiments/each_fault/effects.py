@@ -12,27 +12,28 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.holds import Verdict
-from playground.checks.verdict import CheckResult
-from playground.config.production import parts_of
-from playground.experiments.compare.comparison_table import complaints_of
-from playground.experiments.compare.differences import LASTING_HARM
+from playground.checks import CheckResult, Verdict
+from playground.config import parts_of
+from playground.experiments.compare import LASTING_HARM, complaints_of
 from playground.experiments.each_fault.kept_failing import FINAL_PART, KEPT_FAILING
-from playground.experiments.sweeps.batch import SeedResult
-from playground.health.backlog import LONG_UNREAD, Unread
-from playground.health.unavailability import MissingResource, Unavailability, Work
-from playground.io.escaping import visible
-from playground.model.spec import ServiceSpec, Spec
-from playground.record.figures import ServiceFigures
-from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.record.incidents.ranking import COMMIT_DISCOUNT, Impact
-from playground.record.metrics import impact_in
-from playground.record.run_record import RunRecord
-from playground.record.service_record import SERVICE
-from playground.record.topics import TOPIC
-from playground.record.words.sentences import what_stopped
-from playground.scripts.files.single_fault import SingleFault, fault_duration
-from playground.system_api.registry import system_of
+from playground.experiments.sweeps import SeedResult
+from playground.health import LONG_UNREAD, MissingResource, Unavailability, Unread, Work
+from playground.io import visible
+from playground.model import ServiceSpec, Spec
+from playground.record import (
+    COMMIT_DISCOUNT,
+    SERVICE,
+    TOPIC,
+    GroupIncidentKind,
+    GroupRecord,
+    Impact,
+    RunRecord,
+    ServiceFigures,
+    impact_in,
+    what_stopped,
+)
+from playground.scripts.files import SingleFault, fault_duration
+from playground.system_api import system_of
 
 Results = Mapping[SingleFault, Sequence[SeedResult]]
 """The runs of each fault, one for each seed."""

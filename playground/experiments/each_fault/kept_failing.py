@@ -6,10 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
-from playground.record import topics
-from playground.record.measured.requests import End, Request
-from playground.record.run_record import RunRecord
-from playground.record.service_record import SERVICE, Metric
+from playground.record import SERVICE, TOPIC, End, Metric, Request, RunRecord, requests_to
 
 KEPT_FAILING = "kept_failing"
 """The metric of a service or a topic whose requests still fail at the end: the percentage that was not served."""
@@ -72,7 +69,7 @@ def _have_stopped(requests: Sequence[Request]) -> bool:
     return lengths[-1] > RECOVERY_MARGIN * max(between_failures, default=0)
 
 
-def kept_failing(run: RunRecord, duration: int) -> Iterator[Metric]:
+def kept_failing_metrics(run: RunRecord, duration: int) -> Iterator[Metric]:
     """Yield a metric for each service and topic whose requests fail until the end of a fault of this `duration`."""
     overview = run.overview
     if overview is None or run.has_ended_early:  # A run ends early only once it is steady.
@@ -81,9 +78,7 @@ def kept_failing(run: RunRecord, duration: int) -> Iterator[Metric]:
     for service, experience in overview.experiences.items():
         scopes = [({SERVICE: service}, experience.requests)]
         for name, topic in experience.figures.topics.items():
-            scopes.append(
-                ({SERVICE: service, topics.TOPIC: name}, topics.requests_to(name, topic.shards, experience.requests))
-            )
+            scopes.append(({SERVICE: service, TOPIC: name}, requests_to(name, topic.shards, experience.requests)))
         for labels, requests in scopes:
             unserved = UnservedRequests.of(requests, since, overview.until)
             if unserved.continue_in_last(int(duration * FINAL_PART)):

@@ -7,9 +7,9 @@ from functools import cached_property
 from itertools import islice
 from typing import Any, NamedTuple
 
-from playground.cluster.commands.step_warnings import StepWarning
-from playground.config.production import parts_of
-from playground.experiments.compare.comparison_table import complaints_of
+from playground.cluster import StepWarning
+from playground.config import parts_of
+from playground.experiments.compare import complaints_of
 from playground.experiments.each_fault.answer import NOUNS, Survey, what_fails, with_same_targets
 from playground.experiments.each_fault.by_topic import topic_sentences
 from playground.experiments.each_fault.effects import Effect
@@ -24,27 +24,17 @@ from playground.experiments.each_fault.table import (
     rows_of,
     worst_of,
 )
-from playground.experiments.sweeps.batch import SeedResult
-from playground.health.cause_words import in_words
-from playground.health.unavailability import MissingResource, Unavailability, Work
-from playground.io.escaping import visible
+from playground.experiments.sweeps import SeedResult
+from playground.health import MissingResource, Unavailability, Work, in_words
+from playground.io import visible
 from playground.language import write_step
-from playground.model.line import Line
-from playground.record.weaknesses import LOST
-from playground.record.words.sentences import of_requests
-from playground.report.document import assumption_list
-from playground.runner.assumptions import CLIENT_LINKS, first_of_each_topic
-from playground.scripts.files.single_fault import (
-    ISOLATE,
-    KILL,
-    NO_FAULT,
-    fault_duration,
-)
-from playground.system_api.registry import system_of
-from playground.text.document import Command, Legend, Paragraph, Section, Table, bullets
-from playground.text.layout import two_texts
-from playground.text.phrases import lasting
-from playground.text.values import join_with_and
+from playground.model import Line
+from playground.record import LOST, of_requests
+from playground.report import assumption_list
+from playground.runner import CLIENT_LINKS, first_of_each_topic
+from playground.scripts.files import ISOLATE, KILL, NO_FAULT, fault_duration
+from playground.system_api import system_of
+from playground.text import Command, Legend, Paragraph, Section, Table, bullets, join_with_and, lasting, two_texts
 
 MOST_SHARDS = 2
 """So many shards are named in a cause."""

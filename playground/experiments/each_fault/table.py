@@ -8,15 +8,11 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.experiments.each_fault.effects import Effect
-from playground.health.unavailability import Work
-from playground.io.escaping import visible
-from playground.record.incidents.group_record import GroupIncidentKind
-from playground.record.measured.moves import expired_sessions
-from playground.record.words.impact import MOST_TOPICS
-from playground.record.words.labels import time_range
-from playground.scripts.files.single_fault import KINDS, NO_FAULT, SingleFault
-from playground.text.phrases import lasting, listed
-from playground.text.values import join_with_and
+from playground.health import Work
+from playground.io import visible
+from playground.record import MOST_TOPICS, GroupIncidentKind, expired_sessions, time_range
+from playground.scripts.files import KINDS, NO_FAULT, SingleFault
+from playground.text import join_with_and, lasting, listed
 
 
 class Detail(Enum):

@@ -5,3 +5,9 @@ has no real durations, so `realization` plays a counterexample again in the simu
 
 The models belong to the systems; `catalogue` finds them by name.
 """
+
+# mypy: implicit-reexport
+lazy from .catalogue import SearchReport, list_text, model_named, progress_text
+lazy from .fingerprint import fingerprint_of
+lazy from .model import Directions, Envelope, Model, Situation
+lazy from .search import Search

@@ -8,18 +8,15 @@ from importlib import import_module
 from typing import Any
 
 from algorithms.machine import Note, Received, Record, TimerFired, counted
-from playground.cluster.event_log.sentences import note_clause
+from playground.cluster.event_log import note_clause
 from playground.experiments.model_checking.model import Model
 from playground.experiments.model_checking.search import Search, SearchProgress
 from playground.experiments.model_checking.space import CRASH_IN_TURN, TICK, TURN, Move, Space, State
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
-from playground.language import write_duration
+from playground.io import BadInput, brief, nearest, write_duration
 from playground.model.catalogue import names
-from playground.narration.captions.commands import sentence
-from playground.system_api.registry import system_of
-from playground.text.phrases import lasting
-from playground.text.values import outline
+from playground.narration import sentence
+from playground.system_api import system_of
+from playground.text import lasting, outline
 
 UNDECIDED = 3
 """The exit code if the search ended at its limit."""

@@ -17,7 +17,7 @@ OF_THE_TURN = ("effects", "_effects", "now", "_now", "_outbox")
 """Attributes that hold the last turn, under the names that all machines here use."""
 
 
-def fingerprint(machine: Machine, without: tuple[str, ...] = ()) -> Hashable:
+def fingerprint_of(machine: Machine, without: tuple[str, ...] = ()) -> Hashable:
     """All attributes of a machine, and of the objects in it, as one value.
 
     The last turn's effects do not count, nor does the order of a dictionary, which is the order of arrival. A system

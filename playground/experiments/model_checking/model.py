@@ -12,10 +12,10 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from algorithms.machine import Event, Machine, Record, Saved
-from playground.experiments.model_checking.fingerprint import fingerprint
+from playground.experiments.model_checking.fingerprint import fingerprint_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import Spec
+    from playground.model import Spec
 
 
 class Envelope(NamedTuple):
@@ -108,7 +108,7 @@ class Model:
     """(node, timer): which timers may fire. Heartbeats, for example, count rounds and would never come to an end."""
     within: Callable[[Machine], bool] = _any
     """Bounds: a turn after which this would be false does not happen."""
-    fingerprint: Callable[[Machine], Hashable] = fingerprint
+    fingerprint: Callable[[Machine], Hashable] = fingerprint_of
     """Equal for machines that will behave alike."""
     fact: Callable[[Machine], Hashable] = _nothing
     """What `violation` needs to know of a machine."""

@@ -17,17 +17,15 @@ from algorithms.machine import Event, Received, Record, Send, TimerFired
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import MachineFailed
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session
+from playground.cluster import Recording, Session
 from playground.experiments.director import WHERE, Director
 from playground.experiments.model_checking.model import Directions, Envelope, Model, Situation
 from playground.experiments.model_checking.space import CRASH, CRASH_IN_TURN, TICK, Move
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.language import parse_condition, parse_step
-from playground.model.line import Line
-from playground.model.spec import Spec
-from playground.scripts.conditions.evaluation import evaluate
-from playground.scripts.steps.script import Script
+from playground.model import Line, Spec
+from playground.scripts.conditions import evaluate
+from playground.scripts.steps import Script
 
 STEP = 3_000
 """Virtual microseconds between two moves: long enough for a disk to sync twice."""

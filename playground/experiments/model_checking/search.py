@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import NamedTuple
 
-from playground.cluster.recording import Recording
+from playground.cluster import Recording
 from playground.experiments.model_checking.model import Model
 from playground.experiments.model_checking.realization import realised
 from playground.experiments.model_checking.space import Move, Space, State
-from playground.io.errors import BadInput
+from playground.io import BadInput
 
 STEP = 5_000
 """States whose successors are found between two reports of progress."""

@@ -30,7 +30,7 @@ from algorithms.machine import (
 )
 from nodes.disk import Image
 from playground.experiments.model_checking.model import Envelope, Model, Situation
-from playground.io.errors import BadInput
+from playground.io import BadInput
 
 State = int
 

@@ -20,7 +20,7 @@ from algorithms.placement.maglev import Maglev
 from algorithms.placement.members import Member
 from algorithms.placement.rendezvous import Rendezvous
 from algorithms.placement.ring import HashRing
-from playground.io.errors import BadInput, nearest
+from playground.io import BadInput, nearest
 
 Clock = Callable[[], float]
 """Seconds since any fixed moment."""

@@ -12,9 +12,7 @@ from algorithms.placement.buckets import Jump, Modulo
 from algorithms.placement.members import Member
 from algorithms.placement.rendezvous import Rendezvous
 from algorithms.placement.ring import HashRing
-from playground.io.amounts import whole_in
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
+from playground.io import BadInput, brief, nearest, whole_in
 
 KEYS = 10_000
 MOST_NODES = 100

@@ -14,18 +14,14 @@ from algorithms.machine import Invoke, Record, TimerFired
 from nodes.draws import Draw
 from nodes.observation import Observation, Turn, Watch
 from nodes.world import MachineFailed
-from playground.cluster.failure import Crash
-from playground.cluster.recording import Intervention, Recording
-from playground.cluster.session import Session, play_again
+from playground.cluster import Crash, Intervention, Recording, Session, play_again
 from playground.experiments.shrinking.edits import command_of, is_request, renamed, with_only, workloads
-from playground.io.errors import BadInput
-from playground.language import write
-from playground.model.requests import request_of
-from playground.model.workload import LOOP_TIMER, Workload
-from playground.record.run_record import STEPS
-from playground.runner.run import Run
-from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.system_api.registry import system_of
+from playground.io import BadInput
+from playground.language import write_command
+from playground.model import LOOP_TIMER, Workload, request_of
+from playground.record import STEPS
+from playground.runner import Run
+from playground.system_api import system_of, with_bug
 
 CHECK_TIME_LIMIT = 3.0
 """Seconds of processor time for checking one attempt. What is undecided by then does not fail."""
@@ -149,7 +145,11 @@ class Attempt:
     def _text(self, made: WorkloadOperation) -> str:
         kind = next(service.kind for service in self.run.spec.services if service.name == made.service)
         ask = system_of(kind).requests.as_request(made.command)
-        return write(replace(ask, client=made.client, service=made.service)) if request_of(type(ask.request)) else ""
+        return (
+            write_command(replace(ask, client=made.client, service=made.service))
+            if request_of(type(ask.request))
+            else ""
+        )
 
 
 class _Player:

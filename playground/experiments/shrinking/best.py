@@ -15,16 +15,16 @@ from msgspec.structs import replace
 
 from nodes.draws import Draw
 from nodes.world import MachineFailed
-from playground.checks.verdict import CheckResult
-from playground.cluster.recording import Recording
-from playground.debugger.violations import choose
+from playground.checks import CheckResult
+from playground.cluster import Recording
+from playground.debugger import choose
 from playground.experiments.causes import particulars
 from playground.experiments.shrinking.attempt import Attempt, Trial
-from playground.io.errors import BadInput, NothingFails
+from playground.io import BadInput, NothingFails
+from playground.model import Spec
 from playground.model.catalogue import PROGRAM
-from playground.model.spec import Spec
-from playground.runner.run import check_names
-from playground.scripts.files.scenario import Expectations
+from playground.runner import check_names
+from playground.scripts.files import Expectations
 
 GRACE = 500_000
 """A short play goes on for this long after the moment at which the violation is expected (us)."""

@@ -15,16 +15,12 @@ from algorithms.machine import Record
 from algorithms.units import SECOND
 from nodes.draws import Draw, typical
 from nodes.faults import Constant, Exponential, Uniform
-from playground.cluster.recording import Intervention, Recording
-from playground.config.table_conversion import cluster_table, spec_of, workload_table
-from playground.io.errors import BadInput
-from playground.language import Ask, Command, parse, write
-from playground.language.faults import CHANCES
-from playground.model.spec import Spec
-from playground.model.values import Calm, HealAll, OnLinks, OnPoint
-from playground.model.wire import is_wire_line
-from playground.model.workload import WorkloadSpec
-from playground.nemesis.fault_kinds import BY_VERB, ending
+from playground.cluster import Intervention, Recording
+from playground.config import cluster_table, spec_of, workload_table
+from playground.io import BadInput
+from playground.language import CHANCES, parse, write_command
+from playground.model import Ask, Calm, Command, HealAll, OnLinks, OnPoint, Spec, WorkloadSpec, is_wire_line
+from playground.nemesis import BY_VERB, ending
 
 STRUCTURE = ("nodes", "clients", "services", "kind", "quiet", "draws", "only")
 """Keys of a scenario's tables that are no settings: without them a run would not be smaller."""
@@ -223,8 +219,10 @@ def renamed(text: str, names: Mapping[str, str]) -> str:
     if not any(word in names for word in words(text)):
         return text
     with suppress(BadInput, LookupError):
-        written = write(_renamed(command_of(text), names))
-        if write(command_of(written)) == written:  # A partition with one side left would be read as a short form.
+        written = write_command(_renamed(command_of(text), names))
+        if (
+            write_command(command_of(written)) == written
+        ):  # A partition with one side left would be read as a short form.
             return written
     return ""
 
@@ -322,7 +320,7 @@ def quietened(run: Recording, draws: Sequence[Draw] = (), certain: bool = False)
     Random latencies become their mean. Faults with a probability are left out, or with `certain` hit every packet.
     """
     fixed = ((command.at, _without_chance(command_of(command.text), certain)) for command in run.interventions)
-    commands = tuple(Intervention(at, write(command)) for at, command in fixed if command is not None)
+    commands = tuple(Intervention(at, write_command(command)) for at, command in fixed if command is not None)
     return with_spec(replace(run, interventions=commands), quiet=True, draws=tuple(draws), shuffle_ties=False)
 
 

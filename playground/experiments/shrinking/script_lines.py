@@ -11,13 +11,11 @@ from collections.abc import Callable
 from msgspec.structs import replace
 
 from playground.experiments.shrinking.halving import stretches
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.language import write_step
-from playground.model.line import Line
-from playground.model.steps import Wait, WaitUntil
-from playground.runner.run import played
-from playground.scripts.files.chaos_script import read_steps
-from playground.scripts.files.scenario import Scenario
+from playground.model import Line, Wait, WaitUntil
+from playground.runner import played
+from playground.scripts.files import Scenario, read_steps
 
 
 def first_failed_line(scenario: Scenario) -> int | None:

@@ -31,10 +31,10 @@ from algorithms.machine import counted
 from algorithms.units import SECOND
 from nodes.draws import Draw
 from nodes.random_streams import RandomStream
-from playground.checks.verdict import CheckResult
-from playground.cluster.recording import Recording
-from playground.config.table_conversion import spec_of
-from playground.debugger.sharing.sharing import settings_tables
+from playground.checks import CheckResult
+from playground.cluster import Recording
+from playground.config import spec_of
+from playground.debugger.sharing import settings_tables
 from playground.experiments.shrinking import attempt, edits
 from playground.experiments.shrinking.attempt import Attempt
 from playground.experiments.shrinking.best import Player, SmallestFailure
@@ -50,8 +50,8 @@ from playground.experiments.shrinking.edits import (
     words,
 )
 from playground.experiments.shrinking.halving import stretches
-from playground.model.wire import is_wire_line
-from playground.scripts.files.scenario import Expectations
+from playground.model import is_wire_line
+from playground.scripts.files import Expectations
 
 FINEST = 20_000
 """No shorter stretch of time is cut out (us)."""

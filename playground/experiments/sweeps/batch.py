@@ -29,25 +29,18 @@ from typing import Literal, NamedTuple
 import msgspec
 
 from nodes.observation import Observer
-from playground.checks.evidence import Evidence, Remark
-from playground.checks.verdict import CheckResult
-from playground.cluster.failure import EXCEPTION, Crash
-from playground.config.sandboxing import SANDBOX, SECRET
+from playground.checks import CheckResult, Evidence, Remark
+from playground.cluster import EXCEPTION, Crash
+from playground.config import SANDBOX, SECRET
 from playground.experiments.causes import cause_of, failed_checks
 from playground.experiments.during_faults import NO_WINDOWS, FaultWindows
 from playground.experiments.sweeps.behaviour import Behaviours, Reach
-from playground.io.errors import BadInput, RunFailed
-from playground.io.escaping import visible_lines
-from playground.io.garbage import with_lazy_collector
-from playground.io.release import hash_of_files, this_release
-from playground.record.figures import ServiceFigures
-from playground.record.run_record import RunRecord
-from playground.record.weaknesses import DesignFinding
-from playground.report.junit import complaint_of
-from playground.runner.evidence import ProgramWatcher, earned, evidence_of
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.system_api.registry import system_of
+from playground.io import BadInput, RunFailed, hash_of_files, this_release, visible_lines, with_lazy_collector
+from playground.record import DesignFinding, RunRecord, ServiceFigures
+from playground.report import complaint_of
+from playground.runner import ProgramWatcher, Run, earned, evidence_of
+from playground.scripts.files import Scenario
+from playground.system_api import system_of
 
 _IDENTITY_LENGTH = 16
 """The number of characters that `identity` keeps of its hash."""

@@ -10,9 +10,9 @@ from zlib import crc32
 
 from algorithms.units import SECOND
 from nodes.observation import Booted, Injected, Observation, Turn
-from playground.model.spec import Spec
-from playground.nemesis.shapes import Shape, shape_of
-from playground.system_api.registry import system_of
+from playground.model import Spec
+from playground.nemesis import Shape, shape_of
+from playground.system_api import system_of
 
 RECENTLY = SECOND // 2
 BOOT = 10

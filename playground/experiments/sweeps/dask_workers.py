@@ -20,11 +20,9 @@ from distributed import Client, KilledWorker, LocalCluster
 from distributed.versions import VersionMismatchWarning
 
 from algorithms.machine import counted
-from playground.config.own_code import hosting
+from playground.config import hosting
 from playground.experiments.sweeps.batch import forget_scenarios, version
-from playground.io.errors import DEBUG, BadInput
-from playground.io.escaping import brief
-from playground.io.processes import Workers
+from playground.io import DEBUG, BadInput, Workers, brief
 
 LOCAL = "local"
 WORKER_TIMEOUT = 60.0

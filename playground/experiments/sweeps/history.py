@@ -11,11 +11,9 @@ from typing import Any
 from algorithms.machine import counted
 from playground.experiments.sweeps.progress import span
 from playground.experiments.sweeps.store import BROKEN_OFF, Flake, Store, Summary, Total, open_store, usual_path
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief, visible
-from playground.io.release import VERSION
+from playground.io import VERSION, BadInput, as_argument, brief, visible
 from playground.migrations import migrate_arguments
-from playground.text.layout import aligned
+from playground.text import aligned
 
 
 def existing(path: str | None) -> AbstractContextManager[Store]:

@@ -12,14 +12,23 @@ from __future__ import annotations
 from collections import deque
 from dataclasses import dataclass
 
-from playground.config.own_code import programs_of
+from playground.config import programs_of
 from playground.experiments.sweeps.behaviour import Reach
-from playground.model.line import Line
-from playground.model.steps import After, At, Expect, ExpectFor, Wait, WaitUntil
-from playground.nemesis.drawing import all_fixed, kept_for_fairness, usual_duration
-from playground.nemesis.profiles import BLACKOUTS, OUTAGES, RECOVERY, RETRIES, ROUNDS, SWARM, profile_of
-from playground.scripts.files.scenario import Scenario
-from playground.system_api.registry import system_of
+from playground.model import After, At, Expect, ExpectFor, Line, Wait, WaitUntil
+from playground.nemesis import (
+    BLACKOUTS,
+    OUTAGES,
+    RECOVERY,
+    RETRIES,
+    ROUNDS,
+    SWARM,
+    all_fixed,
+    kept_for_fairness,
+    profile_of,
+    usual_duration,
+)
+from playground.scripts.files import Scenario
+from playground.system_api import system_of
 
 FIRST_AHEAD = 12
 """For how many seeds a profile is chosen before the earlier ones have ended."""

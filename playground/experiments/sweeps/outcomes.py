@@ -10,17 +10,14 @@ from typing import Any
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.decision import Decision, decide
-from playground.checks.evidence import Evidence
-from playground.checks.holds import Verdict
+from playground.checks import Decision, Evidence, Verdict, decide
 from playground.experiments.causes import new_causes
 from playground.experiments.sweeps.batch import SeedResult
-from playground.io.escaping import visible
-from playground.record.weaknesses import DesignFinding
-from playground.report.figure_table import Spread, sweep_rows
-from playground.report.json_report import plain
-from playground.runner.evidence import refuse_gap
-from playground.text.layout import table_lines
+from playground.io import visible
+from playground.record import DesignFinding
+from playground.report import Spread, plain, sweep_rows
+from playground.runner import refuse_gap
+from playground.text import table_lines
 
 TABLE_WIDTH = 78
 MOST_CAUSES = 1_000

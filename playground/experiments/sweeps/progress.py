@@ -12,8 +12,7 @@ import time
 from collections.abc import Sequence
 
 from playground.experiments.sweeps.batch import SeedResult
-from playground.io.escaping import visible
-from playground.io.terminal import tell
+from playground.io import tell, visible
 
 LOG_EVERY = 30.0
 """Seconds."""

@@ -21,13 +21,9 @@ from typing import Any, NamedTuple
 from playground.experiments.sweeps.batch import SeedResult, identity, version
 from playground.experiments.sweeps.mix import profiles_to_mix
 from playground.experiments.sweeps.outcomes import Outcomes
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.io.folders import state_folder
-from playground.io.notices import warn
-from playground.io.output_file import PRIVATE
-from playground.nemesis.drawing import AT_THE_BUDGET
-from playground.scripts.files.scenario import Scenario
+from playground.io import PRIVATE, BadInput, state_folder, visible, warn
+from playground.nemesis import AT_THE_BUDGET
+from playground.scripts.files import Scenario
 
 APPLICATION = int.from_bytes(b"CPlg", "big")
 VERSION = 1

@@ -19,10 +19,8 @@ from typing import Any, NamedTuple
 from playground.experiments.sweeps.batch import SeedResult, SeedRunner, pack, run_batch, run_mixed, version
 from playground.experiments.sweeps.behaviour import Reach
 from playground.experiments.sweeps.mix import Mix, profiles_to_mix
-from playground.io.deadline import TimeIsUp, check_time, deadline
-from playground.io.errors import BadInput
-from playground.io.processes import Workers
-from playground.scripts.files.scenario import Scenario
+from playground.io import BadInput, TimeIsUp, Workers, check_time, with_deadline
+from playground.scripts.files import Scenario
 
 BATCH = 0.5
 """Processor seconds of a batch: long beside the cost of sending it, and short for a person who waits for a failure."""
@@ -121,7 +119,7 @@ class Sweep:
         batches = iter(self)
         while True:
             try:
-                with deadline(end, ends_early=ends_early):
+                with with_deadline(end, ends_early=ends_early):
                     results = next(batches, None)
             except TimeIsUp:
                 yield from (early[seed] for seed in sorted(early) if early[seed].verdict != "pass")

@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from playground.model.steps import Expect, ExpectFor, Show, Sometimes, Step, WaitUntil
-from playground.runner.run import has_overview, is_simulated
-from playground.scripts.conditions.evaluation import calls_in
-from playground.scripts.conditions.history_questions import ANSWERS
-from playground.scripts.files.scenario import Scenario
+from playground.model import Expect, ExpectFor, Show, Sometimes, Step, WaitUntil
+from playground.runner import has_overview, is_simulated
+from playground.scripts.conditions import ANSWERS, calls_in
+from playground.scripts.files import Scenario
 
 
 def without_unused_meters(scenario: Scenario) -> Scenario:

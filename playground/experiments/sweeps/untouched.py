@@ -15,28 +15,33 @@ from itertools import chain
 
 from msgspec.structs import replace
 
-from playground.cluster.session import Session
-from playground.config.variation import key_of
-from playground.language.validity import checks_of
-from playground.model.spec import ServiceSpec, Spec
-from playground.model.steps import After, At, Every, Now, Step, Wait, commands_in
-from playground.model.values import (
+from playground.cluster import Session
+from playground.config import key_of
+from playground.language import checks_of
+from playground.model import (
+    After,
     AnyOf,
+    At,
     But,
     Calm,
+    Every,
     HealAll,
     InRole,
     Named,
+    Now,
     OnLinks,
     OnNodes,
     Partition,
     PlaceSelector,
+    ServiceSpec,
+    Spec,
+    Step,
+    Wait,
     Who,
+    commands_in,
 )
-from playground.scripts.files.scenario import Scenario, script_scenario
-from playground.system_api.checking import NeverIdle
-from playground.system_api.planted_bugs.mutation import planted_now
-from playground.system_api.registry import system_of
+from playground.scripts.files import Scenario, script_scenario
+from playground.system_api import NeverIdle, planted_now, system_of
 
 NODE_FAULTS = ("kill", "restart", "pause", "resume", "isolate", "heal")
 """These destroy no data. Under a slow processor or a shutdown, one service would wait for another."""

@@ -19,16 +19,14 @@ from algorithms.machine import Answer, Failed, Note, Received, Send, Unknown
 from nodes.agenda import Arrival
 from nodes.network import Link
 from nodes.observation import Lost, Observation, Turn, Watch
-from playground.checks.verdict import CheckResult
-from playground.cluster.event_log.log import merged
-from playground.cluster.event_log.run_log import RunLog, together, violations
-from playground.cluster.event_log.sentences import is_routine, repeats, sentence
-from playground.cluster.recording import Recording
-from playground.debugger.replicas import Replicas
-from playground.health.details import Detail
-from playground.io.escaping import brief
-from playground.model.log_line import LogLine, Sort
-from playground.record.run_record import RunRecord
+from playground.checks import CheckResult
+from playground.cluster import Recording
+from playground.cluster.event_log import RunLog, is_routine, merged, repeats, sentence, together, violations
+from playground.debugger import Replicas
+from playground.health import Detail
+from playground.io import brief
+from playground.model import LogLine, Sort
+from playground.record import RunRecord
 
 SAMPLES = 600
 """How often at most the figures of a service are noted, apart from changes of a role."""

@@ -9,29 +9,21 @@ from typing import Any, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from playground.checks.verdict import CheckResult
-from playground.cluster.origin import Origin
-from playground.cluster.recording import Recording, StoredRun
-from playground.debugger.replicas import Replicas
-from playground.debugger.saved_runs.saving import OriginRecorder, of_the_systems, only_allowing
-from playground.debugger.saved_runs.telling import about
-from playground.debugger.saved_runs.verdicts import unrepeated_checks
-from playground.debugger.sharing.sharing import as_line
-from playground.debugger.violations import expectations_of
+from playground.checks import CheckResult
+from playground.cluster import Origin, Recording, StoredRun
+from playground.debugger import Replicas, expectations_of
+from playground.debugger.saved_runs import OriginRecorder, about, of_the_systems, only_allowing, unrepeated_checks
+from playground.debugger.sharing import as_line
 from playground.export.film.film import MOST_TILES_OF_A_CLIP, film
 from playground.export.film.packing import CELLS_SCRIPT, packed
-from playground.health.details import Detail
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible, visible_json, visible_lines
-from playground.io.notices import inform
-from playground.live_report.ending import Ending
-from playground.record.run_record import RunRecord
-from playground.runner.background import in_background
-from playground.runner.evidence import earned
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.system_api.planted_bugs.catalogue import with_bug
-from playground.text.pages import render, source
+from playground.health import Detail
+from playground.io import BadInput, brief, inform, visible, visible_json, visible_lines
+from playground.live_report import Ending
+from playground.record import RunRecord
+from playground.runner import Run, earned, in_background
+from playground.scripts.files import Scenario
+from playground.system_api import with_bug
+from playground.text import render, source
 
 PAGE = "export/film/page.html"
 STYLE = "export/film/player.css"
@@ -40,7 +32,7 @@ LONGEST_LINE = 20_000
 """Characters of the longest line for `playground open` that a page offers."""
 
 
-def page(
+def render_film_page(
     runs: Mapping[str, Recording | Scenario],
     title: str,
     diverged: Mapping[str, Sequence[str]] | None = None,

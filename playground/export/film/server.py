@@ -14,8 +14,8 @@ from aiohttp import web
 from aiohttp.typedefs import Handler
 from textual_serve.server import Server
 
-from playground.io.errors import BadInput
-from playground.text.pages import render
+from playground.io import BadInput
+from playground.text import render
 
 LOOPBACK = "127.0.0.1"
 FOCUS = """new MutationObserver(() => document.querySelector("textarea")?.focus())

@@ -17,13 +17,13 @@ from msgspec.structs import asdict, replace
 from nodes import faults
 from nodes.faults import Fault, Latency
 from nodes.touches import Harm
-from playground.io.amounts import duration, latency_words, write_share
+from playground.io import duration, latency_words, write_share
 from playground.language.faults.description import Description, Wording
 from playground.language.faults.disks import DISKS
 from playground.language.faults.moments import MOMENTS
 from playground.language.faults.network import NETWORK
 from playground.language.faults.processes import PROCESSES
-from playground.model.values import (
+from playground.model import (
     Ask,
     Calm,
     Choice,
@@ -39,7 +39,7 @@ from playground.model.values import (
     Some,
     name_of,
 )
-from playground.text.phrases import lasting
+from playground.text import lasting
 
 DESCRIPTIONS: tuple[Description, ...] = (*PROCESSES, *DISKS, *NETWORK, *MOMENTS)
 """In the order in which help shows them."""

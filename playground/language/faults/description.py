@@ -9,8 +9,7 @@ from nodes.faults import Fault
 from nodes.network import Link
 from nodes.node import Node
 from nodes.touches import Touch
-from playground.model.forms import Form
-from playground.model.log_line import Sort
+from playground.model import Form, Sort
 
 
 class Wording(NamedTuple):

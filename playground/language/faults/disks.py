@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from nodes import faults
-from playground.io.amounts import write_duration
+from playground.io import write_duration
 from playground.language.faults.description import Description, Wording, by, is_down
-from playground.model.log_line import Sort
+from playground.model import Sort
 
 
 def _slow(fault: faults.SlowDisk) -> Wording:

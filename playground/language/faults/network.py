@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from nodes import faults
-from playground.io.amounts import duration, write_bytes, write_duration, write_latency, write_share, write_size
+from playground.io import duration, write_bytes, write_duration, write_latency, write_share, write_size
 from playground.language.faults.description import Description, Undo, Wording, by
-from playground.model.log_line import Sort
+from playground.model import Sort
 
 _LINK = ("n1", "n2")
 _USUAL_QUEUE = faults.Limit(*_LINK, 0).queue

@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator
 
-from playground.health.state import WHOLE
-from playground.record.measured.diagnosis import Diagnosis
-from playground.record.measured.intervals import Interval, Part
+from playground.health import WHOLE
+from playground.record import Diagnosis, Interval, Part
 
 MOST_INTERVALS = 5_000
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, SLOW_THRESHOLD
+from playground.health import CLIENT_IDLE_TIME, SLOW_THRESHOLD
 
 NO_OUTAGE = range(0)
 

@@ -18,11 +18,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG, LONG_WAIT_FACTOR, VERY_LONG
-from playground.health.state import WHOLE
-from playground.record.measured.intervals import Interval, Part, gaps_in
-from playground.record.measured.requests import OpenRequest
-from playground.record.measured.service_context import MANY, SEVERAL, ServiceContext
+from playground.health import CLIENT_IDLE_TIME, LONG, LONG_WAIT_FACTOR, VERY_LONG, WHOLE
+from playground.record import MANY, SEVERAL, Interval, OpenRequest, Part, ServiceContext, gaps_in
 
 
 @dataclass

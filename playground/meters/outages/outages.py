@@ -14,16 +14,18 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG, VERY_LONG
-from playground.health.state import WHOLE
+from playground.health import CLIENT_IDLE_TIME, LONG, VERY_LONG, WHOLE
 from playground.meters.outages.down_shards import DownShards
 from playground.meters.outages.full_outages import FullOutages
 from playground.meters.outages.gaps import Gap, Gaps
 from playground.meters.outages.shard_outages import ShardOutages
-from playground.record.measured.diagnosis import Diagnosis
-from playground.record.measured.intervals import (
+from playground.record import (
+    Diagnosis,
+    End,
     Interval,
+    OpenRequest,
     Part,
+    ServiceContext,
     by_part,
     covered,
     extents,
@@ -32,8 +34,6 @@ from playground.record.measured.intervals import (
     times_of,
     within,
 )
-from playground.record.measured.requests import End, OpenRequest
-from playground.record.measured.service_context import ServiceContext
 
 MOST_OUTAGES = 2_000
 """Beyond that, the shorter half is forgotten, but for its time."""

@@ -11,20 +11,26 @@ from itertools import product
 
 from nodes.network import Link
 from nodes.world import World
-from playground.checks.calls import client_of
-from playground.health.bottlenecks import (
+from playground.checks import client_of
+from playground.health import (
+    OVERLOADED,
     QUEUED,
+    WHOLE,
     Bottleneck,
+    Cause,
+    Missing,
+    Obstacles,
+    Reason,
+    RequestPaths,
+    ServiceState,
+    Timeline,
     is_draining,
     link_bottlenecks,
+    missing_among,
     node_bottlenecks,
     queue_time,
 )
-from playground.health.causes import OVERLOADED, Cause, Missing, Reason, missing_among
-from playground.health.request_paths import Obstacles, RequestPaths
-from playground.health.state import WHOLE, ServiceState
-from playground.health.timeline import Timeline
-from playground.record.measured.diagnosis import Diagnosis
+from playground.record import Diagnosis
 
 SAMPLE_INTERVAL = 200_000
 """Less than the shortest outage that only requests show. Sampling at every diagnosis would slow a run noticeably."""

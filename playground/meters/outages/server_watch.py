@@ -5,14 +5,21 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from nodes.observation import Crashed, Injected, Observation
-from playground.cluster.commands.standing_faults import is_repair
-from playground.health.timeline import Timeline
+from playground.cluster import is_repair
+from playground.health import Timeline
 from playground.meters.load import LoadMeter
 from playground.meters.outages.down_shards import DownShards
 from playground.meters.outages.sampling import DiagnosisCache, ObstacleSampler
 from playground.meters.outages.unavailability import UnavailabilityTracker
-from playground.record.measured.diagnosis import MOST_DIAGNOSES, ClientTimeout, Diagnoses, Diagnosis, ObstacleLog
-from playground.record.measured.service_context import ServiceContext, TopicTraffic
+from playground.record import (
+    MOST_DIAGNOSES,
+    ClientTimeout,
+    Diagnoses,
+    Diagnosis,
+    ObstacleLog,
+    ServiceContext,
+    TopicTraffic,
+)
 
 LOOK = 50_000
 """The time between two routine looks at the servers."""

@@ -18,12 +18,9 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Collection, Iterator
 
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG, VERY_LONG
-from playground.health.state import WHOLE
+from playground.health import CLIENT_IDLE_TIME, LONG, VERY_LONG, WHOLE
 from playground.meters.outages.down_shards import DownShards
-from playground.record.measured.intervals import Interval, Part
-from playground.record.measured.requests import End, OpenRequest
-from playground.record.measured.service_context import MANY, SEVERAL, ServiceContext
+from playground.record import MANY, SEVERAL, End, Interval, OpenRequest, Part, ServiceContext
 
 MOST_UNCONFIRMED = 500
 

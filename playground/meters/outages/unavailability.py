@@ -11,10 +11,7 @@ from collections.abc import Hashable, Sequence
 
 from msgspec.structs import replace
 
-from playground.health.phases import SHORTEST
-from playground.health.state import WHOLE
-from playground.health.timeline import Timeline
-from playground.health.unavailability import Unavailability, Work
+from playground.health import SHORTEST, WHOLE, Timeline, Unavailability, Work
 
 MOST_KEPT = 50
 _Part = tuple[Work, str, str]

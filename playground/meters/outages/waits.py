@@ -12,9 +12,7 @@ from collections.abc import Mapping, Sequence
 from msgspec.structs import replace
 
 from playground.meters.outages.outages import Outages
-from playground.record.figures import ServiceFigures
-from playground.record.measured.latencies import Percentile
-from playground.record.measured.summary import OutageLog, longest_of
+from playground.record import OutageLog, Percentile, ServiceFigures, longest_of
 
 
 def with_longest_outages(

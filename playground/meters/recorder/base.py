@@ -5,22 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import tee
 
-from playground.cluster.commands.given_commands import GivenCommand, given_commands
-from playground.cluster.commands.halts import Halts
-from playground.cluster.recording import Intervention
-from playground.cluster.session import Session
+from playground.cluster import GivenCommand, Halts, Intervention, Session, given_commands
 from playground.meters.recorder.service import ServiceRecorder
-from playground.record.experience import Experience
-from playground.record.fault_spans import (
+from playground.record import (
+    Experience,
     FaultSpan,
-    fault_spans,
+    Overview,
+    ServiceFigures,
+    fault_spans_of,
     fault_times,
     long_enough_to_test,
     repair_spans,
     with_events,
 )
-from playground.record.figures import ServiceFigures
-from playground.record.overview import Overview
 
 FIRST_COMMANDS = 32
 """The number of commands that are searched first for a fault during which a request was made."""
@@ -66,7 +63,7 @@ class Recorder[Service: ServiceRecorder]:
     def fault_spans(self) -> tuple[FaultSpan, ...]:
         """Return when each fault was active, and when nodes had crashed or been removed."""
         halts = self._halts.found
-        spans = fault_spans(self._before_settling(), self.until, self._first_nodes, halts)
+        spans = fault_spans_of(self._before_settling(), self.until, self._first_nodes, halts)
         removals = {name: service.recovery.removals for name, service in self.services.items()}
         return with_events(spans, halts, removals, self.until)
 

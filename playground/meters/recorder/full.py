@@ -13,21 +13,15 @@ from msgspec.structs import replace
 
 from nodes.observation import Observer, Watch
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder, Operation
-from playground.checks.invariants import INVARIANTS
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult
-from playground.cluster.recording import Intervention
-from playground.cluster.session import Session
-from playground.io.deadline import check_time
-from playground.language.validity import checks_of
+from playground.checks import INVARIANTS, CheckResult, HistoryRecorder, Operation, never
+from playground.cluster import Intervention, Session
+from playground.io import check_time
+from playground.language import checks_of
 from playground.meters.recorder.base import Recorder
 from playground.meters.recorder.service import ServiceRecorder
-from playground.model.spec import Spec
-from playground.record.experience import Experience
-from playground.record.figures import ServiceFigures
-from playground.system_api.registry import system_of
-from playground.system_api.system import Checker, System
+from playground.model import Spec
+from playground.record import Experience, ServiceFigures
+from playground.system_api import Checker, System, system_of
 
 LOOK = 100_000
 """Virtual time between two inspections of the world by the checkers, microseconds."""

@@ -13,14 +13,13 @@ from msgspec.structs import replace
 from algorithms.machine import Asked
 from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Turn, Watch
-from playground.checks.harm import Harm
-from playground.cluster.session import Session
+from playground.checks import Harm
+from playground.cluster import Session
 from playground.meters.recent import RecentRequests
 from playground.meters.recorder.base import Recorder
 from playground.meters.recorder.service import ServiceRecorder
-from playground.record.experience import Experience
-from playground.record.figures import ServiceFigures
-from playground.system_api.checking import NoWatcher, Watcher
+from playground.record import Experience, ServiceFigures
+from playground.system_api import NoWatcher, Watcher
 
 MAX_REQUESTS = 5_000
 """How many requests of a service are kept for the counts in its timeline. Its metrics and its strip need none."""

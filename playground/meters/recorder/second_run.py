@@ -12,12 +12,12 @@ from weakref import WeakKeyDictionary
 
 from algorithms.machine import Received
 from nodes.observation import Observation, Turn
-from playground.cluster.event_log.faults import fault_line
-from playground.cluster.session import Session
+from playground.cluster import Session
+from playground.cluster.event_log import fault_line
 from playground.language import faults_of, parse
 from playground.meters.recorder.full import FullRecorder
 from playground.meters.recorder.traffic import Traffic
-from playground.model.log_line import Sort
+from playground.model import Sort
 
 
 class SecondRun:

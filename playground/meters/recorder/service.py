@@ -8,17 +8,14 @@ from functools import partial
 from msgspec.structs import replace
 
 from nodes.observation import Observation
-from playground.cluster.commands.add_and_remove_nodes import removed_nodes
-from playground.cluster.session import Session
-from playground.health.backlog import Deliveries
-from playground.health.state import ServiceState
+from playground.cluster import Session, removed_nodes
+from playground.health import Deliveries, ServiceState
 from playground.meters.balance import BalanceMeter
 from playground.meters.group_meter import GroupMeter
 from playground.meters.measurement import Measurement
 from playground.meters.meter import ServiceMeter
 from playground.meters.recovery import RecoveryWork
-from playground.record.end_state import UP, EndState
-from playground.record.figures import ServiceFigures
+from playground.record import UP, EndState, ServiceFigures
 
 
 class ServiceRecorder:

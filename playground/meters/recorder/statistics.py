@@ -9,9 +9,8 @@ from collections.abc import Iterable
 from itertools import pairwise
 
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Watch
-from playground.checks.histories.history import Operation
-from playground.record.figures import ServiceFigures
-from playground.record.run_record import LeaderTerm, Stats
+from playground.checks import Operation
+from playground.record import LeaderTerm, ServiceFigures, Stats
 
 
 class Statistics:

@@ -9,8 +9,8 @@ from algorithms.machine import Record, Send
 from nodes.losses import LossCause
 from nodes.network import size_of
 from nodes.observation import Lost, Observation, Turn
-from playground.model.spec import ServiceSpec
-from playground.system_api.registry import system_of
+from playground.model import ServiceSpec
+from playground.system_api import system_of
 
 
 class Traffic:

@@ -6,16 +6,12 @@ import re
 
 from algorithms.hindsight import Declined
 from algorithms.machine import Failed, Record, Unknown
-from playground.cluster.requests import comparable
-from playground.cluster.timelines import state_of
-from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.model.requests import verb_of
-from playground.model.values import Ask
+from playground.cluster import comparable, state_of
+from playground.language import ADD_NODE, REMOVE_NODE
+from playground.model import Ask, verb_of
 from playground.narration.captions.commands import is_operation
-from playground.record.account import AnswerCaption
-from playground.system_api.followed import Tone
-from playground.system_api.following import shown
-from playground.system_api.system import System
+from playground.record import AnswerCaption
+from playground.system_api import System, Tone, shown
 
 ANSWERS = {
     "set": ("ok", "version {}"),

@@ -6,14 +6,13 @@ import re
 from typing import assert_never
 
 from nodes.faults import TimerFault
-from playground.io.escaping import brief
-from playground.language import Command, write
-from playground.language.faults import caption_of, typed_arguments
-from playground.model.requests import nodes_of, verb_of
-from playground.model.values import (
+from playground.io import brief
+from playground.language import caption_of, typed_arguments, write_command
+from playground.model import (
     Ask,
     Calm,
     Choice,
+    Command,
     Group,
     HealAll,
     Named,
@@ -25,6 +24,8 @@ from playground.model.values import (
     SetLoad,
     Several,
     Some,
+    nodes_of,
+    verb_of,
 )
 from playground.narration.captions.naming import Naming
 
@@ -197,7 +198,7 @@ def is_operation(ask: Ask) -> bool:
 
 
 def _request(ask: Ask, naming: Naming) -> str:
-    written = write(Ask(ask.request, reach=ask.reach))
+    written = write_command(Ask(ask.request, reach=ask.reach))
     client = naming.name(ask.client) if ask.client else "a client"
     if isinstance(ask.request, Several):
         return f"{written}{naming.of_service(ask.service, 'in')}"

@@ -7,23 +7,22 @@ from __future__ import annotations
 
 import re
 
-from playground.language import write_term
-from playground.language.table import language
-from playground.model.conditions import (
+from playground.language import language, write_term
+from playground.model import (
     Both,
     Call,
     Condition,
     Constant,
     Either,
     Negation,
+    Question,
     Sum,
     Term,
     ValueComparison,
     Word,
 )
-from playground.model.forms import Question
 from playground.narration.captions.naming import PLACES, ROLES, Naming
-from playground.text.values import join_with_and
+from playground.text import join_with_and
 
 OPERATORS = {"==": "is", "!=": "is not", "<": "is below", "<=": "is at most", ">": "is above", ">=": "is at least"}
 BOUNDS = {"==": "", "!=": "not ", "<": "fewer than ", "<=": "at most ", ">": "more than ", ">=": "at least "}

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.language import write_who
-from playground.language.names import IT
-from playground.model.values import AnyOf, But, Choice, Group, InRole, Named, PlaceSelector, Some, Who
-from playground.text.phrases import listed
+from playground.language import IT, write_who
+from playground.model import AnyOf, But, Choice, Group, InRole, Named, PlaceSelector, Some, Who
+from playground.text import listed
 
 CHOICES = {
     Choice.RANDOM: "a random server",

@@ -5,17 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 
-from playground.cluster.session import Session
-from playground.language import parse, write
-from playground.language.names import IT
-from playground.model.line import Claim, Line
-from playground.model.steps import After, At, Expect, ExpectFor, Let, Now, WaitUntil
+from playground.cluster import Session
+from playground.language import IT, parse, write_command
+from playground.model import After, At, Claim, Expect, ExpectFor, Let, Line, Now, WaitUntil
 from playground.narration.captions.conditions import condition_clause
 from playground.narration.captions.naming import Naming
-from playground.narration.captions.steps import Caption, captions
-from playground.scripts.conditions.evaluation import named
-from playground.scripts.steps.script import Script
-from playground.text.phrases import listed
+from playground.narration.captions.steps import Caption, step_captions
+from playground.scripts.conditions import named
+from playground.scripts.steps import Script
+from playground.text import listed
 
 
 def captions_so_far(
@@ -42,7 +40,7 @@ def captions_so_far(
     skipped = set()
     for place, (at, line) in enumerate(zip(ended, lines, strict=False)):
         actions = line.step.actions if isinstance(line.step, Now | At | After) else ()
-        if len(actions) == 1 and (text := resolved.get((at, write(actions[0].command)))):
+        if len(actions) == 1 and (text := resolved.get((at, write_command(actions[0].command)))):
             done.append((place, text))
         if len(actions) == 1 and line.number in failed and not actions[0].refused:
             skipped.add(place)
@@ -77,4 +75,4 @@ def _captions(
 ) -> list[Caption]:
     """The screen asks for every frame."""
     known = {name: group for name, group in nodes if group}
-    return captions([line.step for line in lines], services, known, {place: parse(text) for place, text in done})
+    return step_captions([line.step for line in lines], services, known, {place: parse(text) for place, text in done})

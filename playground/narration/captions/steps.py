@@ -9,29 +9,37 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
-from playground.language import Command, affected_nodes, write_step
-from playground.language.names import IT
-from playground.model import values
-from playground.model.steps import (
+from playground.language import IT, affected_nodes, write_step
+from playground.model import (
     Acting,
     After,
+    Ask,
     At,
     Changes,
+    Choice,
+    Command,
     Every,
     ExpectFor,
+    InRole,
     Let,
+    Named,
     Now,
+    OnNodes,
+    OnPoint,
+    Partition,
+    PlaceSelector,
     RollingRestart,
+    Some,
     Step,
     StepActions,
     Wait,
     WaitUntil,
+    Who,
 )
-from playground.model.values import Ask, Choice, InRole, Named, OnNodes, Partition, PlaceSelector, Some, Who
 from playground.narration.captions.commands import command_clause, sentence
 from playground.narration.captions.conditions import condition_clause
 from playground.narration.captions.naming import Naming
-from playground.text.phrases import lasting, listed
+from playground.text import lasting, listed
 
 
 class Caption(NamedTuple):
@@ -48,7 +56,7 @@ ASIDE = "\x01"
 """Stands for the opening parenthesis after a node's name, until the sentence is whole."""
 
 
-def captions(
+def step_captions(
     steps: Sequence[Step],
     services: Sequence[str],
     nodes: Mapping[str, Sequence[str]] | None = None,
@@ -185,7 +193,7 @@ def _actions(actions: StepActions, naming: Naming) -> str:
     clauses = []
     for action in actions:
         delay = f" {lasting(action.delay)} later" if action.delay else ""
-        trigger = TRIGGER if isinstance(action.command, values.OnPoint) else ""
+        trigger = TRIGGER if isinstance(action.command, OnPoint) else ""
         lasts = f" for {lasting(action.lasts)}" if action.lasts else ""
         clauses.append(f"{trigger}{command_clause(action.command, naming)}{lasts}{delay}")
         if isinstance(action.command, OnNodes):

@@ -15,3 +15,10 @@ report show a new step without any change. To add one:
 4. Add a claim to the system's test, such as `test_raft_walk.py` or `test_ring_walks.py`. It reads the sentence, and
    compares it with the machines under random faults.
 """
+
+# mypy: implicit-reexport
+lazy from .action import ActionFollower
+lazy from .ending import IDLE_TIMEOUT, LONGEST, SHORTEST, SHORTEST_WHILE_HINDERED
+lazy from .follower import sample
+lazy from .in_report import walks_in
+lazy from .walk import Walk, replay

@@ -9,15 +9,13 @@ from msgspec.structs import replace
 from algorithms.machine import Note
 from nodes.faults import Fault, Restart, ShutDown
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
-from playground.cluster.commands.add_and_remove_nodes import changes_nodes
-from playground.cluster.session import Session
-from playground.language import Ask, parse, write
-from playground.model.requests import verb_of
+from playground.cluster import Session, changes_nodes, resized_service
+from playground.language import parse, write_command
+from playground.model import Ask, verb_of
 from playground.narration.follow.base import STALL_THRESHOLD, BaseFollower, following_of
 from playground.narration.live.monitor import Monitor
-from playground.record.fault_spans import command_label, resized_service
-from playground.system_api.followed import Followed
-from playground.system_api.following import Reaction, Trail, notes
+from playground.record import command_label
+from playground.system_api import Followed, Reaction, Trail, notes
 
 MOST_NOTES = 12
 """The most steps that `NoteReaction` tells after one action."""
@@ -198,7 +196,7 @@ class ActionFollower(BaseFollower):
         if given[0].is_request and isinstance(ask := parse(given[0].text), Ask):
             whole = replace(ask, service=None, client=None)
             if changes_nodes(whole):  # It is a request to one service, but all of them react.
-                return write(whole)
+                return write_command(whole)
             if resized_service(given[0]) or verb_of(ask.request) in ("consume", "consume stop"):
                 return command_label(given[0], ask)
         return given[0].text

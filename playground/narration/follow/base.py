@@ -14,15 +14,12 @@ from algorithms.machine import Received, Started
 from nodes.faults import Fault, Kill, When
 from nodes.losses import BY_CHANCE, IS_DOWN, NO_SERVICE, WENT_DOWN
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
-from playground.cluster.commands.no_effect import changes_nothing, faults_to_log
-from playground.cluster.session import Session
+from playground.cluster import Session, changes_nothing, faults_to_log
 from playground.narration.follow.ending import Ending
 from playground.narration.live.actions import action_lines, attribute_to_trigger
 from playground.narration.live.monitor import Monitor
-from playground.system_api.followed import Carrier, Followed, Remark, Step
-from playground.system_api.following import Following, Reaction, Tracer, Trail
-from playground.system_api.system import System
-from playground.text.phrases import fitted, listed
+from playground.system_api import Carrier, Followed, Following, Reaction, Remark, Step, System, Tracer, Trail
+from playground.text import fitted, listed
 
 STALL_THRESHOLD = 1_200_000
 """After this long without a step, a story that is not over says what it waits for (us)."""

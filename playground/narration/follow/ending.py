@@ -7,13 +7,12 @@ its cost only over many requests. So a walk watches on until the outcome has set
 from __future__ import annotations
 
 from algorithms.units import SECOND
-from playground.cluster.commands.step_warnings import trouble_of
-from playground.cluster.session import Session
-from playground.health.response import Stage
+from playground.cluster import Session, trouble_of
+from playground.health import Stage
 from playground.narration.live.monitor import Monitor
 from playground.narration.live.outcome import Sign
-from playground.system_api.followed import Step, Tone
-from playground.text.phrases import as_sentence, listed
+from playground.system_api import Step, Tone
+from playground.text import as_sentence, listed
 
 GRID = 50_000
 """An outcome is costly, so it is looked at once in so much time."""

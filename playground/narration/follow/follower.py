@@ -20,12 +20,11 @@ from msgspec.structs import replace
 from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTimer, TimerFired, Unknown
 from nodes.node import CLIENT_WENT_DOWN
 from nodes.observation import Observation, Turn
-from playground.cluster.event_log.sentences import reason_for_all_attempts
-from playground.cluster.requests import comparable
-from playground.cluster.session import Session
-from playground.io.errors import BadInput
-from playground.language import Ask, write
-from playground.model.requests import verb_of
+from playground.cluster import Session, comparable
+from playground.cluster.event_log import reason_for_all_attempts
+from playground.io import BadInput
+from playground.language import write_command
+from playground.model import Ask, verb_of
 from playground.narration.follow.base import (
     STALL_THRESHOLD,
     BaseFollower,
@@ -33,10 +32,20 @@ from playground.narration.follow.base import (
     following_of,
 )
 from playground.narration.live.monitor import Monitor
-from playground.system_api.followed import Followed, Remark, Step, Tone
-from playground.system_api.following import ONLY_SENT, WRITES, Reaction, Tracer, Trail, shown
-from playground.system_api.system import System
-from playground.text.phrases import lasting, listed
+from playground.system_api import (
+    ONLY_SENT,
+    WRITES,
+    Followed,
+    Reaction,
+    Remark,
+    Step,
+    System,
+    Tone,
+    Tracer,
+    Trail,
+    shown,
+)
+from playground.text import lasting, listed
 
 MOST_STEPS = 24
 """The step limit of a `MessageTracer`. A request can trigger an endless exchange, such as heartbeats."""
@@ -199,7 +208,7 @@ class Follower(BaseFollower):
         self.request_id = request_id
         self._ask = ask
         self._system = session.system(ask.service)
-        self._title = write(Ask(ask.request, reach=ask.reach))
+        self._title = write_command(Ask(ask.request, reach=ask.reach))
         trail = Trail(session.world, ask.service, ask.client, request_id, ask.request)
         fallback_tracer = MessageTracer(trail, self._system, verb_of(ask.request))
         super().__init__(session, trail, fallback_tracer, monitor)

@@ -7,16 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from playground.cluster.commands.add_and_remove_nodes import changes_nodes
-from playground.cluster.commands.implied_targets import service_named
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session, play_again
-from playground.language import Ask
-from playground.meters.recorder.live import LiveRecorder
+from playground.cluster import Recording, Session, changes_nodes, play_again, service_named
+from playground.meters import LiveRecorder
+from playground.model import Ask
 from playground.narration.follow.walk import Walk, replay
 from playground.narration.live.monitor import Monitor
-from playground.record.account import WalkBlock
-from playground.scripts.steps.follow import FollowedCommand
+from playground.record import WalkBlock
+from playground.scripts.steps import FollowedCommand
 
 CUT_SHORT = 'The script stops following here. To see the rest, put a longer "wait" after the command.'
 

@@ -6,10 +6,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from nodes.observation import Observation
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session
-from playground.io.job import checkpoint
-from playground.system_api.followed import Step
+from playground.cluster import Recording, Session
+from playground.io import checkpoint
+from playground.system_api import Step
 
 if TYPE_CHECKING:
     from playground.narration.follow.base import BaseFollower

@@ -18,11 +18,11 @@ from msgspec.structs import replace
 
 from nodes import faults
 from nodes.faults import Fault, LinkFault
-from playground.cluster.event_log.faults import fault_line
-from playground.health.values import Health, Line
-from playground.language.faults import values_of, wording_of
-from playground.model.log_line import Sort
-from playground.text.phrases import lasting, listed
+from playground.cluster.event_log import fault_line
+from playground.health import Health, Line
+from playground.language import values_of, wording_of
+from playground.model import Sort
+from playground.text import lasting, listed
 
 LONGEST_SIDE = 6
 """The size above which the nodes on one side of a partition may be summarized instead of listed."""

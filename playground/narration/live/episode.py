@@ -8,8 +8,8 @@ from typing import Protocol
 
 from nodes.faults import Calm
 from nodes.world import World
-from playground.cluster.commands.no_effect import changes_nothing
-from playground.health.slow_threshold import SLOW_THRESHOLD
+from playground.cluster import changes_nothing
+from playground.health import SLOW_THRESHOLD
 from playground.narration.live.outcome import Account
 
 MOST_ACTIONS = 5

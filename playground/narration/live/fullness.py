@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.record.measured.load import PresentLoad
-from playground.text.phrases import they
+from playground.record import PresentLoad
+from playground.text import they
 
 MANY_RETRIES = 0.2
 """From so many retries for each request on, they are worth a word."""

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections import deque
 
 from algorithms.machine import counted
-from playground.checks.harm import Harm
-from playground.health.story import Narrator
-from playground.health.values import Health, LineKind
+from playground.checks import Harm
+from playground.health import Health, LineKind, Narrator
 
 GAP = 1_000_000
 """The least time between two lines on losses, and between two on stale reads (us)."""

@@ -20,10 +20,10 @@ from itertools import groupby
 from nodes.agenda import Arrival
 from nodes.faults import Fault, HealLink, Kill, LinkFault, Release, StopService, When
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
-from playground.cluster.commands.no_effect import changes_nothing, ends_partition, faults_to_log
-from playground.health.values import Health, Line, LineKind, RequestCounts, Status
-from playground.meters.recorder.live import LiveRecorder
-from playground.model.load import load_of
+from playground.cluster import changes_nothing, ends_partition, faults_to_log
+from playground.health import Health, Line, LineKind, RequestCounts, Status
+from playground.meters import LiveRecorder
+from playground.model import load_of
 from playground.narration.live.actions import action_line, attribute_to_trigger, can_share_line
 from playground.narration.live.episode import Episode
 from playground.narration.live.service_monitor import ServiceMonitor

@@ -13,11 +13,10 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.health.response import Response, Stage
-from playground.meters.recorder.live import LiveService
-from playground.record.figures import Cost
-from playground.record.measured.load import PresentLoad
-from playground.text.phrases import as_sentence
+from playground.health import Response, Stage
+from playground.meters import LiveService
+from playground.record import Cost, PresentLoad
+from playground.text import as_sentence
 
 
 class Sign(Enum):

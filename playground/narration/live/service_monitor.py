@@ -13,25 +13,32 @@ from msgspec.structs import replace
 
 from algorithms.machine import Asked, Note, SetTimer, TimerFired, counted
 from nodes.observation import Observation, Turn
-from playground.health.backlog import NEVER_READ
-from playground.health.response import Response, Stage, response_of
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG
-from playground.health.state import WHOLE, ServiceState
-from playground.health.timeline import Timeline
-from playground.health.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, Status
-from playground.meters.recorder.live import LiveService
-from playground.model.spec import LoadSpec
+from playground.health import (
+    CLIENT_IDLE_TIME,
+    HEADLINE,
+    LONG,
+    NEVER_READ,
+    RECOVERING,
+    SENTENCE,
+    WHOLE,
+    Health,
+    Line,
+    Response,
+    ServiceState,
+    Stage,
+    Status,
+    Timeline,
+    response_of,
+)
+from playground.meters import LiveService
+from playground.model import LoadSpec
 from playground.narration.live.episode import Episode
 from playground.narration.live.fullness import fullness_words
 from playground.narration.live.losses import Losses
 from playground.narration.live.outcome import Account, Outcome, Totals
-from playground.record.figures import Outage
-from playground.record.measured.load import PresentLoad
-from playground.record.measured.requests import End
-from playground.record.measured.summary import present_outage
-from playground.record.words.outages import what_is_down
-from playground.system_api.registry import system_of
-from playground.text.phrases import fitted, lasting, listed, they
+from playground.record import End, Outage, PresentLoad, present_outage, what_is_down
+from playground.system_api import system_of
+from playground.text import fitted, lasting, listed, they
 
 OUTAGE = "outage"
 STALLED = "requests stalled"

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from playground.language import Command, bind
-from playground.model.steps import After, At, Every, ExpectFor, Now, RollingRestart, Wait, WaitUntil
+from playground.language import bind
+from playground.model import After, At, Command, Every, ExpectFor, Now, RollingRestart, Wait, WaitUntil
 from playground.narration.captions.commands import caption
-from playground.scripts.steps.script import Script
+from playground.scripts.steps import Script
 
 
 class NextStep(NamedTuple):

@@ -31,8 +31,8 @@ from algorithms.broker.messages import Request, Response
 from algorithms.broker.view import BrokerClientView
 from algorithms.machine import CancelTimer, Machine, Record, Send, SetTimer
 from nodes.node import Factory
-from playground.language import write_duration
-from playground.model.sockets import SocketOpened
+from playground.io import write_duration
+from playground.model import SocketOpened
 from playground.protocols.kafka import (
     cluster,
     configs,
@@ -48,11 +48,9 @@ from playground.protocols.kafka.call import Brokers, Call, Context, Memory
 from playground.protocols.kafka.codec import Fields, Reader, encode
 from playground.protocols.kafka.observer import KafkaObserver
 from playground.protocols.kafka.operations import Operations
-from playground.serve.gateway import Connection, Gateway, ProtocolError, Slot, framed
-from playground.system_api.adapter import Adapter
-from playground.system_api.vocabulary import Vocabulary
-from playground.systems.broker.checks.first_batches import FirstBatches
-from playground.systems.broker.settings import REAL_TIMINGS
+from playground.serve import Connection, Gateway, ProtocolError, Slot, framed
+from playground.system_api import Adapter, Vocabulary
+from playground.systems.broker import REAL_TIMINGS, FirstBatches
 
 LARGEST_REQUEST = 8 << 20
 """The maximum size of a Produce request, in bytes (socket.request.max.bytes)."""

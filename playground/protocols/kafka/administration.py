@@ -9,7 +9,7 @@ from algorithms.broker.errors import Error
 from algorithms.broker.messages import DescribeClusterRequest, DescribeClusterResponse, Request, Response
 from playground.protocols.kafka.call import BLANK, Call, Context
 from playground.protocols.kafka.codec import Fields
-from playground.serve.gateway import ProtocolError
+from playground.serve import ProtocolError
 
 MOST_TOPICS = 100
 """How many topics one request may create, alter or delete."""

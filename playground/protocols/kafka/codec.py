@@ -25,7 +25,7 @@ from kio.serial.errors import SerialError
 from kio.static.primitive import uvarint
 
 from algorithms.broker.errors import Error
-from playground.serve.gateway import ProtocolError
+from playground.serve import ProtocolError
 
 Fields = Mapping[str, Any]
 """A structure to be written."""

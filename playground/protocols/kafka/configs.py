@@ -16,7 +16,7 @@ from algorithms.broker.messages import (
     Response,
 )
 from algorithms.broker.topics import TopicConfig, is_topic_name
-from playground.io.escaping import brief, visible
+from playground.io import brief, visible
 from playground.protocols.kafka import broker_settings
 from playground.protocols.kafka.administration import Administration, Inquiry, limited, outcome
 from playground.protocols.kafka.broker_settings import ALL_BROKERS, DYNAMIC

@@ -11,7 +11,7 @@ from algorithms.broker.messages import ConsumerGroupDescription, ConsumerGroupHe
 from algorithms.broker.messages.consumer_group import JOINING, Assignment, ConsumerMember, Owned
 from algorithms.broker.topics import NO_TOPIC_ID
 from algorithms.units import MS
-from playground.io.escaping import brief
+from playground.io import brief
 from playground.protocols.kafka.call import BLANK, Call, microseconds, topic_id_of, uuid_of
 from playground.protocols.kafka.codec import Fields
 from playground.protocols.kafka.groups import group_name

@@ -49,7 +49,7 @@ from playground.protocols.kafka.call import (
 )
 from playground.protocols.kafka.codec import Fields
 from playground.protocols.kafka.transactions import why_not_added
-from playground.systems.broker.checks.first_batches import Sequenced
+from playground.systems.broker import Sequenced
 
 READ_COMMITTED = 1
 LARGEST_FETCH = 1 << 20

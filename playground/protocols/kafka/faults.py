@@ -16,7 +16,7 @@ from playground.protocols.kafka.call import Call, topic_id_of
 from playground.protocols.kafka.codec import Fields
 from playground.protocols.kafka.data import Produce
 from playground.protocols.kafka.topics import Metadata
-from playground.serve.gateway import Slot
+from playground.serve import Slot
 
 ERRORS = tuple(each.name.upper() for each in ErrorCode if each)
 """All of Kafka's, including those that no simulated broker returns."""

@@ -38,7 +38,7 @@ from playground.protocols.kafka.call import (
     microseconds,
 )
 from playground.protocols.kafka.codec import Fields, Reader, encode
-from playground.serve.gateway import ProtocolError
+from playground.serve import ProtocolError
 
 ASSIGNORS = {"roundrobin": "round_robin", "cooperative-sticky": "cooperative_sticky"}
 """Kafka's names for the assignors that the simulated client spells differently."""

@@ -1,11 +1,10 @@
 """The brokers' rows in the table of limits. This module needs the extra `serve`."""
 
 from algorithms.broker.controller.topics import MOST_PARTITIONS
-from playground.io.limits import Limit, size
+from playground.io import Limit, size
 from playground.protocols.kafka.adapter import LARGEST_REQUEST, LARGEST_WITHOUT_RECORDS
 from playground.protocols.kafka.batches import MOST_INFLATED, MOST_RECORDS
-from playground.systems.broker.settings import PARTITIONS
-from playground.systems.broker.topic_keys import MOST_TOPICS
+from playground.systems.broker import MOST_TOPICS, PARTITIONS
 
 LIMITS = (
     Limit("topics that a script declares", f"{MOST_TOPICS}"),

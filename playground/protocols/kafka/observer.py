@@ -26,7 +26,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer, Invoke, Received, Record, Send
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.systems.broker import lookup
+from playground.systems.broker import leading_replica
 
 Reader = tuple[str, str, TopicPartition]
 """A group, or else a client that has none, and a partition."""
@@ -148,7 +148,7 @@ class KafkaObserver:
         """Duplicates are counted in the logs of the leaders, because a first attempt may not have been stored."""
         found = defaultdict(Counter, {client: each.copy() for client, each in self._counts.items()})
         for partition, clients in self._retried.items():
-            replica = lookup.leading_replica(world, self._service, partition)
+            replica = leading_replica(world, self._service, partition)
             records = (record for batch in replica.log.batches for record in batch.records) if replica else ()
             for record, copies in Counter(record for record in records if record in clients).items():
                 found[clients[record]]["duplicates"] += copies - 1

@@ -30,7 +30,7 @@ from algorithms.broker.messages.external import ExternalFetchedPartition
 from algorithms.broker.records import KeyValue
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import Answer, Effect, Failed, Invoke, Ok, Record, Unknown
-from playground.systems.broker.checks.first_batches import FirstBatches
+from playground.systems.broker import FirstBatches
 
 REMEMBERED = 10_000
 """How many batches and records can be recognised when they come again, and how many transactions can be open."""

@@ -26,7 +26,7 @@ from playground.protocols.kafka.call import BLANK, CLUSTER_ID, Call, Context, to
 from playground.protocols.kafka.codec import Fields
 from playground.protocols.kafka.topic_settings import config_of, described
 from playground.protocols.kafka.without_effect import ignored
-from playground.systems.broker.settings import PARTITIONS
+from playground.systems.broker import PARTITIONS
 
 METADATA_TOPIC = "__cluster_metadata"
 DEFAULT = -1

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from playground.model.sockets import SocketOpened
+from playground.model import SocketOpened
 from playground.protocols.redis import facts
 from playground.protocols.redis.commands import COMMANDS
 from playground.protocols.redis.plans import Listing, Plan, quoted
 from playground.protocols.redis.resp import Refusal, Reply, RequestReader
-from playground.serve.gateway import Connection, ProtocolError
+from playground.serve import Connection, ProtocolError
 
 LONGEST_NAME = 200
 NO_TRANSACTIONS = "the playground's stores have no transactions; use a pipeline without MULTI"

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from algorithms import kv
 from algorithms.binary import NULL, as_bytes, as_text
-from playground.io.escaping import brief
+from playground.io import brief
 from playground.protocols.redis.resp import Refusal
 
 DEADLINE = re.compile(rf"until (-?[0-9]{{1,20}})ms{NULL}")

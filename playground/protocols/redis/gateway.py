@@ -43,8 +43,8 @@ from algorithms.machine import (
     WallClock,
 )
 from algorithms.units import MS
-from playground.io.escaping import brief, visible
-from playground.model.sockets import SocketOpened
+from playground.io import brief, visible
+from playground.model import SocketOpened
 from playground.protocols.redis.commands import COMMANDS
 from playground.protocols.redis.connection import RedisConnection
 from playground.protocols.redis.entries import ABSENT, Entry, Siblings, entry_of, stored_as
@@ -54,9 +54,8 @@ from playground.protocols.redis.leases import LockRecipes
 from playground.protocols.redis.patterns import matches
 from playground.protocols.redis.plans import Access, Listing, Plan, Step, quoted
 from playground.protocols.redis.resp import Refusal, Reply, encoded
-from playground.serve.gateway import Gateway, ProtocolError, Slot
-from playground.system_api.adapter import Adapter
-from playground.system_api.vocabulary import Vocabulary
+from playground.serve import Gateway, ProtocolError, Slot
+from playground.system_api import Adapter, Vocabulary
 
 STEPS_AT_ONCE = 16
 """The most steps of one command."""

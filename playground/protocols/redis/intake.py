@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.serve.intake import Intake
+from playground.serve import Intake
 
 POLLS = frozenset((
     "BLMOVE", "BLMPOP", "BLPOP", "BRPOP", "BRPOPLPUSH", "BZMPOP", "BZPOPMAX", "BZPOPMIN", "LMOVE", "LMPOP", "LPOP",

@@ -19,7 +19,7 @@ from hashlib import sha1
 from itertools import pairwise
 
 from algorithms.units import MS, SECOND
-from playground.serve.leases import MOST_NAMES, Leases
+from playground.serve import MOST_NAMES, Leases
 
 UNITS = {b"EX": SECOND, b"PX": MS, b"EXPIRE": SECOND, b"PEXPIRE": MS}
 LITERAL_EXPIRY = re.compile(rb"""['"](EX|PX|P?EXPIRE)['"], ?(?:[\w\[\]]+, ?)?['"]?([0-9]+)""", re.IGNORECASE)

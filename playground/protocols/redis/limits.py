@@ -1,6 +1,6 @@
 """The rows of Redis' protocol in the table of limits."""
 
-from playground.io.limits import Limit, size
+from playground.io import Limit, size
 from playground.protocols.redis.resp import LONGEST_REQUEST, LONGEST_VALUE
 
 LIMITS = (

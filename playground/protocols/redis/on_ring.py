@@ -8,7 +8,7 @@ from algorithms.ring.client import RingClient
 from algorithms.ring.commands import Delete, Found, Read, Write
 from playground.protocols.redis.entries import Siblings
 from playground.protocols.redis.gateway import Store, redis_adapter
-from playground.systems.ring.checks.translator import plain
+from playground.systems.ring import plain
 
 
 def found(result: Record) -> kv.Value:

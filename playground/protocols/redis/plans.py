@@ -13,7 +13,7 @@ from operator import itemgetter
 from typing import NamedTuple
 
 from algorithms.binary import as_text
-from playground.io.escaping import brief
+from playground.io import brief
 from playground.protocols.redis.entries import Entry
 from playground.protocols.redis.resp import Refusal, Reply
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 
-from playground.serve.gateway import ProtocolError
+from playground.serve import ProtocolError
 
 LONGEST_LINE = 65_536
 LONGEST_VALUE = 1 << 20

@@ -8,3 +8,8 @@ Only the engine's process imports fakeredis and lupa.
 
 Start with `server`, which joins these parts.
 """
+
+# mypy: implicit-reexport
+lazy from .messages import PORT, NotPrimary, Reply, Request
+lazy from .server import RedisServer
+lazy from .views import RedisView, described

@@ -9,10 +9,8 @@ from algorithms.redis_server.machine import Replication
 from algorithms.redis_server.messages import Entry
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
-from playground.checks.harm import Harm
-from playground.checks.verdict import LINEARIZABILITY_GUARANTEE, LINEARIZABLE, CheckResult
-from playground.io.escaping import brief, visible
+from playground.checks import LINEARIZABILITY_GUARANTEE, LINEARIZABLE, CheckResult, Findings, Harm
+from playground.io import brief, visible
 from playground.protocols.redis_server.messages import Position
 from playground.protocols.redis_server.server import RedisServer
 from playground.protocols.redis_server.views import described

@@ -23,10 +23,10 @@ from algorithms.machine import (
     Unknown,
 )
 from algorithms.units import MS
-from playground.protocols.redis.resp import inline_words
+from playground.protocols.redis import inline_words
 from playground.protocols.redis_server.messages import Call, NotPrimary, Position, Reply, Request
 from playground.protocols.redis_server.views import RedisClientView
-from playground.serve.gateway import ProtocolError
+from playground.serve import ProtocolError
 
 TIMEOUT = "timeout"
 SWAP = b"""

@@ -10,14 +10,13 @@ from algorithms.redis_server import rules
 from algorithms.redis_server.machine import Replication
 from algorithms.redis_server.messages import Replicate
 from nodes.observation import Turn
-from playground.health.story import cites
+from playground.health import cites
 from playground.protocols.redis_server.client import words_of
 from playground.protocols.redis_server.messages import NotPrimary, Position, Reply, Request
 from playground.protocols.redis_server.server import RedisServer
-from playground.system_api.followed import Remark, Tone
-from playground.system_api.following import Following, Tracer, Trail, sends
-from playground.systems.replicated.narration.request_walkthrough import label_of
-from playground.text.phrases import they
+from playground.system_api import Following, Remark, Tone, Tracer, Trail, sends
+from playground.systems.replicated import label_of
+from playground.text import they
 
 
 class WriteTracer(Tracer):

@@ -14,24 +14,31 @@ from algorithms.redis_server.machine import CONFIGURATION
 from algorithms.redis_server.messages import Configuration
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.io.escaping import brief, visible
-from playground.model.sockets import SocketOpened
-from playground.protocols.redis.gateway import ERRORS, LONGEST_NOTE, PRELIMINARY, injected, note_unserved
-from playground.protocols.redis.intake import POLLS, note_reply
-from playground.protocols.redis.leases import LockRecipes
-from playground.protocols.redis.resp import Refusal, RequestReader, encoded
+from playground.io import brief, visible
+from playground.model import SocketOpened
+from playground.protocols.redis import (
+    ERRORS,
+    LONGEST_NOTE,
+    POLLS,
+    PRELIMINARY,
+    LockRecipes,
+    Refusal,
+    RequestReader,
+    encoded,
+    injected,
+    note_reply,
+    note_unserved,
+)
 from playground.protocols.redis_server import served
 from playground.protocols.redis_server.messages import PORT, Frame, Position, Unpacker, packed
 from playground.protocols.redis_server.process import require_libraries
 from playground.protocols.redis_server.server import RedisServer
 from playground.protocols.redis_server.sockets import Sockets
 from playground.protocols.redis_server.views import RedisClientView
-from playground.serve.gateway import OUTSIDE, Aborted, Connection, Gateway, ProtocolError, Slot
-from playground.system_api.adapter import Adapter
-from playground.system_api.vocabulary import Vocabulary
-from playground.usercode.hosts.program.packets import Segment
-from playground.usercode.hosts.program.transport import Connection as TcpConnection
-from playground.usercode.hosts.program.transport import Endpoint, Transport
+from playground.serve import OUTSIDE, Aborted, Connection, Gateway, ProtocolError, Slot
+from playground.system_api import Adapter, Vocabulary
+from playground.usercode.hosts.program import Connection as TcpConnection
+from playground.usercode.hosts.program import Endpoint, Segment, Transport
 
 
 @cache

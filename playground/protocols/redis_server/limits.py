@@ -1,6 +1,6 @@
 """The rows of the Redis server's scripts in the table of limits."""
 
-from playground.io.limits import Limit, size
+from playground.io import Limit, size
 from playground.protocols.redis_server.process import CPU_TIME_LIMIT
 from playground.protocols.redis_server.script_limits import DEEPEST, MOST_SCRIPT_MEMORY, MOST_STEPS
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 import msgspec
 
 from algorithms.machine import Record
-from playground.serve.gateway import LENGTH, framed
+from playground.serve import LENGTH, framed
 
 PORT = 6379
 

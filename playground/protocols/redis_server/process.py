@@ -11,11 +11,9 @@ from importlib.util import find_spec
 from typing import Any
 
 from algorithms.redis_server.settings import RedisSettings
-from playground.io import fresh
-from playground.io.browser import IN_BROWSER
-from playground.io.errors import BadInput, how_to_install
+from playground.io import IN_BROWSER, BadInput, fresh, how_to_install
 from playground.protocols.redis_server.engine.calls import Orders, Result, decode_result, encode
-from playground.usercode.hosts.program.process import Refused
+from playground.usercode.hosts.program import Refused
 
 MAIN = "playground.protocols.redis_server.engine.main"
 LIBRARIES = ("fakeredis", "lupa", "msgpack")

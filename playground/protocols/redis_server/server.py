@@ -43,9 +43,8 @@ from playground.protocols.redis_server.messages import (
 from playground.protocols.redis_server.process import EngineProcess
 from playground.protocols.redis_server.sockets import RETRANSMIT, Sockets
 from playground.protocols.redis_server.views import RedisView
+from playground.usercode.hosts.program import Connection, KeepAlive, Segment, Transport
 from playground.usercode.hosts.program.calls import EPOCH
-from playground.usercode.hosts.program.packets import Segment
-from playground.usercode.hosts.program.transport import Connection, KeepAlive, Transport
 
 LOADED = "loaded"
 DUE = "due"

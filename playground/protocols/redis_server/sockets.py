@@ -6,8 +6,7 @@ import errno
 
 from algorithms.machine import Effect, SetTimer
 from nodes.random_streams import RandomStream
-from playground.usercode.hosts.program.packets import Segment
-from playground.usercode.hosts.program.transport import Connection, Endpoint, Transport
+from playground.usercode.hosts.program import Connection, Endpoint, Segment, Transport
 
 RETRANSMIT = "retransmit"
 

@@ -7,8 +7,8 @@ from collections import deque
 from algorithms.redis_server.messages import FailoverRequest, FailoverVote, FullSync, ReplicaAck, Replicate
 from playground.protocols.redis_server.client import take_text
 from playground.protocols.redis_server.messages import NotPrimary, Reply, Request
-from playground.system_api.speech import Saying, Sayings, literal, numbered, shown
-from playground.usercode.hosts.program.speech import SAYINGS as PACKETS
+from playground.system_api import Saying, Sayings, literal, numbered, shortened_name
+from playground.usercode.hosts.program import SAYINGS as PACKETS
 
 
 def _replicate(message: Replicate) -> str:
@@ -24,7 +24,7 @@ def _acknowledge(ack: ReplicaAck) -> str:
 
 
 def _request(request: Request) -> str:
-    return f"Run {' '.join(shown(word.decode(errors='replace')) for word in request.words)}."
+    return f"Run {' '.join(shortened_name(word.decode(errors='replace')) for word in request.words)}."
 
 
 def _reply(reply: Reply) -> str:

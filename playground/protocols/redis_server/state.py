@@ -7,13 +7,12 @@ from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import counted
 from algorithms.redis_server.machine import DOWN, Replication
-from playground.health.state import Member, ServiceState
-from playground.health.values import Health, Status
+from playground.health import Health, Member, ServiceState, Status
 from playground.protocols.redis_server.server import RedisServer
-from playground.text.phrases import lasting, listed
+from playground.text import lasting, listed
 
 if TYPE_CHECKING:
-    from playground.system_api.running import Running
+    from playground.system_api import Running
 
 
 class RedisState(ServiceState):

@@ -7,14 +7,12 @@ from typing import Any, ClassVar
 from algorithms.machine import Note
 from algorithms.redis_server import rules
 from nodes.observation import Turn
-from playground.cluster.event_log.sentences import note_clause
-from playground.health.story import Narrator, cites
-from playground.health.values import Health
-from playground.model.chapter import Chapter, rules_in
-from playground.model.log_line import Sort
+from playground.cluster.event_log import note_clause
+from playground.health import Health, Narrator, cites
+from playground.model import Chapter, Sort, rules_in
 from playground.protocols.redis_server.state import RedisState
-from playground.system_api.service_log import ServiceNotes
-from playground.text.phrases import they
+from playground.system_api import ServiceNotes
+from playground.text import they
 
 REDIS = Chapter(
     "redis_server",

@@ -11,10 +11,9 @@ from algorithms.redis_server.settings import RedisSettings
 from algorithms.units import MS, SECOND
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
-from playground.checks.verdict import LINEARIZABLE
-from playground.io.ranges import NODES, Range
-from playground.model.workload import KvWorkload
+from playground.checks import LINEARIZABLE, HistoryRecorder
+from playground.io import NODES, Range
+from playground.model import KvWorkload
 from playground.protocols.redis_server.checks import LOST_WRITE, LostWrites
 from playground.protocols.redis_server.client import RedisClient, RedisClientSettings
 from playground.protocols.redis_server.messages import Call, NotPrimary, Reply, Request
@@ -22,23 +21,23 @@ from playground.protocols.redis_server.server import RedisServer
 from playground.protocols.redis_server.state import RedisState, Settling
 from playground.protocols.redis_server.story import RedisNarrator, RedisNotes
 from playground.protocols.redis_server.views import RedisView
-from playground.system_api.faults import FaultModel
-from playground.system_api.registry import system_of
-from playground.system_api.system import (
+from playground.system_api import (
     Checker,
     Checking,
+    FaultModel,
     Inspection,
     Machines,
     Messaging,
     Requests,
     System,
     Workloads,
+    system_of,
 )
-from playground.systems.replicated.checks.checker import OneCopy
-from playground.usercode.hosts.program.packets import Ack, Data, Fin, Probe, Reset, Syn
+from playground.systems.replicated import OneCopy
+from playground.usercode.hosts.program import Ack, Data, Fin, Probe, Reset, Syn
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
+    from playground.model import ServiceSpec, Spec
 
 
 class RedisMachines(Machines):

@@ -6,7 +6,7 @@ from typing import Literal
 
 from algorithms.machine import Record
 from algorithms.redis_server.messages import Entry
-from playground.io.escaping import brief
+from playground.io import brief
 
 LONGEST_WORD = 24
 

@@ -20,19 +20,17 @@ from algorithms.keeper.status import Status, StatusRequest
 from algorithms.keeper.view import KeeperClientView
 from algorithms.keeper.zxid import ZERO
 from algorithms.machine import Answer, Failed, Invoke, Ok, Outcome, Record, Unknown
-from playground.health.slow_threshold import SLOW_THRESHOLD
-from playground.language import write_duration
-from playground.model.sockets import SocketOpened
+from playground.health import SLOW_THRESHOLD
+from playground.io import write_duration
+from playground.model import SocketOpened
 from playground.protocols.zookeeper import protocol, words
 from playground.protocols.zookeeper.jute import Reader
 from playground.protocols.zookeeper.leases import LockRecipes
 from playground.protocols.zookeeper.protocol import Declined, Op, Request
 from playground.protocols.zookeeper.served import NOTES
-from playground.serve.gateway import LENGTH, Connection, Gateway, Slot
-from playground.system_api.adapter import Adapter
-from playground.system_api.vocabulary import Vocabulary
-from playground.systems.keeper.checks.names import BARRIERS, FENCING, MOVES_ON
-from playground.systems.keeper.settings import REAL_TIMINGS
+from playground.serve import LENGTH, Connection, Gateway, Slot
+from playground.system_api import Adapter, Vocabulary
+from playground.systems.keeper import BARRIERS, FENCING, MOVES_ON, REAL_TIMINGS
 
 KINDS = {
     op.value: "create" if op.name.startswith("CREATE") else NOTES[op][0].removesuffix("2")

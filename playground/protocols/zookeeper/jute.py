@@ -9,7 +9,7 @@ from algorithms.binary import NULL, as_bytes, as_text
 from algorithms.keeper.commands import Acl
 from algorithms.keeper.messages import Stat
 from algorithms.units import MS
-from playground.serve.gateway import ProtocolError, framed
+from playground.serve import ProtocolError, framed
 
 PERMISSIONS = {"c": 4, "d": 8, "r": 1, "w": 2, "a": 16}
 """The bit of each (ZooDefs.Perms)."""

@@ -11,7 +11,7 @@ from posixpath import basename, dirname
 from algorithms.keeper.commands import CloseSession, Create, Delete, GetChildren
 from algorithms.keeper.messages import ChildrenAre, Created, Reply
 from algorithms.machine import Record
-from playground.serve.leases import Leases
+from playground.serve import Leases
 
 SEQUENCE_DIGITS = 10
 

@@ -1,7 +1,7 @@
 """The keeper's rows in the table of limits."""
 
 from algorithms.keeper.requests import LARGEST_MULTI_READ
-from playground.io.limits import Limit, size
+from playground.io import Limit, size
 from playground.protocols.zookeeper.protocol import LONGEST_FRAME
 
 LIMITS = (

@@ -17,7 +17,7 @@ from algorithms.keeper.zxid import zxid_of
 from algorithms.units import MS
 from playground.protocols.zookeeper import jute
 from playground.protocols.zookeeper.jute import Reader
-from playground.serve.gateway import framed
+from playground.serve import framed
 
 LONGEST_FRAME = 0xFFFFF
 """Bytes (jute.maxbuffer)."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from algorithms.keeper.requests import LARGEST_MULTI_READ
-from playground.io.limits import size
+from playground.io import size
 from playground.protocols.zookeeper.protocol import Op
 
 COLUMNS = ("request (opcode)", "its own errors", "notes")

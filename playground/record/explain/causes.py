@@ -12,10 +12,17 @@ from itertools import pairwise
 
 from msgspec.structs import replace
 
-from playground.health.causes import DISCONNECTED, OVERLOADED, Cause, Missing, Reason, common_cause
-from playground.health.servers import CUT_OFF
-from playground.health.slow_threshold import CLIENT_IDLE_TIME
-from playground.health.state import WHOLE
+from playground.health import (
+    CLIENT_IDLE_TIME,
+    CUT_OFF,
+    DISCONNECTED,
+    OVERLOADED,
+    WHOLE,
+    Cause,
+    Missing,
+    Reason,
+    common_cause,
+)
 from playground.record.explain.request_causes import with_obstacles
 from playground.record.figures import CausePhase, Outage
 from playground.record.measured.diagnosis import Diagnosis

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from playground.health.slow_threshold import CLIENT_IDLE_TIME
+from playground.health import CLIENT_IDLE_TIME
 from playground.record.explain.causes import common_phases, phases_of
 from playground.record.explain.request_causes import with_obstacles
 from playground.record.figures import CausePhase

@@ -13,8 +13,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.health.causes import OVERLOADED, Missing, Reason
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG
+from playground.health import CLIENT_IDLE_TIME, LONG, OVERLOADED, Missing, Reason
 from playground.record.explain.causes import all_phases_of, common_phases, main_cause, phases_of
 from playground.record.explain.lateness import series_in, series_phases
 from playground.record.figures import CausePhase, Period

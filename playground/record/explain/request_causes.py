@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
-from playground.health.causes import Cause, Reason, common_cause, rule_of
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, HOPS, LONG, VERY_LONG
-from playground.health.state import WHOLE
+from playground.health import CLIENT_IDLE_TIME, HOPS, LONG, VERY_LONG, WHOLE, Cause, Reason, common_cause, rule_of
 from playground.record.figures import CausePhase
 from playground.record.measured.intervals import Interval, gaps_in, joined, times_of
 from playground.record.measured.service_context import ServiceContext

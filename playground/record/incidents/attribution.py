@@ -6,8 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from playground.health.causes import OF_MISSING_ALONE, Cause, Reason
-from playground.health.slow_threshold import CLIENT_IDLE_TIME
+from playground.health import CLIENT_IDLE_TIME, OF_MISSING_ALONE, Cause, Reason
 from playground.record.explain.causes import LEAST_SHARE
 from playground.record.fault_spans import FaultSpan
 from playground.record.figures import CausePhase

@@ -12,19 +12,16 @@ from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 
-from playground.health.causes import Cause, Reason
-from playground.health.slow_threshold import LONG, LONG_WAIT_FACTOR
-from playground.health.state import WHOLE
-from playground.health.unavailability import Unavailability
+from playground.health import LONG, LONG_WAIT_FACTOR, WHOLE, Cause, Reason, Unavailability
 from playground.record.experience import Experience
 from playground.record.explain.periods import IntervalGroup, groups_in, split_by_reason
-from playground.record.fault_spans import FaultSpan
+from playground.record.fault_spans import FaultSpan, Trigger
 from playground.record.figures import CausePhase, Period
 from playground.record.incidents.attribution import Attribution, attribute, combined
 from playground.record.incidents.degradations import adjoining_outage, degradations_of
 from playground.record.incidents.fault_index import FaultIndex, oldest_first
 from playground.record.incidents.group_building import group_records
-from playground.record.incidents.record import Incident, IncidentKind, Incidents, StaleRead, Trigger
+from playground.record.incidents.record import Incident, IncidentKind, Incidents, StaleRead
 from playground.record.measured.intervals import Interval
 from playground.record.measured.requests import Request
 from playground.record.measured.summary import OutageLog

@@ -6,9 +6,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 
 from algorithms.units import MS, SECOND
-from playground.health.causes import OVERLOADED, QUEUEING, Cause, Missing, Reason, common_cause
-from playground.health.slow_threshold import CLIENT_IDLE_TIME, LONG
-from playground.health.state import WHOLE
+from playground.health import CLIENT_IDLE_TIME, LONG, OVERLOADED, QUEUEING, WHOLE, Cause, Missing, Reason, common_cause
 from playground.record.experience import Experience
 from playground.record.explain.causes import LEAST_SHARE
 from playground.record.explain.request_causes import waiting_phase

@@ -12,20 +12,21 @@ from typing import NamedTuple
 
 from algorithms.units import SECOND
 from nodes.touches import Harm, Target
-from playground.cluster.commands.standing_faults import Place
-from playground.health.causes import (
+from playground.cluster import Place
+from playground.health import (
+    CUT_OFF,
     DEGRADED,
     NEW_REPLICA,
     NO_SPACE,
     OVERLOADED,
+    PARTLY_CUT_OFF,
     QUEUEING,
     REMOVED,
     Cause,
     Missing,
     Reason,
 )
-from playground.health.servers import CUT_OFF, PARTLY_CUT_OFF
-from playground.model.values import Ask, OnPoint, SetLoad
+from playground.model import Ask, OnPoint, SetLoad
 from playground.record.fault_parts import FaultPart
 from playground.record.fault_spans import FaultSpan, Trigger
 from playground.record.measured.service_context import ServiceContext

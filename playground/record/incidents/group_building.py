@@ -10,16 +10,20 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from algorithms.units import MS, SECOND
-from playground.health.backlog import (
+from playground.health import (
     BEFORE_START,
     LONG_UNREAD,
     NEVER_READ,
     READ_TWICE,
     REPLAYED,
+    CommitStall,
     DeliveryAnomaly,
+    GroupHistory,
+    LaneState,
+    MemberEvent,
+    Pause,
     Unread,
 )
-from playground.health.group_history import CommitStall, GroupHistory, LaneState, MemberEvent, Pause
 from playground.record.experience import Experience
 from playground.record.fault_spans import Trigger
 from playground.record.incidents.fault_index import FaultIndex

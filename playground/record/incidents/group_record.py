@@ -7,8 +7,7 @@ from collections.abc import Iterable, Sequence
 from enum import StrEnum
 from typing import NamedTuple
 
-from playground.health.backlog import Unread
-from playground.health.group_history import FatalError, GroupHistory, MemberEvent, Pause
+from playground.health import FatalError, GroupHistory, MemberEvent, Pause, Unread
 from playground.record.fault_spans import Trigger
 from playground.record.incidents.ranking import COMMIT_DISCOUNT, Impact
 

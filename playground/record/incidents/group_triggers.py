@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.health.backlog import Unread
-from playground.health.group_history import Change, CommitStall, FatalError, GroupHistory, LaneState, MemberEvent, Pause
-from playground.health.slow_threshold import LONG
+from playground.health import LONG, Change, CommitStall, FatalError, GroupHistory, LaneState, MemberEvent, Pause, Unread
 from playground.record.fault_spans import Trigger
 from playground.record.incidents.fault_index import FaultIndex
 

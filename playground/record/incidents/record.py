@@ -6,9 +6,8 @@ from collections.abc import Sequence
 from enum import StrEnum
 from typing import NamedTuple
 
-from playground.health.unavailability import Unavailability
-from playground.record.fault_spans import FaultSpan
-from playground.record.fault_spans import Trigger as Trigger
+from playground.health import Unavailability
+from playground.record.fault_spans import FaultSpan, Trigger
 from playground.record.figures import Period
 from playground.record.incidents.group_record import GroupIncident, GroupRecord
 from playground.record.incidents.ranking import COMMIT_DISCOUNT, Impact, total_impact

@@ -7,11 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from playground.health.causes import Cause, Missing, Reason
-from playground.health.request_paths import Obstacles
-from playground.health.servers import CUT_OFF
-from playground.health.state import WHOLE
-from playground.health.unavailability import Unavailability
+from playground.health import CUT_OFF, WHOLE, Cause, Missing, Obstacles, Reason, Unavailability
 
 MOST_DIAGNOSES = 4_000
 """Beyond that, the older half is forgotten, and the outages of that time have no cause."""

@@ -9,7 +9,7 @@ from itertools import groupby, pairwise
 from msgspec import Struct
 from msgspec.structs import replace
 
-from playground.health.slow_threshold import SLOW_THRESHOLD
+from playground.health import SLOW_THRESHOLD
 from playground.record.measured.intervals import Interval, extents, joined
 from playground.record.measured.summary import OutageLog
 

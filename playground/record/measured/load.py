@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Record
 from algorithms.units import MS, SECOND
-from playground.health.gauges import Gauge
+from playground.health import Gauge
 from playground.record.figures import LoadWindow, Overload
 from playground.record.measured.history import Spans
 

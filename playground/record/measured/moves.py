@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from playground.health.holdings import HandOver, Held, MemberChange, Move
+from playground.health import HandOver, Held, MemberChange, Move
 
 
 def expired_sessions(moves: Iterable[Move]) -> list[HandOver]:

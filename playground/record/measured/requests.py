@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
-from playground.health.state import WHOLE
+from playground.health import WHOLE
 
 DEADLINE = SECOND
 """The deadline of the figure that every report has. A condition can ask for any other."""

@@ -8,8 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple, Protocol
 
-from playground.health.slow_threshold import LONG, LONG_WAIT_FACTOR
-from playground.health.state import WHOLE
+from playground.health import LONG, LONG_WAIT_FACTOR, WHOLE
 from playground.record.measured.diagnosis import ClientTimeout, Diagnoses, Diagnosis, ObstacleLog
 from playground.record.measured.intervals import Part
 

@@ -9,8 +9,7 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
-from playground.health.phases import SHORTEST
-from playground.health.unavailability import Unavailability, Work
+from playground.health import SHORTEST, Unavailability, Work
 from playground.record.figures import Outage, ServiceFigures
 from playground.record.measured.intervals import NEARLY_ALL, Interval, extents, joined, times_of, within
 from playground.record.measured.requests import End

@@ -8,16 +8,15 @@ from itertools import accumulate
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.health.backlog import LONG_UNREAD
-from playground.health.group_history import Change, FatalError, GroupHistory, LaneState, MemberEvent, Pause
-from playground.io.escaping import visible
+from playground.health import LONG_UNREAD, Change, FatalError, GroupHistory, LaneState, MemberEvent, Pause
+from playground.io import visible
 from playground.record.incidents.group_building import EPISODE_BREAK
 from playground.record.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord, unread_times
 from playground.record.measured.intervals import joined
 from playground.record.words.moves import FEW, Dated
 from playground.record.words.outages import instant
 from playground.record.words.sentences import behind_words, held_back_words
-from playground.text.phrases import at_least, lasting, listed, they, with_capital_article
+from playground.text import at_least, lasting, listed, they, with_capital_article
 
 SIMILAR = 0.9
 """Pauses share one duration if the shortest is at least this fraction of the longest."""

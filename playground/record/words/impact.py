@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 
 from algorithms.machine import counted
-from playground.io.escaping import visible
+from playground.io import visible
 from playground.record.figures import WHOLLY, Period, ServiceFigures
 from playground.record.incidents.degradations import LONGEST_PAUSE
 from playground.record.incidents.latency import MIN_REQUESTS_FOR_MEDIAN, LatencyRise
@@ -23,8 +23,7 @@ from playground.record.request_stats import fail_differently
 from playground.record.words.labels import AT_LEAST, percent_text, value_of
 from playground.record.words.outages import instant, time_of_ended
 from playground.record.words.sentences import what_stopped
-from playground.text.phrases import at_least, capitalized, in_tenths, lasting, listed, with_capital_article
-from playground.text.values import join_with_and
+from playground.text import at_least, capitalized, in_tenths, join_with_and, lasting, listed, with_capital_article
 
 MAX_NAMED_CLIENTS = 3
 MIN_TOTAL_RATIO = 1.05

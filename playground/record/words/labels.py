@@ -6,12 +6,11 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any, NamedTuple
 
 from algorithms.units import SECOND
-from playground.health.backlog import Unread
-from playground.health.phases import SHORTEST
-from playground.model.metrics import DECLARED, OF_LOAD, Figure, Unit
+from playground.health import SHORTEST, Unread
+from playground.model import DECLARED, OF_LOAD, Figure, Unit
 from playground.record.figures import Outage, ServiceFigures
 from playground.record.measured.history import Quality, RequestHistory
-from playground.text.phrases import at_least, in_tenths, lasting
+from playground.text import at_least, in_tenths, lasting
 
 AT_LEAST = "≥ "
 FURTHER = 1.5

@@ -10,7 +10,7 @@ from algorithms.units import SECOND
 from playground.record.figures import LoadWindow, ServiceFigures
 from playground.record.measured.load import FULL
 from playground.record.words.outages import instant
-from playground.text.phrases import lasting, listed, they, with_capital_article
+from playground.text import lasting, listed, they, with_capital_article
 
 if TYPE_CHECKING:
     from playground.record.explain.step_load import OverloadPart, StepLoad

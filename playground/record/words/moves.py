@@ -8,14 +8,13 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.health.holdings import Belongings, Held, Move, Shares, UnderReplication
-from playground.io.escaping import visible
+from playground.health import Belongings, Held, Move, Shares, UnderReplication
+from playground.io import visible
 from playground.record.figures import ServiceFigures
 from playground.record.measured.moves import added_up, by_holding, expired_sessions
 from playground.record.words.labels import value_of
 from playground.record.words.outages import instant
-from playground.text import values as wording
-from playground.text.phrases import lasting, listed, they
+from playground.text import join_with_and, lasting, listed, they
 
 FEW = 3
 """So many items, or moves of one step, are told one by one."""
@@ -154,7 +153,7 @@ def moved_sentence(services: Iterable[ServiceFigures]) -> str:
             parts.append(f"{whole.moved:,} of {figures.title}'s {counted(whole.total, 'replica')}")
         else:
             parts.append(f"{share} of {figures.title}'s replicas")
-    text = f"{wording.join_with_and(parts)} moved." if parts else ""
+    text = f"{join_with_and(parts)} moved." if parts else ""
     return text[:1].upper() + text[1:]
 
 
@@ -291,7 +290,7 @@ def _new_leaders(leaders: Mapping[str, str]) -> str:
         nodes = sorted(partitions, key=lambda node: (len(node), node))
         return f"{they(nodes, 'takes', 'take')} over leadership of {len(leaders):,} partitions."
     clauses = [f"{node} now leads {listed(own)}" for node, own in partitions.items()]
-    return f"{', and '.join(clauses) if len(clauses) < FEW else wording.join_with_and(clauses)}."
+    return f"{', and '.join(clauses) if len(clauses) < FEW else join_with_and(clauses)}."
 
 
 def _left_uneven(last: Move, figures: ServiceFigures, product: str, *, is_reassignment_known: bool) -> Iterator[str]:
@@ -349,7 +348,7 @@ def _expiry(moves: Sequence[Move]) -> Dated:
     if len(expired) == 1:
         sentence = f"The session of {expired[0].old} expires"
     else:
-        clients = wording.join_with_and(sorted({handover.old for handover in expired}))
+        clients = join_with_and(sorted({handover.old for handover in expired}))
         sentence = f"{len(expired):,} sessions of {clients} expire, the last at {instant(moves[-1].until)}"
     if lost := _lost([handover.belongings for handover in expired if handover.belongings]):
         sentence += f", which removes {lost}"
@@ -367,7 +366,7 @@ def _lost(belongings: Sequence[Belongings]) -> str:
         ("the ephemeral znode", "the ephemeral znodes"): ephemerals,
     }
     parts = [f"{many if len(own) > 1 else one} {listed(sorted(own))}" for (one, many), own in kinds.items() if own]
-    return wording.join_with_and(parts) if parts else ""
+    return join_with_and(parts) if parts else ""
 
 
 def _locks(moves: Sequence[Move]) -> Iterator[Dated]:

@@ -7,12 +7,11 @@ from itertools import islice
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.health.cause_words import in_words
-from playground.health.slow_threshold import SLOW_THRESHOLD
-from playground.io.escaping import visible
+from playground.health import SLOW_THRESHOLD, in_words
+from playground.io import visible
 from playground.record.explain.causes import LEAST_SHARE, main_cause
 from playground.record.figures import CausePhase, Outage, Period
-from playground.text.phrases import MOST_NAMES, at_least, in_tenths, lasting, listed
+from playground.text import MOST_NAMES, at_least, in_tenths, lasting, listed
 
 NO_CAUSE = "no server-side cause was found"
 MOST_CAUSES = 3

@@ -8,16 +8,24 @@ from itertools import pairwise
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.health.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
-from playground.health.phases import LEAST_SHARE, SHORTEST, Phase
-from playground.health.unavailability import Unavailability, Work
-from playground.io.escaping import brief, visible
+from playground.health import (
+    LEAST_SHARE,
+    LONG_UNREAD,
+    NEVER_READ,
+    READ_TWICE,
+    SHORTEST,
+    Phase,
+    Unavailability,
+    Unread,
+    Work,
+)
+from playground.io import brief, visible
 from playground.record.figures import Outage, Period, ServiceFigures
 from playground.record.measured.service_context import MANY
 from playground.record.words.labels import written
 from playground.record.words.load import of_load
 from playground.record.words.outages import NOTICEABLE, cause_ending, instant, of_period
-from playground.text.phrases import lasting, listed
+from playground.text import lasting, listed
 
 LONGEST_ERROR = 100
 MOST_CAUSES = 2

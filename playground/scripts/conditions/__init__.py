@@ -12,3 +12,27 @@
 
 Start with `evaluation`. Asking changes nothing. The steps that wait for a condition are in the package "steps".
 """
+
+# mypy: implicit-reexport
+lazy from .asked_by_tests import TextQuestion, names_now
+lazy from .causes import causes_behind
+lazy from .evaluation import (
+    Bound,
+    answers_to,
+    asks_for_figures,
+    calls_in,
+    evaluate,
+    explain,
+    explain_answers,
+    holds,
+    look_up,
+    named,
+    with_any_unit,
+    with_unit,
+)
+lazy from .history_questions import ANSWERS
+lazy from .impossible import asks_nothing, explain_impossible, uncalled_function, wrong_kinds
+lazy from .inquiry import Answer, Inquiry, Nodes, Value, format_answer
+lazy from .unit_mistakes import unit_errors
+lazy from .unknown_names import unknown_name_errors, words_of_requests
+lazy from .wrong_arguments import argument_errors

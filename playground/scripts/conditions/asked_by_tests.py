@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from playground.cluster.session import Session
-from playground.io.errors import BadInput
+from playground.cluster import Session
+from playground.io import BadInput
 from playground.language import Names, names_of, parse_condition
-from playground.model.conditions import Call, Condition, Constant, Sum, Word
-from playground.model.values import Group
-from playground.scripts.conditions.evaluation import Nodes, evaluate, explain, format_answer, look_up, named
-from playground.scripts.conditions.impossible import impossible
+from playground.model import Call, Condition, Constant, Group, Sum, Word
+from playground.scripts.conditions.evaluation import evaluate, explain, look_up, named
+from playground.scripts.conditions.impossible import explain_impossible
+from playground.scripts.conditions.inquiry import Nodes, format_answer
 from playground.scripts.conditions.unit_mistakes import unit_errors
 
 
@@ -52,5 +52,5 @@ class TextQuestion:
 
     def refuse_if_impossible(self) -> None:
         """Raise BadInput if no state of the cluster can change the outcome."""
-        if mistake := impossible(self._condition, self._session, self._names):
+        if mistake := explain_impossible(self._condition, self._session, self._names):
             raise BadInput(mistake)

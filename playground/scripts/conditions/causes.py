@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from playground.meters.recorder.full import FullRecorder, full_recorder_of
-from playground.model.conditions import Call, Word
-from playground.model.metrics import BY_QUESTION, Topic
-from playground.record.experience import Experience, experience_of_topic
-from playground.record.figures import ServiceFigures
-from playground.record.words.load import of_load
-from playground.record.words.moves import balance_sentences
-from playground.record.words.sentences import (
+from playground.meters import FullRecorder, full_recorder_of
+from playground.model import BY_QUESTION, Call, Topic, Word
+from playground.record import (
+    Experience,
     RecordedOutages,
+    ServiceFigures,
+    balance_sentences,
+    experience_of_topic,
     of_held_back,
+    of_load,
     of_misread,
     of_requests,
     of_stayed_down,
@@ -22,7 +22,7 @@ from playground.record.words.sentences import (
 )
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
 OF_SERVICE: dict[Topic, Callable[[str, ServiceFigures], Iterator[str]]] = {
     Topic.REQUESTS: of_requests,
@@ -71,7 +71,7 @@ def _behind(call: Call, run: FullRecorder) -> Iterator[str]:
 
 def _recorded_outages(service: str, experience: Experience, run: FullRecorder) -> RecordedOutages:
     """Return the outages so far, as the table of a report lists them."""
-    from playground.record.incidents.building import incidents_of  # Imported lazily, since most conditions hold.
+    from playground.record import incidents_of  # Imported lazily, since most conditions hold.
 
     record = incidents_of(service, experience, run.fault_spans())
     return {outage.period: outage.by_cause for outage in record.outages}

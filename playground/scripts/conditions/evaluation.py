@@ -11,32 +11,32 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, assert_never
 
 from algorithms.units import MS, SECOND
-from playground.health.values import Health
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.language.table import FIGURES, question_for
-from playground.language.write import write_term
-from playground.model.conditions import (
+from playground.health import Health
+from playground.io import BadInput, visible
+from playground.language import FIGURES, question_for, write_term
+from playground.model import (
     Both,
     Call,
     Condition,
     Constant,
     Either,
+    Expect,
+    Group,
     Negation,
+    Show,
+    Step,
     Sum,
     Term,
     ValueComparison,
     Word,
+    names_in,
 )
-from playground.model.steps import Expect, Show, Step
-from playground.model.values import Group, names_in
 from playground.scripts.conditions.inquiry import Inquiry, Nodes, Value, format_answer
 from playground.scripts.conditions.unit_mistakes import UNITS
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
-__all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "format_answer", "holds", "look_up", "named"]
 
 ROUNDED = 10
 """From so many milliseconds on, a measured time is told in whole ones."""

@@ -14,18 +14,21 @@ from weakref import WeakKeyDictionary
 
 from algorithms.kv import Value
 from algorithms.units import MS
-from playground.checks.invariants import INVARIANTS
-from playground.cluster.session import Session
-from playground.health.backlog import NEVER_READ, READ_TWICE
-from playground.io.errors import BadInput
-from playground.language.names import no_such
-from playground.language.validity import checks_of, declared_names
-from playground.meters.recorder.full import LOOK, FullRecorder, full_recorder_of
-from playground.meters.recorder.second_run import SecondRun
-from playground.model.metrics import BY_QUESTION, SERVICE_OR_TOPIC, Figure, Topic
-from playground.record.experience import Experience, experience_of_topic
-from playground.record.figures import GroupFigures, ServiceFigures
-from playground.record.topics import percentile_of, shards_by_topic
+from playground.checks import INVARIANTS
+from playground.cluster import Session
+from playground.health import NEVER_READ, READ_TWICE
+from playground.io import BadInput
+from playground.language import checks_of, declared_names, no_such
+from playground.meters import LOOK, FullRecorder, SecondRun, full_recorder_of
+from playground.model import BY_QUESTION, SERVICE_OR_TOPIC, Figure, Topic
+from playground.record import (
+    Experience,
+    GroupFigures,
+    ServiceFigures,
+    experience_of_topic,
+    percentile_of,
+    shards_by_topic,
+)
 from playground.scripts.conditions.subjects import Subjects
 
 POLLING = 20_000

@@ -11,30 +11,35 @@ from collections.abc import Collection, Iterator
 from difflib import get_close_matches
 from itertools import combinations
 
-from playground.cluster.session import Session
-from playground.io.errors import LONGEST, nearest
-from playground.io.escaping import brief
-from playground.language.names import IT, Names
-from playground.language.table import language, question_for
-from playground.language.write import write_term
-from playground.model.catalogue import BUILT_IN, OWN_CODE
-from playground.model.conditions import (
+from playground.cluster import Session
+from playground.io import LONGEST, brief, nearest
+from playground.language import IT, Names, language, question_for, write_term
+from playground.model import (
+    ANYTHING,
+    NODE,
+    NUMBER,
+    TRUTH,
     Both,
     Call,
     Condition,
     Constant,
     Either,
+    Expect,
+    ExpectFor,
+    Gives,
     Negation,
+    Sometimes,
+    Step,
     Sum,
     Term,
     ValueComparison,
+    WaitUntil,
     Word,
 )
-from playground.model.forms import ANYTHING, NODE, NUMBER, TRUTH, Gives
-from playground.model.steps import Expect, ExpectFor, Sometimes, Step, WaitUntil
+from playground.model.catalogue import BUILT_IN, OWN_CODE
 from playground.scripts.conditions.inquiry import Inquiry
 from playground.scripts.conditions.unit_mistakes import unit_errors
-from playground.system_api.system import System
+from playground.system_api import System
 
 KINDS = {"number": "a number", "truth": "a boolean", "node": "a node", "role": "a role", "word": "a string"}
 
@@ -46,7 +51,7 @@ SYNONYMS = {
 """By kind: what people write, and the value that they mean."""
 
 
-def impossible(condition: Condition, session: Session, names: Collection[str] = ()) -> str:
+def explain_impossible(condition: Condition, session: Session, names: Collection[str] = ()) -> str:
     """Why the condition is a mistake, with a suggestion; empty if it is none.
 
     `names` denote nodes, besides those that exist now.
@@ -58,7 +63,7 @@ def impossible(condition: Condition, session: Session, names: Collection[str] = 
 def wrong_kinds(step: Step, names: Names) -> str:
     """Why the step's condition needs a value of another kind than it has, as in `term(raft) < high`; empty if not.
 
-    Such a step fails in every run. Unlike `impossible`, this needs no running cluster, so it can refuse the step first.
+    Such a step fails in every run. This needs no running cluster, so it can refuse the step first.
     """
     if not isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
         return ""
@@ -68,7 +73,7 @@ def wrong_kinds(step: Step, names: Names) -> str:
 def asks_nothing(step: Step, names: Names) -> bool:
     """Whether the step's condition has neither a question nor two nodes to compare, as in `expect healthy`.
 
-    Unlike `impossible`, this needs no running cluster.
+    Unlike `explain_impossible`, this needs no running cluster.
     """
     if not isinstance(step, Expect | ExpectFor | WaitUntil):
         return False

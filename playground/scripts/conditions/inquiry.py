@@ -21,18 +21,16 @@ from typing import TYPE_CHECKING
 
 from algorithms import kv
 from algorithms.machine import Failed, Ok, Record
-from playground.cluster.requests import comparable, reason_of
-from playground.health.servers import Servers
-from playground.health.values import Health
-from playground.language.namesakes import question_meant
-from playground.language.table import language, question_for
+from playground.cluster import comparable, reason_of
+from playground.health import Health, Servers
+from playground.language import language, question_for, question_meant
+from playground.model import Ask
 from playground.model.catalogue import answer_to, cached_per_language
-from playground.model.values import Ask
 from playground.scripts.conditions.history_questions import ANSWERS as HISTORY_ANSWERS
 from playground.scripts.conditions.subjects import Subjects
 
 if TYPE_CHECKING:
-    from playground.model.forms import Question
+    from playground.model import Question
 
 
 class Nodes(Record, frozen=True):

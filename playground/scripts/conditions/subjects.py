@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from playground.io.errors import BadInput
-from playground.language.names import no_such
+from playground.io import BadInput
+from playground.language import no_such
 from playground.model.catalogue import service_called
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
-    from playground.system_api.system import System
+    from playground.cluster import Session
+    from playground.system_api import System
 
 
 class Subjects:

@@ -4,22 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.language.write import write_term
-from playground.model.catalogue import BUILT_IN, all_forms
-from playground.model.conditions import (
+from playground.language import write_term
+from playground.model import (
+    BY_QUESTION,
     Both,
     Call,
     Condition,
     Constant,
     Either,
+    Figure,
     Negation,
+    Spec,
     Term,
+    Unit,
     ValueComparison,
     Word,
 )
-from playground.model.metrics import BY_QUESTION, Figure, Unit
-from playground.model.spec import Spec
-from playground.system_api.registry import system_of
+from playground.model.catalogue import BUILT_IN, all_forms
+from playground.system_api import system_of
 
 
 def _unit_of(figure: Figure) -> str:

@@ -11,17 +11,22 @@ from collections.abc import Collection, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from playground.io.errors import closest
-from playground.io.escaping import brief
-from playground.language import Step, write_step
-from playground.language.names import no_such
-from playground.language.table import question_for
-from playground.language.validity import declared_names
-from playground.language.write import write_term
-from playground.model.conditions import Both, Call, Condition, ValueComparison, Word
-from playground.model.metrics import SERVICE_OR_TOPIC
-from playground.model.spec import Spec
-from playground.model.steps import Expect, ExpectFor, WaitUntil, requests
+from playground.io import brief, closest
+from playground.language import declared_names, no_such, question_for, write_step, write_term
+from playground.model import (
+    SERVICE_OR_TOPIC,
+    Both,
+    Call,
+    Condition,
+    Expect,
+    ExpectFor,
+    Spec,
+    Step,
+    ValueComparison,
+    WaitUntil,
+    Word,
+    requests_in,
+)
 from playground.scripts.conditions.evaluation import calls_in
 
 INTERNAL_PREFIX = "__"
@@ -30,11 +35,11 @@ INTERNAL_PREFIX = "__"
 
 def words_of_requests(steps: Sequence[Step]) -> set[str]:
     """Every word that a request among these steps may give to something as its name."""
-    texts = (write_step(step) for step in steps if any(requests(step)))
+    texts = (write_step(step) for step in steps if any(requests_in(step)))
     return {word for text in texts for word in re.findall(r'[^\s"/]+', text)}
 
 
-def unknown_names(step: Step, spec: Spec, given: Collection[str]) -> Iterator[str]:
+def unknown_name_errors(step: Step, spec: Spec, given: Collection[str]) -> Iterator[str]:
     """A clause for each such name, with what to write instead. `given` are the script's `words_of_requests`."""
     if not isinstance(step, Expect | ExpectFor | WaitUntil):
         return

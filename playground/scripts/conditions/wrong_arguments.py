@@ -4,16 +4,27 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.meters.recovery import kinds_of_work
-from playground.model.conditions import Both, Call, Condition, Either, Negation, Word
-from playground.model.spec import Spec
-from playground.model.steps import Expect, ExpectFor, Sometimes, Step, WaitUntil
+from playground.meters import kinds_of_work
+from playground.model import (
+    Both,
+    Call,
+    Condition,
+    Either,
+    Expect,
+    ExpectFor,
+    Negation,
+    Sometimes,
+    Spec,
+    Step,
+    WaitUntil,
+    Word,
+)
 from playground.scripts.conditions.evaluation import calls_in
 from playground.scripts.conditions.history_questions import PERCENTILE, no_percentile, no_such_work
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 
-def wrong_arguments(step: Step, spec: Spec) -> Iterator[str]:
+def argument_errors(step: Step, spec: Spec) -> Iterator[str]:
     """A clause for each such argument that makes the step fail for certain. This needs no running cluster."""
     if not isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
         return

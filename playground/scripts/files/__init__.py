@@ -11,3 +11,49 @@
 
 Start with `scenario`. The built-in scenarios themselves are data, in playground/scenarios.
 """
+
+# mypy: implicit-reexport
+lazy from .built_in import (
+    EXAMPLES,
+    HANDOUT,
+    LABS,
+    RULES,
+    SCRIPT_SUFFIX,
+    SCRIPTS,
+    SUFFIX,
+    all_names,
+    built_in_scenarios,
+    is_built_in,
+    lab_rules,
+    source_of,
+)
+lazy from .chaos_script import WARM_UP, is_script, names_after, read_steps, without_comments
+lazy from .compared_designs import (
+    Alternatives,
+    Design,
+    designs_of,
+    first_design,
+    heading_of,
+    read_alternatives,
+    shown_settings,
+    unfixed_alternatives,
+)
+lazy from .estimate import announce_cost, estimate_of, reject_oversized
+lazy from .listing import entry_of, example_list, scenario_list
+lazy from .scenario import SETTLE, Expectations, Scenario, load, read_file, read_scenario, script_scenario
+lazy from .script_comments import MOST_CAPTIONS, Comment, Commentary, as_comment, commentary_of, tiles_comment, tiles_in
+lazy from .script_header import SETTLE_KEY
+lazy from .single_fault import (
+    FAULT,
+    ISOLATE,
+    KILL,
+    KINDS,
+    NO_FAULT,
+    PAUSE,
+    SHUT_DOWN,
+    SingleFault,
+    fault_duration,
+    single_faults,
+)
+lazy from .toml_tables import read_chaos
+lazy from .what_if import edited, refuse_too_few_nodes

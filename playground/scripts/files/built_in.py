@@ -10,9 +10,7 @@ from itertools import chain, takewhile
 from pathlib import Path
 from unicodedata import east_asian_width
 
-from playground.io.escaping import DIRECTIONAL_MARKS
-from playground.io.input_file import read_text
-from playground.io.release import SIGNATURE
+from playground.io import DIRECTIONAL_MARKS, SIGNATURE, read_text
 
 FOLDER = Path(__file__).parents[2] / "scenarios"
 LABS = Path(__file__).parents[2] / "labs"
@@ -55,19 +53,19 @@ SCRIPTS = (*EXAMPLES, "more-nodes", "hot-key")
 
 
 @cache
-def built_in() -> tuple[str, ...]:
+def built_in_scenarios() -> tuple[str, ...]:
     """The names of the built-in scenarios in TOML, sorted."""
     return tuple(sorted(path.stem for path in FOLDER.glob(f"*{SUFFIX}")))
 
 
 def all_names() -> tuple[str, ...]:
     """The examples, and then the scenarios in TOML."""
-    return (*SCRIPTS, *built_in())
+    return (*SCRIPTS, *built_in_scenarios())
 
 
 def is_built_in(name: str) -> bool:
     """Whether the name stands for one of ours. A user's file wins over an example, whose name it may have had first."""
-    return name in built_in() or (name in SCRIPTS and not os.path.isfile(name))
+    return name in built_in_scenarios() or (name in SCRIPTS and not os.path.isfile(name))
 
 
 def source_of(name: str) -> str:
@@ -129,4 +127,4 @@ def lab_rules(part: str) -> list[Path]:
 
 def titles() -> dict[str, str]:
     """The title of each built-in scenario, by name."""
-    return {name: tomllib.loads(source_of(name))["title"] for name in built_in()}
+    return {name: tomllib.loads(source_of(name))["title"] for name in built_in_scenarios()}

@@ -24,28 +24,23 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.cluster.commands.add_and_remove_nodes import adds_node
-from playground.config.default_cluster import FOR_SCRIPTS
-from playground.config.production import longest_reaction
-from playground.config.real_names import conflicts_in
-from playground.config.timings import REAL_SETTLE, REAL_START
-from playground.config.variation import (
+from playground.cluster import adds_node
+from playground.config import (
+    FOR_SCRIPTS,
+    REAL_SETTLE,
+    REAL_START,
     USE,
+    conflicts_in,
     format_for_title,
+    longest_reaction,
     migrated,
     remarks_on,
     values_by_key,
 )
-from playground.io.errors import BadInput, combine_errors
-from playground.io.full_width import ascii_setting, to_ascii
-from playground.io.ranges import NODES, STEPS
-from playground.language import Names, Step, introduced, names_of, parse_step, write_duration
-from playground.language.names import next_name
+from playground.io import NODES, STEPS, BadInput, ascii_setting, combine_errors, to_ascii, write_duration
+from playground.language import Names, names_of, next_name, parse_step
 from playground.migrations import migrate_preset, migrate_step, was_saved_by_a_release
-from playground.model.line import Line
-from playground.model.requests import nodes_of
-from playground.model.spec import Spec
-from playground.model.steps import (
+from playground.model import (
     After,
     At,
     Changes,
@@ -53,21 +48,31 @@ from playground.model.steps import (
     Expect,
     ExpectFor,
     Let,
+    Line,
+    Named,
     Now,
     RollingRestart,
     Show,
     Sometimes,
+    Spec,
+    Step,
     Wait,
     WaitUntil,
-    requests,
+    introduced,
+    nodes_of,
+    requests_in,
 )
-from playground.model.values import Named
-from playground.scripts.conditions.evaluation import asks_for_figures
-from playground.scripts.conditions.impossible import asks_nothing, uncalled_function, wrong_kinds
-from playground.scripts.conditions.unit_mistakes import unit_errors
-from playground.scripts.conditions.unknown_names import unknown_names, words_of_requests
-from playground.scripts.conditions.wrong_arguments import wrong_arguments
-from playground.scripts.files.built_in import SCRIPT_SUFFIX as SCRIPT_SUFFIX
+from playground.scripts.conditions import (
+    argument_errors,
+    asks_for_figures,
+    asks_nothing,
+    uncalled_function,
+    unit_errors,
+    unknown_name_errors,
+    words_of_requests,
+    wrong_kinds,
+)
+from playground.scripts.files.built_in import SCRIPT_SUFFIX
 from playground.scripts.files.compared_designs import Alternatives, first_design, unfixed_alternatives
 from playground.scripts.files.planned_load import capacity_hint, why_impossible
 from playground.scripts.files.script_header import (
@@ -79,8 +84,7 @@ from playground.scripts.files.script_header import (
     read_header,
 )
 from playground.scripts.files.single_fault import FAULT, with_fault, without_fault
-from playground.scripts.steps.follow import followed_lines, with_time_to_follow, without_follow
-from playground.scripts.steps.saved_steps import marked_as_saved
+from playground.scripts.steps import followed_lines, marked_as_saved, with_time_to_follow, without_follow
 
 MOST_MISTAKES = 5
 """The maximum number of errors in a script's steps that are reported together."""
@@ -375,7 +379,7 @@ def names_after(step: Step, names: Names, spec: Spec) -> Names:
         return names.and_nodes(introduced(step))
 
     added = [name for name in introduced(step) if name not in names.nodes]
-    for ask in requests(step):
+    for ask in requests_in(step):
         adds_unnamed_node = adds_node(ask) and nodes_of(ask.request) == (Named(""),)
         if adds_unnamed_node:
             added.append(next_name(spec.nodes[-1], (*names.nodes, *added)))
@@ -415,16 +419,16 @@ def _semantic_error(step: Step, spec: Spec) -> str:
 
 def _with_advice(error: BadInput, text: str, spec: Spec, names: Names) -> str:
     """Return the message of a parse error in the line `text`, with advice on how to fix it."""
-    from playground.scripts.hints.for_scripts import advise  # Imported lazily: a valid script needs no advice.
+    from playground.scripts.hints import advise_script  # Imported lazily: a valid script needs no advice.
 
-    return advise(text, error, spec, names)
+    return advise_script(text, error, spec, names)
 
 
 def _reject_unknown_names(lines: Sequence[Line], spec: Spec, where: str) -> None:
     """Raise BadInput for the first condition that uses a name found neither in the cluster nor in any request."""
     words_in_requests = words_of_requests([line.step for line in lines])
     for line in lines:
-        error = next(unknown_names(line.step, spec, words_in_requests), "")
+        error = next(unknown_name_errors(line.step, spec, words_in_requests), "")
         if error:
             raise BadInput(f"{where}, line {line.number}: {error}")
 
@@ -435,7 +439,7 @@ def refuse_unevaluable(lines: Sequence[Line], spec: Spec, where: str) -> None:
     for line in lines:
         error = wrong_kinds(line.step, names)
         if not error:
-            error = next(wrong_arguments(line.step, spec), "")
+            error = next(argument_errors(line.step, spec), "")
         if error:
             raise BadInput(f"{where}, line {line.number}: {error}")
         names = names_after(line.step, names, spec)

@@ -8,13 +8,18 @@ from itertools import product
 from math import prod
 
 from algorithms.machine import Record
-from playground.config.setting_names import plain, real_names_of
-from playground.config.variation import key_of
-from playground.io.amounts import GROUPED_NUMBER, without_separators
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.full_width import SMART_QUOTES, ascii_setting, to_ascii, with_straight_quotes
-from playground.io.ranges import DESIGNS
+from playground.config import key_of, plain, real_names_of
+from playground.io import (
+    DESIGNS,
+    GROUPED_NUMBER,
+    SMART_QUOTES,
+    BadInput,
+    ascii_setting,
+    brief,
+    to_ascii,
+    with_straight_quotes,
+    without_separators,
+)
 from playground.migrations import is_retired
 from playground.model.catalogue import IMITATIONS
 

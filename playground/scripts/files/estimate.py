@@ -12,18 +12,11 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
-from playground.io.amounts import write_bytes
-from playground.io.errors import BadInput
-from playground.io.memory import physical_memory
-from playground.io.notices import inform
-from playground.io.run_limits import MEMORY, MEMORY_VARIABLE, memory_limit
-from playground.model.load import open_rate, senders_to
-from playground.model.spec import Spec
-from playground.model.values import SetLoad
-from playground.model.workload import WorkloadSpec
+from playground.io import MEMORY, MEMORY_VARIABLE, BadInput, inform, memory_limit, physical_memory, write_bytes
+from playground.model import SetLoad, Spec, WorkloadSpec, open_rate, senders_to
 from playground.scripts.files.scenario import Scenario
-from playground.scripts.steps.length import Schedule, schedule_of
-from playground.system_api.registry import system_of
+from playground.scripts.steps import Schedule, schedule_of
+from playground.system_api import system_of
 
 LONG_RUN = 30
 """The CPU seconds from which one run is announced."""

@@ -8,8 +8,7 @@ import tomllib
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief, visible
+from playground.io import BadInput, brief, nearest, visible
 from playground.model.catalogue import (
     BUILT_IN,
     INTRODUCTIONS,

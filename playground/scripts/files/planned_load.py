@@ -5,12 +5,21 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from algorithms.units import SECOND
-from playground.model.line import Line
-from playground.model.load import NO_CAPACITY, usual_rate, why_too_heavy
-from playground.model.spec import SERVICE_TIME, ServiceSpec, Spec
-from playground.model.steps import Step, commands_in
-from playground.model.values import OnLinks, OnNodes, SetLoad
-from playground.system_api.registry import system_of
+from playground.model import (
+    NO_CAPACITY,
+    SERVICE_TIME,
+    Line,
+    OnLinks,
+    OnNodes,
+    ServiceSpec,
+    SetLoad,
+    Spec,
+    Step,
+    commands_in,
+    usual_rate,
+    why_too_heavy,
+)
+from playground.system_api import system_of
 
 HEAVY_RATE = 100
 """Whoever sets a workload to more requests a second probably asks about load."""

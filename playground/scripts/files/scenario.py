@@ -26,51 +26,73 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.cluster.file_access import require_files
-from playground.cluster.recording import FORMAT
-from playground.cluster.saved_files import keep_new
-from playground.config.default_cluster import CLUSTERS, named_cluster
-from playground.config.own_code import OPTIONS, hosting, is_hosted
-from playground.config.real_names import conflicts_in
-from playground.config.real_tables import settings_in, take_shorthands, translate_products, translate_table
-from playground.config.spec_tables import read_spec, with_workloads
-from playground.config.timings import REAL_SETTLE, time_to_settle
-from playground.config.variation import USE, format_for_title, key_of, values_by_key
-from playground.io import consent
-from playground.io.errors import BadInput, did_you_mean
-from playground.io.escaping import as_argument, brief, visible, visible_lines
-from playground.io.folders import state_folder
-from playground.io.input_file import read_standard_input, read_text
-from playground.io.notices import inform
-from playground.io.release import writer_of
-from playground.io.tables import Table, read_toml
-from playground.language import Ask, write_step
+from playground.cluster import FORMAT, keep_new, require_files
+from playground.config import (
+    CLUSTERS,
+    OPTIONS,
+    REAL_SETTLE,
+    USE,
+    conflicts_in,
+    format_for_title,
+    hosting,
+    is_hosted,
+    key_of,
+    named_cluster,
+    read_spec,
+    settings_in,
+    take_shorthands,
+    time_to_settle,
+    translate_products,
+    translate_table,
+    values_by_key,
+    with_workloads,
+)
+from playground.io import (
+    BadInput,
+    Table,
+    as_argument,
+    brief,
+    consent,
+    did_you_mean,
+    inform,
+    read_standard_input,
+    read_text,
+    read_toml,
+    state_folder,
+    visible,
+    visible_lines,
+    writer_of,
+)
+from playground.language import write_step
 from playground.migrations import migrate_preset, migrate_scenario, was_saved_by_a_release
+from playground.model import BUDGET, Ask, Condition, Line, Spec, commands_in, reject_excess_traffic, requests_in
 from playground.model.catalogue import INTRODUCTIONS, OWN_CODE, other_names, system_called
-from playground.model.conditions import Condition
-from playground.model.line import Line
-from playground.model.load import reject_excess_traffic
-from playground.model.spec import Spec
-from playground.model.steps import commands_in, requests
-from playground.model.untrusted import BUDGET
-from playground.nemesis.drawing import SwarmDraw, draw, draw_for_programs
-from playground.nemesis.fitting import for_production, preserving_settings
-from playground.nemesis.profiles import Chaos, profile_of, with_profile
-from playground.nemesis.subject import kinds_for, survived_kinds
-from playground.record.weaknesses import MAY_FAIL, Syntax
+from playground.nemesis import (
+    Chaos,
+    SwarmDraw,
+    draw,
+    draw_for_programs,
+    for_production,
+    kinds_for,
+    preserving_settings,
+    profile_of,
+    survived_kinds,
+    with_profile,
+)
+from playground.record import MAY_FAIL, Syntax
 from playground.scripts.files.built_in import (
     EXAMPLES,
     LABS,
+    SCRIPT_SUFFIX,
     SUFFIX,
     all_names,
-    built_in,
+    built_in_scenarios,
     is_built_in,
     lab_rules,
     question_of,
     source_of,
 )
 from playground.scripts.files.chaos_script import (
-    SCRIPT_SUFFIX,
     after_real_start,
     has_real_start,
     is_script,
@@ -84,16 +106,13 @@ from playground.scripts.files.single_fault import FAULT, SingleFault
 from playground.scripts.files.toml_tables import (
     NO_PROGRAMS,
     fill_in_cluster,
-    read_chaos,
     read_chaos_table,
     refuse_draws_of_unknown_nodes,
     runs_programs,
     step_texts,
     with_shorthands,
 )
-from playground.scripts.steps.saved_steps import marked_as_saved
-
-__all__ = ["Expectations", "Scenario", "built_in", "load", "read_chaos", "read_scenario"]
+from playground.scripts.steps import marked_as_saved
 
 SETTLE = 5_000_000
 """The default time within which a healed cluster must make progress, in microseconds."""
@@ -254,11 +273,11 @@ class Scenario(Record, frozen=True):
             return iter(())
 
         # Imported lazily, because most runs have no random faults.
-        from playground.nemesis.schedule import random_faults
+        from playground.nemesis import random_faults
 
         step_requests: list[Ask] = []
         for line in self.lines:
-            step_requests += requests(line.step)
+            step_requests += requests_in(line.step)
         swarm_draw = self.drawn_for_seed(seed).swarm_draw
         return random_faults(self.chaos, seed, self.spec, tuple(step_requests), swarm_draw)
 
@@ -333,7 +352,7 @@ def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
         folder, _, _ = name.rpartition("/")
         return _with_lab_rules(replace(scenario, typed=name), folder)
 
-    if name in built_in():
+    if name in built_in_scenarios():
         scenario = read_scenario(source_of(name), name, where=name + SUFFIX)
         return replace(scenario, typed=name)
     if is_built_in(name):  # An example, which is a chaos script.

@@ -11,8 +11,7 @@ from itertools import groupby
 from typing import NamedTuple
 from unicodedata import east_asian_width
 
-from playground.io.escaping import brief, visible
-from playground.io.release import SIGNATURE
+from playground.io import SIGNATURE, brief, visible
 from playground.scripts.files.built_in import QUESTION_MARKS, comment_text, join_lines, title_line_of
 from playground.scripts.files.chaos_script import has_valid_syntax
 from playground.scripts.files.script_header import NumberedText, is_header_line

@@ -16,22 +16,24 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
-from playground.config.default_cluster import FOR_SCRIPTS, named_cluster
-from playground.config.product_names import replace_product_names
-from playground.config.set_option import value_of
-from playground.config.variation import MOST_EXAMINED, is_other_name_of_setting, is_setting, migrated, varied
-from playground.io.amounts import without_separators
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.full_width import to_ascii
-from playground.io.ranges import WHOLE
-from playground.io.tables import Table
+from playground.config import (
+    FOR_SCRIPTS,
+    MOST_EXAMINED,
+    is_other_name_of_setting,
+    is_setting,
+    migrated,
+    named_cluster,
+    replace_product_names,
+    value_of,
+    varied,
+)
+from playground.io import WHOLE, BadInput, Table, brief, to_ascii, without_separators
 from playground.migrations import is_retired
-from playground.model.spec import Spec
-from playground.record.weaknesses import MAY_FAIL
+from playground.model import Spec
+from playground.record import MAY_FAIL
 from playground.scripts.files.compared_designs import Alternatives, read_alternatives
 
-SETTLE = "expect.settle"
+SETTLE_KEY = "expect.settle"
 """The setting for the time that the healed cluster has to recover. It belongs to the scenario, not to the cluster."""
 
 _HEADER = re.compile(r"\s*(use|seed|compare|set(?=\s+[\w.-]+\s*=))[\s=:]+(.*?)(?:\s#.*)?", re.IGNORECASE)
@@ -57,7 +59,7 @@ class Header(NamedTuple):
     """The preset cluster, before `settings` are applied."""
     seed: int
     settle: int | None
-    """The value of `SETTLE`; None if the header does not set it."""
+    """The value of `SETTLE_KEY`; None if the header does not set it."""
     settings: dict[int, str]
     """The text of each `set`, by the number of its line."""
     alternatives: tuple[Alternatives, ...]
@@ -107,7 +109,7 @@ def read_header(texts: list[NumberedText], first_step_line: int, where: str) -> 
             cluster = str(value_of(argument))
             if cluster not in specs:
                 specs[cluster] = named_cluster(cluster, place, "\n".join(line for _, line in texts))
-        elif keyword == "set" and name.strip() == SETTLE:
+        elif keyword == "set" and name.strip() == SETTLE_KEY:
             settle = _read_settle(value, place)
         elif keyword == "set" and name.strip() == MAY_FAIL:
             may_fail += read_checks(value, place)
@@ -217,7 +219,7 @@ def check_bare_sets(texts: Sequence[NumberedText], where: str, *, is_strict: boo
         as_setting = f'"set {name}={brief(setting_value)}"'
         as_request = f'"put {name} {brief(value)}"'
         is_alias = is_other_name_of_setting(spec, name)
-        is_native_name = name in (SETTLE, MAY_FAIL) or is_setting(spec, name, value)
+        is_native_name = name in (SETTLE_KEY, MAY_FAIL) or is_setting(spec, name, value)
         if is_native_name or (is_alias and is_strict):
             advice = f"missing equals sign; use {as_setting} to change the setting, or {as_request} to write a key"
             raise BadInput(f"{where}, line {number}: {advice}")

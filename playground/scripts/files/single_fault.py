@@ -9,21 +9,27 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from algorithms.units import SECOND
-from playground.cluster.commands.add_and_remove_nodes import adds_node, changes_nodes
-from playground.config.production import longest_reaction
-from playground.config.timings import time_to_start
-from playground.config.variation import key_of, values_by_key
-from playground.config.zones import nodes_in, zone_names
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
+from playground.cluster import adds_node, changes_nodes
+from playground.config import key_of, longest_reaction, nodes_in, time_to_start, values_by_key, zone_names
+from playground.io import BadInput, brief, nearest
 from playground.language import names_of, parse_step, write_step
-from playground.model.line import Line
-from playground.model.requests import verb_of
-from playground.model.spec import Spec
-from playground.model.steps import Acting, RollingRestart, Step, Wait, WaitUntil, commands_in
-from playground.model.values import ZONE, Ask, Command, SetLoad
-from playground.scripts.conditions.evaluation import asks_for_figures
-from playground.system_api.registry import system_of
+from playground.model import (
+    ZONE,
+    Acting,
+    Ask,
+    Command,
+    Line,
+    RollingRestart,
+    SetLoad,
+    Spec,
+    Step,
+    Wait,
+    WaitUntil,
+    commands_in,
+    verb_of,
+)
+from playground.scripts.conditions import asks_for_figures
+from playground.system_api import system_of
 
 FAULT = "fault"
 SHUT_DOWN, KILL, PAUSE, ISOLATE = KINDS = ("shut down", "kill", "pause", "isolate")

@@ -13,25 +13,33 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from playground.config.own_code import programs_of
-from playground.config.production import derived_settings
-from playground.config.spec_tables import read_names
-from playground.config.table_conversion import cluster_table, workload_table
-from playground.config.variation import key_of, values_by_key, varied
-from playground.io.amounts import plain_rate
-from playground.io.errors import BadInput
-from playground.io.ranges import CAPACITY, CLIENTS, NODES, PERIOD, STEPS
-from playground.io.tables import Table, merged
-from playground.language import introduced
-from playground.language.names import no_such
+from playground.config import (
+    cluster_table,
+    derived_settings,
+    key_of,
+    programs_of,
+    read_names,
+    values_by_key,
+    varied,
+    workload_table,
+)
+from playground.io import CAPACITY, CLIENTS, NODES, PERIOD, STEPS, BadInput, Table, merged, plain_rate
+from playground.language import no_such
+from playground.model import Line, Spec, introduced
 from playground.model.catalogue import HOSTS, PROGRAM
-from playground.model.line import Line
-from playground.model.spec import Spec
-from playground.nemesis.fitting import TIMES, for_production
-from playground.nemesis.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos
-from playground.nemesis.subject import kinds_for, survived_kinds
+from playground.nemesis import (
+    CHOICES,
+    PROFILES,
+    PROGRAMS,
+    TIMES,
+    UNIFORM,
+    Chaos,
+    for_production,
+    kinds_for,
+    survived_kinds,
+)
 from playground.scripts.files.chaos_script import without_comments
-from playground.system_api.faults import write_list
+from playground.system_api import write_list
 
 NO_PROGRAMS = f'this profile targets services of kind "{PROGRAM}", but this cluster has none'
 

@@ -10,36 +10,32 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.config.product_names import replace_product_names
-from playground.config.real_names import conflicts_in, relative_settings, with_requested_services
-from playground.config.timings import REAL_SETTLE, time_to_settle
-from playground.config.variation import (
+from playground.config import (
+    REAL_SETTLE,
     USE,
     as_options,
+    conflicts_in,
     format_for_title,
     key_of,
     migrated,
+    relative_settings,
     remarks_on,
+    replace_product_names,
+    time_to_settle,
     values_by_key,
     varied,
+    with_requested_services,
 )
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.problems import problem_of
-from playground.language import names_of, parse_step, write_step
-from playground.language.names import no_such
-from playground.language.resolve import affected_nodes
-from playground.language.validity import checks_of
-from playground.model.spec import Spec
-from playground.model.steps import Show, commands_in
-from playground.model.values import AnyOf, Partition
-from playground.nemesis.fitting import for_production, preserving_settings
-from playground.record.weaknesses import MAY_FAIL
+from playground.io import BadInput, brief, problem_of
+from playground.language import affected_nodes, checks_of, names_of, no_such, parse_step, write_step
+from playground.model import AnyOf, Partition, Show, Spec, commands_in
+from playground.nemesis import for_production, preserving_settings
+from playground.record import MAY_FAIL
 from playground.scripts.files.chaos_script import after_real_start, has_real_start, names_after
 from playground.scripts.files.scenario import Scenario, ScriptSource, load, script_scenario
 from playground.scripts.files.script_header import read_checks
 from playground.scripts.files.single_fault import FAULT, ONLY_FAULT, with_fault, without_fault
-from playground.scripts.steps.show import VALUE_PLACEHOLDER
+from playground.scripts.steps import VALUE_PLACEHOLDER
 
 
 def load_edited(name: str | Path, settings: Sequence[str] = ()) -> Scenario:

@@ -11,3 +11,11 @@
 Start with `situation`. Each line that the console suggests stands in backquotes and has passed `Situation.accepts`, so
 it would work at this moment. Nothing here changes the cluster.
 """
+
+# mypy: implicit-reexport
+lazy from .for_load import load_lines
+lazy from .for_scripts import advise_script
+lazy from .for_the_console import advise_console
+lazy from .help_command import explain
+lazy from .situation import Situation, capital, sentence
+lazy from .typed_settings import SET_FORM, all_settings, remark_on_name, settings_in

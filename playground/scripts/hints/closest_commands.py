@@ -9,16 +9,10 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator
 
-from playground.config.setting_names import meanings_of
-from playground.config.shorthands import is_shorthand
-from playground.io.amounts import read_duration, write_duration
-from playground.language import Form
-from playground.language.faults import DESCRIPTIONS
-from playground.language.names import words_in
-from playground.language.spellings import UNITS, VERBS
-from playground.language.table import STEPS, language
-from playground.model.load import busy_clients, random_rate
-from playground.model.spec import Spec
+from playground.config import is_shorthand, meanings_of
+from playground.io import read_duration, write_duration
+from playground.language import DESCRIPTIONS, STEPS, UNITS, VERBS, language, words_in
+from playground.model import Form, Spec, busy_clients, random_rate
 
 _NUMBER = r"(?<![\w.,])\d+(?:\.\d+)?"
 _TIME = rf"{_NUMBER}(?:us|ms|s|min|h)\b"

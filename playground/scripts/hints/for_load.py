@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from playground.config.capacity import SENDERS
-from playground.config.variation import varied
-from playground.io.errors import BadInput
-from playground.model.spec import Spec
-from playground.system_api.faults import write_list
-from playground.system_api.registry import system_of
+from playground.config import SENDERS, varied
+from playground.io import BadInput
+from playground.model import Spec
+from playground.system_api import system_of, write_list
 
 
 def load_lines(spec: Spec, service: str) -> tuple[str, ...]:

@@ -11,16 +11,12 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import reduce
 
-from playground.cluster.session import Session
-from playground.config.variation import is_other_name_of_setting, is_setting
-from playground.io.errors import BadInput, valid_values
-from playground.io.problems import Problem, problem_of
-from playground.language import Names, parse_step
-from playground.language.table import FIGURES, STEPS, language, question_for
-from playground.language.validity import declared_names
-from playground.model.metrics import QUESTION_BY_SPELLING
-from playground.model.spec import Spec
-from playground.scripts.conditions.impossible import asks_nothing
+from playground.cluster import Session
+from playground.config import is_other_name_of_setting, is_setting
+from playground.io import BadInput, Problem, problem_of, valid_values
+from playground.language import FIGURES, STEPS, Names, declared_names, language, parse_step, question_for
+from playground.model import QUESTION_BY_SPELLING, Spec
+from playground.scripts.conditions import asks_nothing
 from playground.scripts.hints.closest_commands import (
     about_load,
     from_the_table,
@@ -32,7 +28,7 @@ from playground.scripts.hints.closest_commands import (
 from playground.scripts.hints.for_the_console import LONGEST, as_hinted, intent_of, parts_of, tidied
 from playground.scripts.hints.intents import KEY, ON_REBALANCING, Intent
 from playground.scripts.hints.situation import Situation
-from playground.scripts.steps.follow import without_follow
+from playground.scripts.steps import without_follow
 
 EXAMPLES = (
     (
@@ -78,7 +74,7 @@ BARE_WORDS = {
 """What a word without its question most likely means in a condition. The patterns are applied in turn."""
 
 
-def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
+def advise_script(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     """The message of `mistake`, with what the line may mean or, for a syntax error, with examples."""
 
     def works(line: str) -> bool:

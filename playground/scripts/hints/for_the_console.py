@@ -9,17 +9,20 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from playground.cluster.commands.implied_targets import read
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.problems import Problem, problem_of
-from playground.language import Ask, affected_nodes, parse, write, write_who
-from playground.language.faults import undoing
-from playground.language.names import typo_of
-from playground.language.table import STEPS, language
-from playground.language.validity import declared_names
-from playground.model.sockets import is_socket_line
-from playground.model.values import OnNodes
+from playground.cluster import read_command
+from playground.io import BadInput, Problem, brief, problem_of
+from playground.language import (
+    STEPS,
+    affected_nodes,
+    declared_names,
+    language,
+    parse,
+    typo_of,
+    undoing,
+    write_command,
+    write_who,
+)
+from playground.model import Ask, OnNodes, is_socket_line
 from playground.scripts.hints.closest_commands import (
     about_load,
     from_the_table,
@@ -31,7 +34,7 @@ from playground.scripts.hints.help_command import nowhere, synonym_of, usable_fo
 from playground.scripts.hints.intents import INTENTS, KEY, ON_REBALANCING, Intent
 from playground.scripts.hints.situation import Advice, Situation, capital, sentence
 from playground.scripts.hints.typed_settings import can_replay, remark_on_name, settings_in, way_to_set
-from playground.text.phrases import listed
+from playground.text import listed
 
 LONGEST = 200
 """A longer line gets the parser's message as it is."""
@@ -50,7 +53,7 @@ NUMBERS = ("one", "two", "three", "four", "five")
 ROLES = {"master": "leader", "boss": "leader", "slave": "follower"}
 
 
-def advise(situation: Situation, typed: str, mistake: BadInput) -> str:
+def advise_console(situation: Situation, typed: str, mistake: BadInput) -> str:
     """`mistake` is what the line has raised."""
     return _advice(situation, typed, problem_of(mistake)).text
 
@@ -221,7 +224,7 @@ def _with_its_end(situation: Situation, line: str) -> tuple[str, str] | None:
     fault = situation.resolved(line)
     if (end := undoing(fault)) is None:
         return None
-    return (write(fault), write(end)) if isinstance(fault, OnNodes) else (line, "heal")
+    return (write_command(fault), write_command(end)) if isinstance(fault, OnNodes) else (line, "heal")
 
 
 def _without_commas(line: str) -> str:
@@ -318,7 +321,7 @@ def _by_intent(situation: Situation, line: str, problem: Problem) -> Advice | No
     if not offers and not obstacles and intent.offers:
         return None
     why = sentence(intent.why.format_map(choices[0])) if intent.why else _why(situation, choices[0]["verb"], problem)
-    if not intent.why and isinstance(read(situation.session, line), Ask):  # Its words are right.
+    if not intent.why and isinstance(read_command(situation.session, line), Ask):  # Its words are right.
         why = sentence(str(problem))
         obstacles = [obstacle for obstacle in obstacles if obstacle not in why]
     shown = [*offers][:MOST_OFFERS] or [Advice(sentence(obstacle)) for obstacle in obstacles[:1]]

@@ -5,13 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.language import Ask, Form, verb_of
-from playground.language.names import typo_of
-from playground.language.spellings import VERBS
-from playground.language.table import language
-from playground.model import wire
+from playground.io import BadInput, brief
+from playground.language import VERBS, language, typo_of
+from playground.model import FORMS, Ask, Form, verb_of
 from playground.scripts.hints.situation import Advice, Situation, example_of, sentence
 from playground.scripts.hints.typed_settings import SET_FORM, can_replay
 
@@ -34,7 +30,7 @@ def explain(situation: Situation, word: str) -> str:
     if word == "all":
         return f"help COMMAND explains one of these: {' '.join(sorted(verbs))}"
     if word not in verbs and (service := situation.service_called(word)):
-        asks = (example_of(form) for form in forms if form not in wire.FORMS and service in situation.owners([form]))
+        asks = (example_of(form) for form in forms if form not in FORMS and service in situation.owners([form]))
         own = dict.fromkeys(
             verb_of(example.request).removesuffix(" PATH") for example in asks if isinstance(example, Ask)
         )

@@ -10,17 +10,11 @@ from msgspec.structs import replace
 
 from nodes import faults
 from nodes.random_streams import RandomStream
-from playground.cluster.commands.implied_targets import in_view
-from playground.cluster.commands.no_effect import condition_of, why_void
-from playground.cluster.session import Session
-from playground.cluster.timelines import title_of
-from playground.io.errors import BadInput
-from playground.language import Ask, Command, Form, faults_of, names_of, parse, resolve
-from playground.language.faults import description_of
-from playground.language.table import language
+from playground.cluster import Session, condition_of, in_view, title_of, why_void
+from playground.io import BadInput
+from playground.language import description_of, faults_of, language, names_of, parse, resolve_command
+from playground.model import Ask, Command, Form, OnNodes, names_in, nodes_of, verb_of
 from playground.model.catalogue import system_called
-from playground.model.requests import nodes_of, verb_of
-from playground.model.values import OnNodes, names_in
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +73,7 @@ class Situation:
         session = self.session
         names = replace(names_of(session.spec), nodes=tuple(session.world.names))
         command = parse(in_view(session, line, self.service), names=names)
-        return resolve(command, session.world, session.spec, RandomStream(session.seed, "key"))
+        return resolve_command(command, session.world, session.spec, RandomStream(session.seed, "key"))
 
     def accepts(self, line: str) -> bool:
         """Whether the line would be carried out and have a point. The screen's commands must be well formed."""

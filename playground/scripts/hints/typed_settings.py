@@ -6,18 +6,23 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from playground.config.capacity import KEYS as LOAD_KEYS
-from playground.config.product_names import ProductNames
-from playground.config.setting_names import NICKNAMES, our_meaning, plain, real_names_of, why_unmodelled
-from playground.config.settings_in_force import active_settings
-from playground.config.variation import is_other_name_of_setting, is_setting
-from playground.io.escaping import as_argument, brief
-from playground.io.full_width import ascii_setting
-from playground.language import Form
-from playground.language.names import typo_of
-from playground.model.spec import Spec
+from playground.config import KEYS as LOAD_KEYS
+from playground.config import (
+    NICKNAMES,
+    ProductNames,
+    active_settings,
+    is_other_name_of_setting,
+    is_setting,
+    our_meaning,
+    plain,
+    real_names_of,
+    why_unmodelled,
+)
+from playground.io import as_argument, ascii_setting, brief
+from playground.language import typo_of
+from playground.model import Form, Spec
 from playground.scripts.hints.situation import Situation
-from playground.system_api.registry import system_of
+from playground.system_api import system_of
 
 SET_FORM = Form("set", "set SETTING=VALUE ...", "replay your actions with these settings, and compare", "set acks=1")
 LONGEST_LINE = 2_000

@@ -16,3 +16,15 @@
 
 Start with `script`. A step's grammar is in playground/language.
 """
+
+# mypy: implicit-reexport
+lazy from .actions import until_elected
+lazy from .claims import expectations, failed_steps, should_say_refused, which_step
+lazy from .evaluated_steps import EvaluatedStep, open_questions, parts_of
+lazy from .follow import FollowedCommand, followed_lines, with_time_to_follow, without_follow
+lazy from .length import Schedule, length_of, schedule_of
+lazy from .request_outcomes import StepRequest
+lazy from .saved_steps import marked_as_saved
+lazy from .script import Script
+lazy from .show import VALUE_PLACEHOLDER
+lazy from .state import GRID, LONGEST_WAIT

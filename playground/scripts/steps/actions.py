@@ -24,29 +24,42 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from nodes.random_streams import RandomStream
-from playground.cluster.commands import one_move_at_a_time
-from playground.cluster.commands.add_and_remove_nodes import carry_out, is_shutting_down
-from playground.cluster.commands.one_move_at_a_time import Delay, moving_service
-from playground.cluster.commands.several import at_an_operators_pace, leaving_nodes
-from playground.cluster.commands.standing_faults import StandingFault, restarting_halted
-from playground.cluster.commands.step_warnings import WAITED
-from playground.io.errors import BadInput
-from playground.language import parse
-from playground.language.names import IT
-from playground.language.resolve import bind, resolve
-from playground.language.selection import NoLeader
-from playground.model.line import Line
-from playground.model.requests import is_several, request_of
-from playground.model.steps import StepAction, StepActions
-from playground.model.values import Ask, Command, Group, Named, OnNodes, OnPoint, Who
+from playground import cluster
+from playground.cluster import (
+    WAITED,
+    Delay,
+    StandingFault,
+    at_an_operators_pace,
+    carry_out,
+    is_shutting_down,
+    leaving_nodes,
+    moving_service,
+    restarting_halted,
+)
+from playground.io import BadInput
+from playground.language import IT, NoLeader, bind, parse, resolve_command
+from playground.model import (
+    Ask,
+    Command,
+    Group,
+    Line,
+    Named,
+    OnNodes,
+    OnPoint,
+    StepAction,
+    StepActions,
+    Who,
+    is_several,
+    request_of,
+)
 from playground.scripts.steps.claims import claim, refusal_remedy, with_remedy
 from playground.scripts.steps.request_outcomes import StepRequest
 from playground.scripts.steps.saved_steps import is_recorded_request
 from playground.scripts.steps.state import GRID, LONGEST_WAIT, ScriptState, Thread
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
-    from playground.system_api.running import Done
+    from playground.cluster import Session
+    from playground.system_api import Done
 
 
 def act(
@@ -298,9 +311,9 @@ def _until_its_turn(script: ScriptState, action: StepAction, line: Line | None) 
     if line is None or is_recorded_request(line):
         return
     if action.refused:
-        yield from one_move_at_a_time.until_answered(lambda: script.session, action.command)
+        yield from cluster.until_answered(lambda: script.session, action.command)
         return
-    delay = yield from one_move_at_a_time.until_accepted(lambda: script.session, action.command, script.undone_at)
+    delay = yield from cluster.until_accepted(lambda: script.session, action.command, script.undone_at)
     if delay is not None:
         script.step_warnings.note(line.number, WAITED, f"this step {delay.clause}")
 
@@ -312,7 +325,7 @@ def until_elected(session: Session, command: Command) -> Thread:
     while session.spec.script_rules and world.now < deadline:
         try:
             # A throwaway random stream, so that this trial does not change the nodes that the command will choose.
-            resolve(command, world, session.spec, RandomStream(session.seed, "dry run"))
+            resolve_command(command, world, session.spec, RandomStream(session.seed, "dry run"))
             return
         except NoLeader:
             yield world.now + GRID

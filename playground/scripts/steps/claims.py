@@ -7,16 +7,30 @@ from operator import attrgetter
 
 from msgspec.structs import replace
 
-from playground.checks.verdict import Finding
-from playground.language import write_duration, write_step
-from playground.model.conditions import Both, Call, Condition, Either, ValueComparison, asks
-from playground.model.line import Claim, Line
-from playground.model.metrics import BY_QUESTION, RECOVERY, Unit
-from playground.model.requests import is_several
-from playground.model.steps import Expect, ExpectFor, StepAction, Wait, WaitUntil, introduced
-from playground.scripts.conditions.causes import causes_behind
-from playground.scripts.conditions.evaluation import Value, calls_in
-from playground.scripts.conditions.impossible import impossible
+from playground.checks import Finding
+from playground.io import write_duration
+from playground.language import write_step
+from playground.model import (
+    BY_QUESTION,
+    RECOVERY,
+    Both,
+    Call,
+    Claim,
+    Condition,
+    Either,
+    Expect,
+    ExpectFor,
+    Line,
+    StepAction,
+    Unit,
+    ValueComparison,
+    Wait,
+    WaitUntil,
+    asks,
+    introduced,
+    is_several,
+)
+from playground.scripts.conditions import Value, calls_in, causes_behind, explain_impossible
 from playground.scripts.steps.member_changes import change_complaint
 from playground.scripts.steps.request_outcomes import StepRequest, complaint
 from playground.scripts.steps.state import LONGEST_WAIT, ScriptState
@@ -85,7 +99,7 @@ def claim(
 def why_impossible(script: ScriptState, condition: Condition) -> str:
     """Why no state can change the outcome; empty if one can. Ask when the step ends, since it may add nodes."""
     later = (name for line in script.left for name in introduced(line.step))
-    return impossible(condition, script.session, (*script.names, *later))
+    return explain_impossible(condition, script.session, (*script.names, *later))
 
 
 def _may_come_true(script: ScriptState, condition: Condition) -> bool:

@@ -5,12 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from playground.language.table import FIGURES
-from playground.model.conditions import Both, Call, Condition, ValueComparison
-from playground.model.line import Line
-from playground.model.values import Group
-from playground.scripts.conditions.evaluation import calls_in
-from playground.scripts.conditions.inquiry import Value
+from playground.language import FIGURES
+from playground.model import Both, Call, Condition, Group, Line, ValueComparison
+from playground.scripts.conditions import Value, calls_in
 
 
 class EvaluatedStep(NamedTuple):

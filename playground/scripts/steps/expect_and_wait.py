@@ -6,12 +6,10 @@ per millisecond.
 
 from __future__ import annotations
 
-from playground.io.errors import BadInput
-from playground.language import write_duration, write_step
-from playground.model.conditions import Condition
-from playground.model.line import Line
-from playground.model.steps import Sometimes
-from playground.scripts.conditions.evaluation import answers_to, calls_in, explain_answers
+from playground.io import BadInput, write_duration
+from playground.language import write_step
+from playground.model import Condition, Line, Sometimes
+from playground.scripts.conditions import answers_to, calls_in, explain_answers
 from playground.scripts.steps.claims import claim, why_impossible
 from playground.scripts.steps.state import GRID, ScriptState, Thread
 

@@ -10,12 +10,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from algorithms.units import SECOND
-from playground.config.production import longest_reaction
-from playground.io.errors import BadInput
-from playground.language import Command, Step
-from playground.model.line import Line
-from playground.model.spec import Spec
-from playground.model.steps import After, At, Now, RollingRestart, Wait
+from playground.config import longest_reaction
+from playground.io import BadInput
+from playground.model import After, At, Command, Line, Now, RollingRestart, Spec, Step, Wait
 
 TO_THE_OUTCOME = 8 * SECOND
 """The wait after a followed command that has none. It is enough for the ring to replace a dead node."""

@@ -8,18 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from playground.model.steps import (
-    After,
-    At,
-    Every,
-    ExpectFor,
-    Now,
-    RollingRestart,
-    Step,
-    StepAction,
-    Wait,
-    WaitUntil,
-)
+from playground.model import After, At, Every, ExpectFor, Now, RollingRestart, Step, StepAction, Wait, WaitUntil
 
 
 class Schedule(NamedTuple):

@@ -4,13 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from playground.io.errors import BadInput
-from playground.language import write_who
-from playground.language.names import IT
-from playground.language.resolve import bind_node
-from playground.model.line import Line
-from playground.model.steps import At, Changes, Every
-from playground.model.values import Named, Who
+from playground.io import BadInput
+from playground.language import IT, bind_node, write_who
+from playground.model import At, Changes, Every, Line, Named, Who
 from playground.scripts.steps.actions import act_if_possible
 from playground.scripts.steps.state import ScriptState, Thread
 

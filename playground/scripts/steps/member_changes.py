@@ -11,12 +11,9 @@ from typing import NamedTuple
 
 from algorithms.hindsight import Declined
 from algorithms.machine import Failed
-from playground.cluster.requests import reason_of
-from playground.cluster.session import Session
-from playground.cluster.timelines import state_of
-from playground.health.member_changes import ChangeStatus, Stage
-from playground.model.requests import nodes_of, verb_of
-from playground.model.values import Ask, names_in
+from playground.cluster import Session, reason_of, state_of
+from playground.health import ChangeStage, ChangeStatus
+from playground.model import Ask, names_in, nodes_of, verb_of
 from playground.scripts.steps.request_outcomes import StepRequest
 
 
@@ -57,8 +54,8 @@ class MemberChanges:
             status = self._status(session, request_id)
             if status is None or session.answers.outcome(request_id) is None:
                 continue
-            is_stuck = status.stage is Stage.BLOCKED and is_last_step
-            if status.stage in (Stage.DONE, Stage.ROLLED_BACK) or is_stuck:
+            is_stuck = status.stage is ChangeStage.BLOCKED and is_last_step
+            if status.stage in (ChangeStage.DONE, ChangeStage.ROLLED_BACK) or is_stuck:
                 self._close(request_id, self.setback(session, request_id))
 
     def supersede(self, session: Session, later_id: int) -> None:
@@ -78,14 +75,14 @@ class MemberChanges:
         world = session.world
         session.answers.copy_outcomes_from(world)
         outcome = session.answers.outcome(request_id)
-        status = self._status(session, request_id) or ChangeStatus(Stage.ABSENT)
-        if outcome is None or status.stage in (Stage.MOVING, Stage.DONE):
+        status = self._status(session, request_id) or ChangeStatus(ChangeStage.ABSENT)
+        if outcome is None or status.stage in (ChangeStage.MOVING, ChangeStage.DONE):
             return None
 
         answered_at = world.answered_at.get(request_id, world.now)
         if isinstance(outcome, Failed | Declined):
             return Setback(f"refused: {outcome.reason}", answered_at, had_begun=False)
-        if status.stage is not Stage.ABSENT:
+        if status.stage is not ChangeStage.ABSENT:
             return Setback(status.reason, world.now, had_begun=True)
         if error := reason_of(outcome):
             return Setback(f"it did not take effect: {error}", answered_at, had_begun=False)

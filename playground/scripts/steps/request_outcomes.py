@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from algorithms.hindsight import TurnedAway
 from algorithms.machine import Failed, Record, Unknown
-from playground.checks.histories.history import NotDone
-from playground.cluster.requests import Answers
+from playground.checks import NotDone
+from playground.cluster import Answers
 
 
 class StepRequest(Record, frozen=True):

@@ -5,14 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterator
 
 from nodes.random_streams import RandomStream
-from playground.cluster.session import Session
-from playground.config.production import longest_reaction
-from playground.language import affected_nodes, resolve, write_duration, write_who
-from playground.model.conditions import Call, ValueComparison, Word
-from playground.model.steps import StepAction, StepActions
-from playground.model.values import Command, Named, OnNodes, Who
-from playground.scripts.conditions.evaluation import explain, holds
-from playground.scripts.conditions.inquiry import Inquiry
+from playground.cluster import Session
+from playground.config import longest_reaction
+from playground.io import write_duration
+from playground.language import affected_nodes, resolve_command, write_who
+from playground.model import Call, Command, Named, OnNodes, StepAction, StepActions, ValueComparison, Who, Word
+from playground.scripts.conditions import Inquiry, explain, holds
 
 LONGEST_RECOVERY = 30_000_000
 """How long a rolling restart waits at most for a healthy cluster, in microseconds."""
@@ -30,7 +28,7 @@ def roll(
     """
     choice = RandomStream(session().seed, "rolling restart")
     awaited = None
-    for node in (*affected_nodes(resolve(servers, session().world, session().spec, choice)), None):
+    for node in (*affected_nodes(resolve_command(servers, session().world, session().spec, choice)), None):
         latest = session().world.now + _longest_wait(session())
         while _is_missing(session(), awaited) or not holds(HEALTHY, Inquiry(session()), {}):
             if session().world.now >= latest:

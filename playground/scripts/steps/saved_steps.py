@@ -10,9 +10,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.model.line import Line
-from playground.model.steps import At, Wait
-from playground.model.values import Ask
+from playground.model import Ask, At, Line, Wait
 
 
 def marked_as_saved(lines: Sequence[Line]) -> tuple[Line, ...]:

@@ -25,29 +25,32 @@ from typing import TYPE_CHECKING, assert_never
 
 from algorithms.units import SECOND
 from nodes.faults import When
-from playground.checks.histories.history import NotDone
-from playground.io.errors import BadInput
-from playground.language import faults_of, parse
-from playground.language.resolve import bind, bind_node
-from playground.model.line import Claim, Line
-from playground.model.steps import (
+from playground.checks import NotDone
+from playground.io import BadInput
+from playground.language import bind, bind_node, faults_of, parse
+from playground.model import (
     After,
     At,
     Changes,
+    Claim,
     Every,
     Expect,
     ExpectFor,
+    Group,
     Let,
+    Line,
+    Named,
     Now,
+    OnNodes,
     RollingRestart,
     Show,
     Sometimes,
     Wait,
     WaitUntil,
+    Who,
 )
-from playground.model.values import Group, Named, OnNodes, Who
-from playground.nemesis.observing import ObservingFaults
-from playground.scripts.conditions.inquiry import Inquiry
+from playground.nemesis import ObservingFaults
+from playground.scripts.conditions import Inquiry
 from playground.scripts.steps.actions import act, excuse_pending_requests, until_answered
 from playground.scripts.steps.claims import claim, with_requests
 from playground.scripts.steps.expect_and_wait import expect, expect_for, sometimes, wait_until
@@ -58,7 +61,7 @@ from playground.scripts.steps.show import VALUE_PLACEHOLDER, ShowEvaluator
 from playground.scripts.steps.state import ScriptState, Thread
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
 
 class Script(ScriptState):

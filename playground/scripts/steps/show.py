@@ -8,20 +8,18 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from playground.health.holdings import Held
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
+from playground.health import Held
+from playground.io import BadInput, visible
 from playground.language import write_term
+from playground.model import HOLDINGS, Call, Show, Word
 from playground.model.catalogue import names
-from playground.model.conditions import Call, Word
-from playground.model.steps import HOLDINGS, Show
-from playground.record.account import ReportBlock
-from playground.scripts.conditions.evaluation import Bound, format_answer, look_up, with_unit
-from playground.system_api.registry import load_system, system_of
+from playground.record import ReportBlock
+from playground.scripts.conditions import Bound, format_answer, look_up, with_unit
+from playground.system_api import load_system, system_of
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
-    from playground.system_api.system import Holdings
+    from playground.cluster import Session
+    from playground.system_api import Holdings
 
 VALUE_PLACEHOLDER = "{}"
 """A label with this is a sentence, and the answer takes its place. It states the result of a run that passes."""

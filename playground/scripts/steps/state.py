@@ -7,17 +7,11 @@ from collections.abc import Generator, Mapping
 from heapq import heappush
 from typing import TYPE_CHECKING, NamedTuple
 
-from playground.cluster.commands.standing_faults import StandingFaults
-from playground.cluster.commands.step_warnings import StepWarnings
-from playground.language import write_step
-from playground.language.resolve import bind_node
-from playground.model.conditions import Call, Condition
-from playground.model.line import Claim, Line
-from playground.model.steps import StepAction
-from playground.model.values import Group, Who
-from playground.record.account import ReportBlock
-from playground.scripts.conditions.evaluation import Bound, Value, explain, holds, look_up, named
-from playground.scripts.conditions.inquiry import Inquiry
+from playground.cluster import StandingFaults, StepWarnings
+from playground.language import bind_node, write_step
+from playground.model import Call, Claim, Condition, Group, Line, StepAction, Who
+from playground.record import ReportBlock
+from playground.scripts.conditions import Bound, Inquiry, Value, explain, holds, look_up, named
 from playground.scripts.steps.evaluated_steps import EvaluatedStep, open_questions
 from playground.scripts.steps.follow import FollowedCommand
 from playground.scripts.steps.member_changes import MemberChanges
@@ -25,7 +19,7 @@ from playground.scripts.steps.request_outcomes import StepRequest
 from playground.scripts.steps.saved_steps import is_saved_session
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
 GRID = 1_000
 """The minimum time between two checks of a waiting step (microseconds of virtual time)."""

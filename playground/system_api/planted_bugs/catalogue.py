@@ -12,7 +12,7 @@ from functools import cache
 from importlib import import_module
 from typing import NamedTuple
 
-from playground.io.errors import BadInput, nearest
+from playground.io import BadInput, nearest
 from playground.model.catalogue import BUILT_IN, system_called
 from playground.system_api.planted_bugs.mutation import Collection, Mutation, diff, planted, planted_now
 from playground.system_api.registry import from_elsewhere, system_of
@@ -28,7 +28,7 @@ class PlantedBug(NamedTuple):
 
 
 @cache
-def planted_bugs() -> dict[str, PlantedBug]:
+def all_planted_bugs() -> dict[str, PlantedBug]:
     """Every planted bug by its name, in the order of the systems."""
     found: dict[str, PlantedBug] = {}
     for system in (*map(system_of, BUILT_IN), *from_elsewhere()):
@@ -48,7 +48,7 @@ def planted_bugs() -> dict[str, PlantedBug]:
 
 def planted_bug(name: str) -> PlantedBug:
     """The planted bug of this name. Raises BadInput."""
-    known = planted_bugs()
+    known = all_planted_bugs()
     if name not in known:
         hint = nearest(name, known) or '; run "playground museum" to list the bugs'
         raise BadInput(f'unknown planted bug "{name}"{hint}')
@@ -62,7 +62,7 @@ def with_bug(name: str | None) -> AbstractContextManager[object]:
 
 def chosen(names: Iterable[str]) -> tuple[str, ...]:
     """The bugs that these names mean, each of a bug, a system or `benchmark`; without names, all. Raises BadInput."""
-    known = planted_bugs()
+    known = all_planted_bugs()
     systems = dict.fromkeys(bug.system for bug in known.values())
     found: dict[str, None] = {}
     for name in tuple(names) or systems:
@@ -74,7 +74,7 @@ def chosen(names: Iterable[str]) -> tuple[str, ...]:
 
 def catalogue() -> str:
     """All planted bugs by system: name, what is forgotten, source."""
-    found = planted_bugs().values()
+    found = all_planted_bugs().values()
     width = max(len(bug.mutation.name) for bug in found)
     systems = dict.fromkeys(bug.system for bug in found)
     return "\n\n".join(_of_system(system, found, width) for system in systems)

@@ -8,9 +8,9 @@ from typing import Any
 from algorithms.balancer.worker import Worker
 from algorithms.units import SECOND
 from nodes.world import World
-from playground.health.gauges import Gauge, Gauges
-from playground.model.spec import ServiceSpec, Spec
-from playground.system_api.capacity import Capacity, stated
+from playground.health import Gauge, Gauges
+from playground.model import ServiceSpec, Spec
+from playground.system_api import Capacity, stated
 from playground.systems.balancer.system import SYSTEM
 
 

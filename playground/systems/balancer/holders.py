@@ -10,16 +10,15 @@ from algorithms.balancer.view import BalancerView
 from algorithms.machine import Note, Send
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.calls import queued_commands
-from playground.health.holdings import Held, Holders, Holding, Shares
-from playground.health.timeline import Timeline
-from playground.system_api.inspection import Farewell, Welcome
+from playground.checks import queued_commands
+from playground.health import Held, Holders, Holding, Shares, Timeline
+from playground.system_api import Farewell, Welcome
 from playground.systems.balancer.report import BalancerLedger, views
 from playground.systems.balancer.state import BalancerState
-from playground.text.phrases import they
+from playground.text import they
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
 
 class BalancerHolders(Holders):

@@ -10,8 +10,8 @@ from algorithms.balancer.view import BalancerView
 from algorithms.machine import Asked, Record, Send
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.health.holdings import imbalance
-from playground.system_api.system import Section
+from playground.health import imbalance
+from playground.system_api import Section
 
 
 def views[V: Record](world: World, service: str, kind: type[V]) -> dict[str, V]:

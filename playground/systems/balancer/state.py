@@ -12,17 +12,15 @@ from algorithms.balancer.client import BalancerClient
 from algorithms.balancer.view import BalancerView, WorkerView
 from algorithms.balancer.worker import Worker
 from algorithms.machine import counted
-from playground.checks.calls import client_of
-from playground.health.causes import OVERLOADED, Cause, Missing, Reason
-from playground.health.state import Hop, Past, ServiceState
-from playground.health.values import Health, Status
+from playground.checks import client_of
+from playground.health import OVERLOADED, Cause, Health, Hop, Missing, Past, Reason, ServiceState, Status
 from playground.systems.balancer.report import views
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 if TYPE_CHECKING:
     from nodes.world import World
-    from playground.model.spec import ServiceSpec
-    from playground.system_api.running import Running
+    from playground.model import ServiceSpec
+    from playground.system_api import Running
 
 
 OVERLOAD = 5

@@ -8,13 +8,11 @@ from algorithms.balancer import rules
 from algorithms.balancer.messages import Busy, Finished, Job, Request, Response
 from algorithms.machine import counted
 from nodes.observation import Turn
-from playground.health.story import Narrator, cites
-from playground.health.values import Health
-from playground.model.chapter import Chapter, rules_in
-from playground.model.log_line import Sort
-from playground.system_api.service_log import ServiceNotes
+from playground.health import Health, Narrator, cites
+from playground.model import Chapter, Sort, rules_in
+from playground.system_api import ServiceNotes
 from playground.systems.balancer.state import BalancerState
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 BALANCER = Chapter(
     "balancer",

@@ -11,13 +11,11 @@ from algorithms.balancer.view import BalancerView, WorkerView
 from algorithms.machine import Record, counted
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
-from playground.io.errors import BadInput
-from playground.io.ranges import NODES, SOME, TIME_OR_NONE, Range
-from playground.language.names import no_such
-from playground.model.values import Ask, Named, Reach
-from playground.model.workload import WorkloadSpec
-from playground.system_api.system import (
+from playground.checks import HistoryRecorder
+from playground.io import NODES, SOME, TIME_OR_NONE, BadInput, Range
+from playground.language import no_such
+from playground.model import Ask, Named, Reach, WorkloadSpec
+from playground.system_api import (
     Checker,
     Checking,
     FaultModel,
@@ -34,12 +32,12 @@ from playground.systems.balancer.holders import BalancerHolders, farewell, left_
 from playground.systems.balancer.report import BalancerLedger, section, views
 from playground.systems.balancer.state import BalancerState, Settling, queued_jobs
 from playground.systems.balancer.story import BalancerLog, BalancerNarrator
-from playground.systems.replicated.language.verbs import Members
+from playground.systems.replicated import Members
 
 if TYPE_CHECKING:
-    from playground.io.tables import Table
-    from playground.model.spec import ServiceSpec
-    from playground.system_api.running import Running
+    from playground.io import Table
+    from playground.model import ServiceSpec
+    from playground.system_api import Running
 
 VERBS = ("get", "members")
 

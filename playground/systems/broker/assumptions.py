@@ -8,13 +8,12 @@ from __future__ import annotations
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import AlterTopic, CreateTopic, DeleteTopic
 from algorithms.broker.declared_topics import DeclaredTopic
-from playground.health.unavailability import MissingResource
-from playground.language.faults import LOSSY
-from playground.record.words.moves import REASSIGNMENT
-from playground.system_api.assumptions import CUTS, NO_BATCHING, STARTS, STOPS, Assumption, ServiceFacts, data_size
-from playground.system_api.faults import write_list
+from playground.health import MissingResource
+from playground.language import LOSSY
+from playground.record import REASSIGNMENT
+from playground.system_api import CUTS, NO_BATCHING, STARTS, STOPS, Assumption, ServiceFacts, data_size, write_list
 from playground.systems.broker.topic_settings import TopicSettings
-from playground.text.phrases import lasting
+from playground.text import lasting
 
 
 def _topics(run: ServiceFacts) -> TopicSettings:

@@ -13,9 +13,8 @@ from algorithms.broker.messages.data import FetchResponse, ProduceRequest, Trans
 from algorithms.broker.replication.catch_up import count_records
 from algorithms.units import MS, SECOND
 from nodes.work import PASSING_ON, Context, Cost, Prices
-from playground.model.load import senders_to
-from playground.model.spec import ServiceSpec, Spec
-from playground.system_api.capacity import Capacity, stated
+from playground.model import ServiceSpec, Spec, senders_to
+from playground.system_api import Capacity, stated
 from playground.systems.broker.gauges import BrokerGauges
 from playground.systems.broker.workload import BrokerWorkload
 

@@ -8,11 +8,10 @@ from typing import NamedTuple
 
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import counted
-from playground.io.ranges import CLIENTS
-from playground.io.tables import Table
-from playground.language.names import next_name
-from playground.model.spec import ServiceSpec
-from playground.system_api.faults import write_list
+from playground.io import CLIENTS, Table
+from playground.language import next_name
+from playground.model import ServiceSpec
+from playground.system_api import write_list
 from playground.systems.broker.language.consumers import settings_of
 from playground.systems.broker.workload import BrokerWorkload
 

@@ -13,8 +13,8 @@ from algorithms.broker.without_tcp import BrokerWithoutTcp
 from algorithms.units import SECOND
 from nodes.node import Factory
 from nodes.random_streams import RandomStream
-from playground.config.production import head_start_for
-from playground.model.spec import Spec
+from playground.config import head_start_for
+from playground.model import Spec
 
 LATEST_PHASE = 3_600 * SECOND
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.system_api.showing import Showing
+from playground.system_api import Showing
 from playground.systems.broker.workload import BrokerWorkload
 
 TOPIC = "orders"

@@ -17,8 +17,8 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.units import SECOND
 from nodes.work import PASSING_ON
 from nodes.world import World
-from playground.checks.calls import client_of
-from playground.health.gauges import Gauge, Gauges
+from playground.checks import client_of
+from playground.health import Gauge, Gauges
 
 RECENT_READINGS = 8
 BUSY = 0.75

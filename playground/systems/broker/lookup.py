@@ -32,7 +32,7 @@ from algorithms.broker.transactions.transaction import Transaction
 from algorithms.broker.view import BrokerClientView
 from algorithms.machine import Record
 from nodes.world import World
-from playground.checks import calls
+from playground import checks
 
 Log = tuple[TopicPartition, int]
 """A partition and its topic's id, because a later topic may have the same name."""
@@ -55,7 +55,7 @@ def clients(world: World, service: str) -> dict[str, BrokerClient]:
     """Return each client machine that is up, by node."""
     machines = {}
     for name in world.nodes:
-        client = calls.client_of(world, name, service)
+        client = checks.client_of(world, name, service)
         if isinstance(client, BrokerClient):
             machines[name] = client
     return machines
@@ -76,13 +76,13 @@ def client_views(world: World, service: str) -> dict[str, BrokerClientView]:
 
 def client_of(world: World, name: str, service: str) -> BrokerClient | None:
     """Return the client on this node, unwrapped from any workload that drives it; None if no client is up there."""
-    client = calls.client_of(world, name, service)
+    client = checks.client_of(world, name, service)
     return client if isinstance(client, BrokerClient) else None
 
 
 def broker_services(world: World) -> tuple[str, ...]:
     """Return the names of the services that have at least one broker that is up."""
-    return calls.services_with(world, BrokerMachine)
+    return checks.services_with(world, BrokerMachine)
 
 
 # ---------------------------------------------------------------- metadata and replicas

@@ -12,7 +12,7 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.tcp.channels import channel_of
 from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
-from playground.system_api.production import Default, Production
+from playground.system_api import Default, Production
 from playground.systems.broker.assumptions import ASSUMPTIONS, DIFFERENCES
 from playground.systems.broker.real_setting_names import SPELLING
 from playground.systems.broker.settings import REAL_TIMINGS

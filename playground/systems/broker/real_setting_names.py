@@ -8,10 +8,8 @@ from typing import Any
 
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.units import MS, SECOND
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.ranges import CENTURY, COUNT, WHOLE
-from playground.system_api.spelling import Changes, Notation, Spelling
+from playground.io import CENTURY, COUNT, WHOLE, BadInput, brief
+from playground.system_api import Changes, Notation, Spelling
 from playground.systems.broker import idempotence, rebalance_protocol
 from playground.systems.broker.settings import CLIENT_RANGES
 

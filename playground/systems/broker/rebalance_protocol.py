@@ -9,11 +9,11 @@ from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING
 
 from algorithms.broker.client_settings import BrokerClientSettings
-from playground.io.tables import Table
+from playground.io import Table
 from playground.systems.broker.language.consumers import settings_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 KEY = "rebalance_protocol"
 EAGER = "eager"

@@ -7,23 +7,41 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.health.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
-from playground.health.holdings import Held
-from playground.health.summary_rows import SummaryValue
-from playground.io.escaping import visible
-from playground.record.figures import ServiceFigures, TopicFigures
-from playground.record.findings import OUTAGES
-from playground.record.incidents.group_record import GROUP, GroupIncidentKind, GroupRecord, has_open_pause, unread_times
-from playground.record.measured.moves import added_up, by_holding
-from playground.record.metrics import FAILED, OUTAGE, REQUESTS, count_metric, declared_metric, range_metric
-from playground.record.service_record import SERVICE, Labels, Metric, Reporting, ServiceFinding, ServiceRecord
-from playground.record.topics import TOPIC
-from playground.record.words.groups import group_headline, unread_phrases
-from playground.record.words.impact import MOST_TOPICS
-from playground.record.words.labels import measure_of, value_of, written
+from playground.health import LONG_UNREAD, NEVER_READ, READ_TWICE, Held, SummaryValue
+from playground.io import visible
+from playground.record import (
+    FAILED,
+    GROUP,
+    MOST_TOPICS,
+    OUTAGE,
+    OUTAGES,
+    REQUESTS,
+    SERVICE,
+    TOPIC,
+    GroupIncidentKind,
+    GroupRecord,
+    Labels,
+    Metric,
+    Reporting,
+    ServiceFigures,
+    ServiceFinding,
+    ServiceRecord,
+    TopicFigures,
+    added_up,
+    by_holding,
+    count_metric,
+    declared_metric,
+    group_headline,
+    has_open_pause,
+    measure_of,
+    range_metric,
+    unread_phrases,
+    unread_times,
+    value_of,
+    written,
+)
 from playground.systems.broker.topic_settings import TopicSettings
-from playground.text.phrases import listed
-from playground.text.values import join_with_and
+from playground.text import join_with_and, listed
 
 LAG = "unread_for"
 SLOWEST = "latency_max"

@@ -11,10 +11,10 @@ from algorithms.broker.commands import AlterTopic, CreateTopic
 from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Record
-from playground.health.unavailability import Work
-from playground.language import write_duration
-from playground.model.spec import ServiceSpec
-from playground.system_api.cures import Cure, Exposure, for_all_clients
+from playground.health import Work
+from playground.io import write_duration
+from playground.model import ServiceSpec
+from playground.system_api import Cure, Exposure, for_all_clients
 from playground.systems.broker.language.consumers import client_settings
 from playground.systems.broker.settings import FACTORS
 from playground.systems.broker.topic_settings import TopicSettings

@@ -13,17 +13,13 @@ from algorithms.broker.topics import INTERNAL, is_topic_name
 from algorithms.broker.transactions.transaction import LAST_EPOCH
 from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
-from playground.io.amounts import write_duration
-from playground.io.escaping import brief
-from playground.io.ranges import COUNT, NODES, SOME, TIME_OR_NONE, WHOLE, Range, Ranges
-from playground.system_api.machines import Variable
-from playground.system_api.timings import RealTimings
+from playground.io import COUNT, NODES, SOME, TIME_OR_NONE, WHOLE, Range, Ranges, brief, write_duration
+from playground.system_api import RealTimings, Variable
 from playground.systems.broker.workload import BrokerWorkload
 
 if TYPE_CHECKING:
-    from playground.io.tables import Table
-    from playground.model.spec import ServiceSpec
-    from playground.model.workload import WorkloadSpec
+    from playground.io import Table
+    from playground.model import ServiceSpec, WorkloadSpec
 
 FACTORS = ("default_replication_factor", "offsets_topic_replication_factor", "transaction_topic_replication_factor")
 PARTITIONS = Range(1, 200)

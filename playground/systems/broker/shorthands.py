@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from playground.io.ranges import Range
-from playground.io.tables import Table
-from playground.language.names import next_name
+from playground.io import Range, Table
+from playground.language import next_name
 from playground.systems.broker import rebalance_protocol
 from playground.systems.broker.client_plan import ClientPlan
 from playground.systems.broker.language.consumers import SPARE
@@ -16,8 +15,7 @@ from playground.systems.broker.topic_keys import CONSUMERS, MOST_TOPICS, PREFIX
 from playground.systems.broker.workload import BrokerWorkload
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
-    from playground.model.workload import WorkloadSpec
+    from playground.model import ServiceSpec, WorkloadSpec
 
 SIZES = ("consumers", "topics")
 SHORTHANDS = (*SIZES, rebalance_protocol.KEY)

@@ -42,23 +42,21 @@ from algorithms.raft.messages import AppendEntries, Message
 from algorithms.zoning import Zoning
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
-from playground.checks.invariants import INVARIANTS
-from playground.checks.verdict import CheckResult
-from playground.health.group_history import GroupHistory
-from playground.health.unavailability import Work
-from playground.system_api.cures import Cure, Exposure
-from playground.system_api.faults import write_list
-from playground.system_api.system import (
+from playground.checks import INVARIANTS, CheckResult, HistoryRecorder
+from playground.health import GroupHistory, Work
+from playground.system_api import (
     Checker,
     Checking,
+    Cure,
     Demo,
+    Exposure,
     FaultModel,
     Inspection,
     Machines,
     Messaging,
     Requests,
     System,
+    write_list,
 )
 from playground.systems.broker import checks, topic_keys
 from playground.systems.broker.checks.checker import BrokerChecker
@@ -99,8 +97,7 @@ from playground.systems.broker.validation import PLACES, VERBS, place, refusal, 
 from playground.systems.broker.workload import BrokerWorkload, BrokerWorkloads
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
-    from playground.model.values import Ask
+    from playground.model import Ask, ServiceSpec, Spec
 
 
 MESSAGES: tuple[type[Record], ...] = (

@@ -10,10 +10,9 @@ from typing import Any
 
 from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.broker.settings import BrokerSettings
-from playground.io.tables import Table
-from playground.model.spec import ServiceSpec
-from playground.model.workload import WorkloadSpec
-from playground.system_api.faults import write_list
+from playground.io import Table
+from playground.model import ServiceSpec, WorkloadSpec
+from playground.system_api import write_list
 from playground.systems.broker.client_plan import ClientPlan
 from playground.systems.broker.topic_keys import PREFIX, read_declarations
 from playground.systems.broker.workload import BrokerWorkload, Producer, read_producers

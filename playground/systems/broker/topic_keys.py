@@ -5,10 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from algorithms.broker.topics import INTERNAL, LONGEST_NAME, is_topic_name
-from playground.io.errors import valid_values
-from playground.io.escaping import brief, written
-from playground.io.ranges import NODES, TRAFFIC, Range
-from playground.io.tables import Table
+from playground.io import NODES, TRAFFIC, Range, Table, brief, valid_values, written
 from playground.systems.broker.settings import NAME_RULE, PARTITIONS
 
 PREFIX = "topic."

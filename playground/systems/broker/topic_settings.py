@@ -17,8 +17,7 @@ from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL
 from algorithms.machine import Record
-from playground.model.spec import ServiceSpec
-from playground.model.workload import WorkloadSpec
+from playground.model import ServiceSpec, WorkloadSpec
 from playground.systems.broker.workload import BrokerWorkload, read_producers
 
 

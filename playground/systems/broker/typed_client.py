@@ -10,20 +10,12 @@ from algorithms.broker import commands
 from algorithms.broker.errors import Error
 from algorithms.broker.topics import TopicConfig, TopicPartition, is_topic_name, write_partition
 from algorithms.units import SECOND
-from playground.io.errors import BadInput
-from playground.io.ranges import COUNT, NODES
+from playground.io import COUNT, NODES, BadInput
 from playground.systems.broker import lookup
 from playground.systems.broker.language.verbs import OFFSETS
 from playground.systems.broker.settings import PARTITIONS
 from playground.systems.broker.typed_consumer import Consumer, TopicRecord, record_of, settings_of
-from playground.typed_clients.blocks import block
-from playground.typed_clients.service_client import (
-    LEADER_WAIT,
-    RequestFailed,
-    ServiceClient,
-    checked_number,
-    checked_text,
-)
+from playground.typed_clients import LEADER_WAIT, RequestFailed, ServiceClient, block, checked_number, checked_text
 
 LONGEST_START = 5 * SECOND
 """A broker that has not registered by then is kept from it by a fault."""

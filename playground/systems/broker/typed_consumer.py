@@ -20,17 +20,9 @@ from algorithms.broker.commands import Consumed
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer, Asked, Invoke
 from nodes.observation import Observation, Turn, Watch
-from playground.io.errors import BadInput
-from playground.io.ranges import COUNT, SOME
+from playground.io import COUNT, SOME, BadInput
 from playground.systems.broker import lookup
-from playground.typed_clients.service_client import (
-    SHORTEST_FAILURE,
-    Caller,
-    RequestError,
-    RequestFailed,
-    checked_number,
-    microseconds,
-)
+from playground.typed_clients import SHORTEST_FAILURE, Caller, RequestError, RequestFailed, checked_number, microseconds
 
 
 @dataclass(frozen=True)

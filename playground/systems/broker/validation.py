@@ -16,12 +16,10 @@ from algorithms.broker.topics import INTERNAL, TopicConfig, TopicPartition, writ
 from algorithms.machine import Record
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.checks.calls import queued_commands
-from playground.io.errors import BadInput
-from playground.language.names import no_such
-from playground.language.write import write
-from playground.model.requests import verb_of
-from playground.model.values import Ask, PlaceSelector, Reach, Who, name_of
+from playground.checks import queued_commands
+from playground.io import BadInput
+from playground.language import no_such, write_command
+from playground.model import Ask, PlaceSelector, Reach, Who, name_of, verb_of
 from playground.systems.broker import lookup
 from playground.systems.broker.language import consumers
 from playground.systems.broker.language.verbs import (
@@ -33,11 +31,11 @@ from playground.systems.broker.language.verbs import (
     read_partition,
 )
 from playground.systems.broker.settings import PARTITIONS
-from playground.systems.servers.language.verbs import ShutDown
+from playground.systems.servers import ShutDown
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
-    from playground.system_api.running import Running
+    from playground.model import ServiceSpec
+    from playground.system_api import Running
 
 VERBS = (
     "topic create",
@@ -115,7 +113,7 @@ def _with_more_partitions(request: AddPartitions, service: str, world: World) ->
     if topic not in sizes:
         raise BadInput(no_such("topic", topic, tuple(sizes), tuple(sizes)))
     if not request.topic and len(sizes) > 1:
-        example = write(Ask(AddPartitions(request.count, topic)))
+        example = write_command(Ask(AddPartitions(request.count, topic)))
         raise BadInput(f'there are {len(sizes)} topics; name one, as in "{example}"')
     total = sizes[topic] + request.count
     if total not in PARTITIONS:

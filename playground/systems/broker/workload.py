@@ -24,11 +24,9 @@ from algorithms.broker.commands import (
 )
 from algorithms.broker.declared_topics import DeclaredTopic, read_topics
 from algorithms.machine import Ok, Record
-from playground.io.ranges import PERCENT, TRAFFIC, Range
-from playground.io.tables import Table
-from playground.model.workload import Operations, WorkloadSpec
-from playground.system_api.requests import SimulationCost
-from playground.system_api.system import Workloads
+from playground.io import PERCENT, TRAFFIC, Range, Table
+from playground.model import Operations, WorkloadSpec
+from playground.system_api import SimulationCost, Workloads
 
 SLOWEST_RATE = 0.01
 """One record per second, divided among the most clients that a cluster can have."""

@@ -4,3 +4,9 @@ Start with `system`, which builds the machines of `algorithms.keeper` and names 
 and trees in a world, and `workload` keeps the clients busy. `narration` has the wording. Nothing here knows another
 system's package or the screen.
 """
+
+# mypy: implicit-reexport
+lazy from .checks.names import BARRIERS, FENCING, MOVES_ON
+lazy from .lookup import carried, zxid_words
+lazy from .narration.abbreviations import DIGITS, is_sequential, session_words, short_name, short_path, txn_words
+lazy from .settings import REAL_TIMINGS

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from algorithms.keeper.settings import granted_timeout
-from playground.system_api.assumptions import CUTS, Assumption, ServiceFacts, data_size
-from playground.text.phrases import lasting
+from playground.system_api import CUTS, Assumption, ServiceFacts, data_size
+from playground.text import lasting
 
 
 def _waits_for_session_timeout(run: ServiceFacts) -> bool:

@@ -10,12 +10,12 @@ from algorithms.keeper.recipes.lock import Contender, ElectionRecipe, LockRecipe
 from algorithms.keeper.state import State
 from algorithms.keeper.tree.paths import name_of, parent_of
 from nodes.observation import Turn
-from playground.health.holdings import Belongings, Held, Holders, Holding, Shares, counts_of
+from playground.health import Belongings, Held, Holders, Holding, Shares, counts_of
 from playground.systems.keeper.lookup import client_of_session, first_in
 from playground.systems.keeper.narration.report import KeeperLedger
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
 Owners = dict[str, tuple[str, ...]]
 

@@ -18,7 +18,7 @@ from algorithms.keeper.zab import messages as zab
 from algorithms.keeper.zxid import Zxid
 from algorithms.machine import Record
 from nodes.world import World
-from playground.checks import calls
+from playground import checks
 
 ROLES = {"leader": "leading", "follower": "following"}
 """The role names that all systems share, with those of Zab."""
@@ -32,7 +32,7 @@ def servers(world: World, service: str) -> dict[str, State]:
 
 def client_of(world: World, name: str, service: str) -> KeeperClient | None:
     """The running client on this node, with or without a workload; None if there is none."""
-    machine = calls.client_of(world, name, service)
+    machine = checks.client_of(world, name, service)
     return machine if isinstance(machine, KeeperClient) else None
 
 
@@ -44,7 +44,7 @@ def clients(world: World, service: str) -> dict[str, KeeperClientView]:
 
 def keeper_services(world: World) -> tuple[str, ...]:
     """The services that have at least one running server."""
-    return calls.services_with(world, KeeperMachine)
+    return checks.services_with(world, KeeperMachine)
 
 
 def role_of(state: State) -> str:

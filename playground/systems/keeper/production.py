@@ -9,10 +9,9 @@ from typing import Any
 from algorithms.keeper.settings import granted_timeout
 from algorithms.keeper.zookeeper import channel_of
 from algorithms.units import MS, SECOND
-from playground.io.errors import BadInput
-from playground.language import read_duration, write_duration
-from playground.model.spec import ServiceSpec
-from playground.system_api.production import Default, Production
+from playground.io import BadInput, read_duration, write_duration
+from playground.model import ServiceSpec
+from playground.system_api import Default, Production
 from playground.systems.keeper.assumptions import ASSUMPTIONS
 from playground.systems.keeper.real_setting_names import SPELLING
 from playground.systems.keeper.settings import REAL_TIMINGS, SESSION_TICKS

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from algorithms.units import MS
-from playground.system_api.spelling import Changes, Notation, Spelling
+from playground.system_api import Changes, Notation, Spelling
 from playground.systems.keeper.settings import SESSION_TICKS
 
 UNMODELLED = """

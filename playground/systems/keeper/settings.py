@@ -8,12 +8,11 @@ from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.settings import KeeperSettings
 from algorithms.machine import Record
 from algorithms.units import MS, SECOND
-from playground.io.errors import nearest
-from playground.io.ranges import SOME, TIME_OR_NONE, Range, Ranges
-from playground.system_api.timings import RealTimings
+from playground.io import SOME, TIME_OR_NONE, Range, Ranges, nearest
+from playground.system_api import RealTimings
 
 if TYPE_CHECKING:
-    from playground.io.tables import Table
+    from playground.io import Table
 
 RANGES: Ranges = {
     **dict.fromkeys(("init_limit", "sync_limit", "snap_count", "max_in_flight", "max_data"), SOME),

@@ -16,16 +16,30 @@ from algorithms.keeper.zookeeper import ZooKeeperMachine
 from algorithms.keeper.zxid import ZERO
 from algorithms.machine import Ok
 from nodes.world import World
-from playground.cluster.probe import Probe
-from playground.health.causes import Cause, Missing, Reason, missing_among
-from playground.health.elections import CANDIDATE, ELECTED, FOLLOWER, LEADER, ElectionState, Voter
-from playground.health.state import WHOLE, Heading, Hop, Member, Past
+from playground.cluster import Probe
+from playground.health import (
+    CANDIDATE,
+    ELECTED,
+    FOLLOWER,
+    LEADER,
+    WHOLE,
+    Cause,
+    ElectionState,
+    Heading,
+    Hop,
+    Member,
+    Missing,
+    Past,
+    Reason,
+    Voter,
+    missing_among,
+)
 from playground.systems.keeper import lookup
-from playground.text.phrases import lasting
+from playground.text import lasting
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
-    from playground.system_api.running import Running
+    from playground.model import ServiceSpec
+    from playground.system_api import Running
 
 ANSWERS = (
     Error.NONODE, Error.NODEEXISTS, Error.BADVERSION, Error.NOTEMPTY, Error.NOCHILDRENFOREPHEMERALS, Error.NOAUTH,

@@ -41,18 +41,17 @@ from algorithms.units import SECOND
 from nodes.node import Factory
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder, Key
-from playground.checks.invariants import INVARIANTS
-from playground.health.summary_rows import SummaryValue
-from playground.io.amounts import write_duration
-from playground.model.values import Ask
-from playground.system_api.cures import Cure, Exposure
-from playground.system_api.faults import write_list
-from playground.system_api.machines import VOTERS
-from playground.system_api.system import (
+from playground.checks import INVARIANTS, HistoryRecorder, Key
+from playground.health import SummaryValue
+from playground.io import write_duration
+from playground.model import Ask
+from playground.system_api import (
+    VOTERS,
     Checker,
     Checking,
+    Cure,
     Demo,
+    Exposure,
     FaultModel,
     Inspection,
     Machines,
@@ -60,6 +59,7 @@ from playground.system_api.system import (
     Requests,
     Showing,
     System,
+    write_list,
 )
 from playground.systems.keeper import checks, lookup
 from playground.systems.keeper.checks.translator import KeeperTranslator
@@ -79,7 +79,7 @@ from playground.systems.keeper.validation import PLACES, place, refusal, request
 from playground.systems.keeper.workload import KeeperWorkload, KeeperWorkloads
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
+    from playground.model import ServiceSpec, Spec
 
 
 MESSAGES = (

@@ -10,17 +10,15 @@ from algorithms.keeper.commands import Mode
 from algorithms.keeper.tree.paths import ROOT, why_not
 from algorithms.keeper.view import RecipeView
 from algorithms.units import MS, SECOND
-from playground.io.errors import BadInput
-from playground.io.ranges import COUNT
-from playground.language.grammar import LONGEST_WORD
-from playground.language.quoting import PATH
+from playground.io import COUNT, BadInput
+from playground.language import LONGEST_WORD, PATH
 from playground.systems.keeper import lookup
-from playground.typed_clients.blocks import block
-from playground.typed_clients.service_client import (
+from playground.typed_clients import (
     LEADER_WAIT,
     RequestError,
     RequestFailed,
     ServiceClient,
+    block,
     checked_number,
     checked_text,
     microseconds,

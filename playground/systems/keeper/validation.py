@@ -13,17 +13,16 @@ from algorithms.keeper.tree.paths import why_not
 from algorithms.machine import Record
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.io.errors import BadInput
-from playground.language.names import no_such
-from playground.model.requests import verb_of
-from playground.model.values import Ask, PlaceSelector, Reach
+from playground.io import BadInput
+from playground.language import no_such
+from playground.model import Ask, PlaceSelector, Reach, verb_of
 from playground.systems.keeper import lookup
 from playground.systems.keeper.language.verbs import REQUESTS
-from playground.systems.servers.language.verbs import ShutDown, terminate
+from playground.systems.servers import ShutDown, terminate
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
-    from playground.system_api.running import Running
+    from playground.model import ServiceSpec
+    from playground.system_api import Running
 
 PLACES = ("lock-holder", "znode-owner", "server-of")
 

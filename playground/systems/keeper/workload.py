@@ -15,9 +15,9 @@ from algorithms.keeper import commands
 from algorithms.keeper.commands import Mode
 from algorithms.keeper.errors import Error
 from algorithms.machine import Failed, Ok, Record
-from playground.io.ranges import PERCENT
-from playground.model.workload import Operations, WorkloadSpec
-from playground.system_api.system import Workloads
+from playground.io import PERCENT
+from playground.model import Operations, WorkloadSpec
+from playground.system_api import Workloads
 from playground.systems.keeper.varied_requests import Choices, RecipeRequests, unusual
 
 LOCK = "/lock"

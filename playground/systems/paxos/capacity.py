@@ -6,12 +6,7 @@ from algorithms.paxos.messages import Accept, Accepted, Chosen, HeartbeatReply
 from algorithms.paxos.state import State
 from algorithms.replicated.messages import ClientRequest
 from nodes.work import FREE, PASSING_ON, Context, Cost, Prices
-from playground.systems.replicated.capacity import (
-    LogCapacity,
-    LogGauges,
-    acknowledgement,
-    request_cost,
-)
+from playground.systems.replicated import LogCapacity, LogGauges, acknowledgement, request_cost
 
 
 def _request(message: ClientRequest, context: Context) -> Cost:

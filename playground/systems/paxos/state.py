@@ -7,8 +7,7 @@ from typing import Any
 from algorithms.ballots import Ballot
 from algorithms.paxos.machine import PaxosMachine
 from algorithms.paxos.view import role_of
-from playground.health.elections import ASKING, CANDIDATE, FOLLOWER, LEADER, ElectionState, Voter
-from playground.health.state import Leader, Member
+from playground.health import ASKING, CANDIDATE, FOLLOWER, LEADER, ElectionState, Leader, Member, Voter
 
 ROLES = {"follower": FOLLOWER, "probing": ASKING, "preparing": CANDIDATE, "leader": LEADER}
 

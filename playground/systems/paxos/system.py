@@ -24,42 +24,36 @@ from algorithms.paxos.settings import PaxosSettings
 from algorithms.paxos.view import PaxosView
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
-from playground.checks.invariants import INVARIANTS
-from playground.checks.verdict import LINEARIZABLE
-from playground.io.ranges import NODES, Range
-from playground.model.workload import KvWorkload
-from playground.system_api.system import (
-    Checker,
-    Demo,
-    Messaging,
-    Showing,
-)
+from playground.checks import INVARIANTS, LINEARIZABLE, HistoryRecorder
+from playground.io import NODES, Range
+from playground.model import KvWorkload
+from playground.system_api import Checker, Demo, Messaging, Showing
 from playground.systems.paxos.checks import NAMES, PaxosChecker
 from playground.systems.paxos.checks.watcher import PaxosWatcher
 from playground.systems.paxos.narration.event_log import PaxosLog
 from playground.systems.paxos.narration.report import PaxosLedger, section_of
 from playground.systems.paxos.narration.what_happened import PaxosNarrator
 from playground.systems.paxos.state import PaxosState
-from playground.systems.replicated.checks.agreement import SAME_STORE
-from playground.systems.replicated.checks.checker import OneCopy, SameStore
-from playground.systems.replicated.holders import LogHolders
-from playground.systems.replicated.lookup import log_views
-from playground.systems.replicated.system import (
+from playground.systems.replicated import (
     DEMO,
     RANGES,
+    SAME_STORE,
     LogChecking,
     LogFaultModel,
+    LogHolders,
     LogInspection,
     LogMachines,
+    OneCopy,
+    SameStore,
     check_election_timeout,
+    log_views,
     preset_entries,
     store_on_a_log,
 )
 
 if TYPE_CHECKING:
-    from playground.io.tables import Table
-    from playground.model.spec import PresetSpec, ServiceSpec
+    from playground.io import Table
+    from playground.model import PresetSpec, ServiceSpec
 
 
 def _last_slot_of_old_acceptors(saved: Saved, alpha: int) -> int:

@@ -11,11 +11,10 @@ from algorithms.primary_backup.machine import PrimaryBackupMachine
 from algorithms.primary_backup.messages import StateUpdate
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.health.story import cites
-from playground.system_api.followed import Remark, Tone
-from playground.system_api.following import Following, Tracer, Trail, sends, shown
-from playground.systems.replicated.narration.request_walkthrough import Tries, effect_of, holds, label_of, noun_of
-from playground.text.phrases import listed, they
+from playground.health import cites
+from playground.system_api import Following, Remark, Tone, Tracer, Trail, sends, shown
+from playground.systems.replicated import Tries, effect_of, holds, label_of, noun_of
+from playground.text import listed, they
 
 
 class PrimaryTracer(Tracer):

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from algorithms.primary_backup.messages import Acknowledgement, StateUpdate
-from playground.system_api.speech import Saying, Sayings
-from playground.systems.replicated.narration.messages import REPLICATED
+from playground.system_api import Saying, Sayings
+from playground.systems.replicated import REPLICATED
 
 SAYINGS: Sayings = {
     **REPLICATED,

@@ -10,12 +10,11 @@ from algorithms.machine import counted
 from algorithms.primary_backup.machine import PrimaryBackupMachine
 from algorithms.primary_backup.view import PrimaryBackupView
 from nodes.world import World
-from playground.health.state import Member, ServiceState
-from playground.health.values import Health, Status
-from playground.text.phrases import lasting, listed
+from playground.health import Health, Member, ServiceState, Status
+from playground.text import lasting, listed
 
 if TYPE_CHECKING:
-    from playground.system_api.running import Running
+    from playground.system_api import Running
 
 
 def views(world: World, service: str) -> dict[str, PrimaryBackupView]:

@@ -7,13 +7,11 @@ from typing import Any, ClassVar
 from algorithms.machine import Note
 from algorithms.primary_backup import rules
 from nodes.observation import Turn
-from playground.health.story import Narrator, cites
-from playground.health.values import Health, LineKind
-from playground.model.chapter import Chapter, rules_in
-from playground.model.log_line import Sort
+from playground.health import Health, LineKind, Narrator, cites
+from playground.model import Chapter, Sort, rules_in
 from playground.systems.primary_backup.state import PrimaryBackupState
-from playground.systems.replicated.narration.event_log import ReplicatedLog
-from playground.text.phrases import lasting, listed, they
+from playground.systems.replicated import ReplicatedLog
+from playground.text import lasting, listed, they
 
 PRIMARY_BACKUP = Chapter(
     "primary_backup",

@@ -11,27 +11,16 @@ from algorithms.primary_backup import PrimaryBackupMachine, PrimaryBackupSetting
 from algorithms.primary_backup.messages import Message, StateUpdate
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
-from playground.checks.invariants import INVARIANTS
-from playground.system_api.faults import FaultModel
-from playground.system_api.system import (
-    Checker,
-    Checking,
-    Inspection,
-    Messaging,
-    Requests,
-    System,
-    Workloads,
-)
+from playground.checks import INVARIANTS, HistoryRecorder
+from playground.system_api import Checker, Checking, FaultModel, Inspection, Messaging, Requests, System, Workloads
 from playground.systems.primary_backup.checks.checker import GUARANTEES, PrimaryBackupChecker
 from playground.systems.primary_backup.checks.invariants import PrimaryBackupInvariants
 from playground.systems.primary_backup.state import PrimaryBackupState, Settling, views
 from playground.systems.primary_backup.story import PrimaryBackupLog, PrimaryBackupNarrator
-from playground.systems.replicated.checks.checker import OneCopy
-from playground.systems.replicated.system import LogMachines
+from playground.systems.replicated import LogMachines, OneCopy
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 
 class PrimaryBackupMachines(LogMachines):

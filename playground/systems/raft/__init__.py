@@ -4,3 +4,6 @@ Start with `system`, which adds the server of `algorithms.raft` to what `playgro
 replicated log: clients, commands and the checks of the store. `narration` has the wording. Nothing here knows Paxos or
 the screen.
 """
+
+# mypy: implicit-reexport
+lazy from .state import backers

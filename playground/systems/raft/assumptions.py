@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.raft.reconfiguration import HEALTH_INTERVAL
 from algorithms.units import SECOND
-from playground.system_api.assumptions import CUTS, NO_BATCHING, STARTS, Assumption, ServiceFacts, data_size
+from playground.system_api import CUTS, NO_BATCHING, STARTS, Assumption, ServiceFacts, data_size
 
 KEEP_ALIVE = 40 * SECOND
 """Kubernetes' API server pings after 30 s of silence and waits 10 s (`storagebackend/factory/etcd3.go`)."""

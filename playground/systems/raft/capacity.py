@@ -8,7 +8,7 @@ from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, Insta
 from algorithms.raft.publishing import Published
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.work import AFTER_ALL_WORK, FREE, ONE_COPY, PASSING_ON, Context, Cost, Prices
-from playground.systems.replicated.capacity import LogCapacity, LogGauges, request_cost
+from playground.systems.replicated import LogCapacity, LogGauges, request_cost
 
 
 def _request(message: ClientRequest, context: Context) -> Cost:

@@ -13,15 +13,14 @@ from algorithms.raft.expiry import ExpiringMachine
 from algorithms.raft.member import MemberMachine
 from algorithms.replicated.messages import ChangeConfiguration
 from nodes.world import World
-from playground.language.validity import ADD_NODE, REMOVE_NODE
-from playground.model.requests import nodes_of, verb_of
-from playground.model.values import Ask, names_in
-from playground.system_api.inspection import Farewell, Welcome
-from playground.systems.replicated.system import LogInspection, LogRequests
+from playground.language import ADD_NODE, REMOVE_NODE
+from playground.model import Ask, names_in, nodes_of, verb_of
+from playground.system_api import Farewell, Welcome
+from playground.systems.replicated import LogInspection, LogRequests
 
 if TYPE_CHECKING:
-    from playground.model.spec import Spec
-    from playground.system_api.running import Running
+    from playground.model import Spec
+    from playground.system_api import Running
 
 
 def is_etcd(world: World, service: str) -> bool:

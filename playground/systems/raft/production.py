@@ -13,12 +13,9 @@ from algorithms.raft.rafthttp import channel_of
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.units import MS, SECOND
-from playground.io.errors import BadInput
-from playground.language import read_duration, write_duration
-from playground.model.spec import ServiceSpec
-from playground.model.workload import KvWorkload
-from playground.system_api.production import Default, Production
-from playground.system_api.timings import RealTimings
+from playground.io import BadInput, read_duration, write_duration
+from playground.model import KvWorkload, ServiceSpec
+from playground.system_api import Default, Production, RealTimings
 from playground.systems.raft.assumptions import ASSUMPTIONS, DIFFERENCES
 from playground.systems.raft.real_setting_names import SPELLING
 from playground.systems.raft.wiped import guard_start

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from algorithms.units import MS
-from playground.system_api.spelling import Changes, Notation, Spelling
+from playground.system_api import Changes, Notation, Spelling
 
 UNMODELLED = """
     data-dir wal-dir *-urls initial-cluster-* discovery* force-new-cluster strict-reconfig-check max-learners

@@ -7,12 +7,10 @@ from typing import Any
 from algorithms.raft.log import has_majority
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State
-from playground.health.elections import ASKING, ElectionState, Voter, quorum_margin
-from playground.health.state import Heading, Member
+from playground.health import ASKING, ElectionState, Heading, Member, Voter, quorum_margin
 from playground.systems.raft.wiped import was_removed_since_wipe
-from playground.systems.replicated.lookup import log_state
-from playground.systems.replicated.state import LogSettling
-from playground.text.phrases import they
+from playground.systems.replicated import LogSettling, log_state
+from playground.text import they
 
 
 def backers(state: State) -> tuple[str, ...]:

@@ -45,18 +45,10 @@ from algorithms.replicated.without_tcp import RoundRobinClient
 from algorithms.without_tcp import ConnectionReset
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
-from playground.checks.invariants import INVARIANTS
-from playground.io.ranges import COUNT, SOME, Range
-from playground.model.workload import KvWorkload
-from playground.system_api.cures import Cure, Exposure, for_all_clients
-from playground.system_api.machines import VOTERS, Variable
-from playground.system_api.system import (
-    Checker,
-    Demo,
-    Messaging,
-    Showing,
-)
+from playground.checks import INVARIANTS, HistoryRecorder
+from playground.io import COUNT, SOME, Range
+from playground.model import KvWorkload
+from playground.system_api import VOTERS, Checker, Cure, Demo, Exposure, Messaging, Showing, Variable, for_all_clients
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
 from playground.systems.raft.checks.safety import RaftInvariants
 from playground.systems.raft.checks.weaknesses import weaknesses
@@ -65,25 +57,26 @@ from playground.systems.raft.narration.event_log import RaftLog
 from playground.systems.raft.narration.what_happened import RaftNarrator
 from playground.systems.raft.production import ETCD_TIMINGS, PRODUCTION
 from playground.systems.raft.state import RaftSettling, RaftState
-from playground.systems.replicated.checks.checker import OneCopy, SameStore
-from playground.systems.replicated.holders import LogHolders
-from playground.systems.replicated.lookup import log_views
-from playground.systems.replicated.narration.report import vacancy_section
-from playground.systems.replicated.system import (
+from playground.systems.replicated import (
     DEMO,
     RANGES,
     LogChecking,
     LogFaultModel,
+    LogHolders,
     LogMachines,
+    OneCopy,
+    SameStore,
     check_election_timeout,
+    log_views,
     preset_entries,
     store_on_a_log,
+    vacancy_section,
 )
 
 if TYPE_CHECKING:
-    from playground.io.tables import Table
-    from playground.model.spec import PresetSpec, ServiceSpec, Spec
-    from playground.system_api.running import Running
+    from playground.io import Table
+    from playground.model import PresetSpec, ServiceSpec, Spec
+    from playground.system_api import Running
 
 _BYTE_LIMIT_RANGE = Range(1_024, COUNT.most)
 """The valid values of a setting that limits the bytes sent to a follower."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.kv import Append, CompareAndSet, Get, Put, Value
-from playground.typed_clients.service_client import LEADER_WAIT, ServiceClient, checked_text, checked_value
+from playground.typed_clients import LEADER_WAIT, ServiceClient, checked_text, checked_value
 
 
 class RaftClient(ServiceClient):

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from algorithms.raft.state import State
 from nodes.world import World
 from playground.systems.raft.checks.removals import is_being_removed
-from playground.systems.replicated.lookup import log_states, log_views
+from playground.systems.replicated import log_states, log_views
 
 BOOTSTRAPPED = 'its disk was wiped, so etcd exits with "member has already been bootstrapped"'
 

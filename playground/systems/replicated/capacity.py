@@ -13,10 +13,9 @@ from algorithms.replicated.messages import ClientRequest
 from algorithms.replicated.server import Server
 from algorithms.units import MS
 from nodes.work import AFTER_ALL_WORK, FREE, ONE_COPY, PASSING_ON, Context, Cost, Prices
-from playground.health.gauges import Gauge, Gauges
-from playground.model.spec import ServiceSpec, Spec
-from playground.model.workload import KvWorkload
-from playground.system_api.capacity import Capacity, busy_client_values
+from playground.health import Gauge, Gauges
+from playground.model import KvWorkload, ServiceSpec, Spec
+from playground.system_api import Capacity, busy_client_values
 
 
 def request_cost(message: ClientRequest, server: Server, followers: int) -> Cost:

@@ -6,10 +6,10 @@ from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING
 
 from nodes.observation import Turn
-from playground.health.holdings import Held, Holders, Holding
+from playground.health import Held, Holders, Holding
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
 
 class LogHolders(Holders):

@@ -6,7 +6,7 @@ from algorithms import kv
 from algorithms.replicated.server import Server
 from algorithms.replicated.view import LogView
 from nodes.world import World
-from playground.health.state import ServiceState
+from playground.health import ServiceState
 
 
 def log_views(world: World, service: str) -> dict[str, LogView]:

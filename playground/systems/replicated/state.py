@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import Ok
-from playground.cluster.probe import Probe
+from playground.cluster import Probe
 from playground.systems.replicated.lookup import log_views
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
-    from playground.system_api.running import Running
+    from playground.model import ServiceSpec
+    from playground.system_api import Running
 
 
 RETRY = 250_000

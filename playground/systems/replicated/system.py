@@ -24,39 +24,38 @@ from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ChangeConfiguration, ClientCommand, NoOp, TransferLeadership
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.calls import client_of
-from playground.health.timeline import Timeline
-from playground.io.errors import BadInput
-from playground.io.ranges import SOME, TIME_OR_NONE, Ranges
-from playground.language.names import no_such
-from playground.model.values import Ask, Named, Reach, names_in
-from playground.model.workload import KvWorkload
-from playground.system_api.inspection import Farewell
-from playground.system_api.machines import VOTERS, Variable
-from playground.system_api.registry import system_of
-from playground.system_api.system import (
+from playground.checks import client_of
+from playground.health import Timeline
+from playground.io import SOME, TIME_OR_NONE, BadInput, Ranges
+from playground.language import no_such
+from playground.model import Ask, KvWorkload, Named, Reach, names_in
+from playground.system_api import (
+    VOTERS,
     AtServer,
     Checking,
     Demo,
+    Farewell,
     FaultModel,
     Inspection,
     Machines,
     Requests,
     System,
+    Variable,
     Welcome,
     Workloads,
+    system_of,
 )
 from playground.systems.replicated.faults import LogFaults
 from playground.systems.replicated.language.verbs import Endpoints, Members, Transfer
 from playground.systems.replicated.lookup import log_views, survivor, value
 from playground.systems.replicated.state import LogSettling
-from playground.systems.servers.language.verbs import ShutDown, terminate
-from playground.text.phrases import they
+from playground.systems.servers import ShutDown, terminate
+from playground.text import they
 
 if TYPE_CHECKING:
-    from playground.io.tables import Table
-    from playground.model.spec import PresetSpec, ServiceSpec
-    from playground.system_api.running import Running
+    from playground.io import Table
+    from playground.model import PresetSpec, ServiceSpec
+    from playground.system_api import Running
 
 
 VERBS = ("put", "get", "cas", "append", "transfer", "members", "endpoints", "shut down")

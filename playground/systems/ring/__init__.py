@@ -5,3 +5,16 @@ and the copies of a key in a world, and `movement` counts what a change of membe
 `holders` reads who holds what, and `narration` has the wording.
 Nothing here knows another system's package or the screen.
 """
+
+# mypy: implicit-reexport
+lazy from .checks.translator import plain
+lazy from .language.files import returned
+lazy from .language.spool import spool_of
+lazy from .language.verbs import GetFile, PutFile
+lazy from .lookup import deleted_keys, store_of, table
+lazy from .movement import Change, copies_of, divisor, shares_of
+lazy from .narration.event_log import RingLog, Written
+lazy from .narration.eviction import Countdown
+lazy from .narration.member_change import NAMED, MembershipChange
+lazy from .state import RingState
+lazy from .workload import unpadded

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from algorithms.units import MS
-from playground.health.unavailability import MissingResource
-from playground.model.values import ZONE
-from playground.system_api.assumptions import CUTS, STARTS, Assumption, ServiceFacts, data_size
+from playground.health import MissingResource
+from playground.model import ZONE
+from playground.system_api import CUTS, STARTS, Assumption, ServiceFacts, data_size
 
 USUAL_REPLICAS = 3
 MARKER_INTERVAL = 100 * MS

@@ -11,8 +11,8 @@ from algorithms.ring.messages import Fetch, FetchKeys, KeysFetched, ReplicaBusy,
 from algorithms.ring.versions import join
 from algorithms.units import SECOND
 from nodes.work import FREE, ONE_COPY, PASSING_ON, Context, Cost, Prices
-from playground.model.spec import ServiceSpec, Spec
-from playground.system_api.capacity import Capacity, busy_client_values
+from playground.model import ServiceSpec, Spec
+from playground.system_api import Capacity, busy_client_values
 from playground.systems.ring.real_setting_names import PERCENTILE_99
 from playground.systems.ring.workload import RingWorkload
 

@@ -9,9 +9,8 @@ from algorithms.machine import Record
 from algorithms.placement.ring import Member
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring
-from playground.health.member_changes import ChangeStatus, Obstacle, Stage
-from playground.health.servers import Servers
-from playground.model.values import name_of
+from playground.health import ChangeStage, ChangeStatus, Obstacle, Servers
+from playground.model import name_of
 from playground.systems.ring.language.verbs import AddNode, RemoveNode, SetWeight
 from playground.systems.ring.narration.blocked_move import BlockedMove
 
@@ -70,13 +69,13 @@ def status_of(state: ObservedRing, request: Record) -> ChangeStatus | None:
         if failure and isinstance(request, RemoveNode) and failure.node == name_of(request.node):
             cause = f"{failure.receiver} went down before it had received its new ranges"
             reason = f"the decommission of {failure.node} has failed and must be repeated, because {cause}"
-            return ChangeStatus(Stage.ROLLED_BACK, reason)
-        return ChangeStatus(Stage.ABSENT)
+            return ChangeStatus(ChangeStage.ROLLED_BACK, reason)
+        return ChangeStatus(ChangeStage.ABSENT)
     if _has_change(ring.members, request):
-        return ChangeStatus(Stage.DONE)
+        return ChangeStatus(ChangeStage.DONE)
     if blocked := state.blocked_move:
-        return ChangeStatus(Stage.BLOCKED, blocked.clause(state.servers))
-    return ChangeStatus(Stage.MOVING)
+        return ChangeStatus(ChangeStage.BLOCKED, blocked.clause(state.servers))
+    return ChangeStatus(ChangeStage.MOVING)
 
 
 def _has_change(members: tuple[Member, ...], request: Record) -> bool:

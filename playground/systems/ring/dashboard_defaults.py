@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.ring.preload import VALUE_SIZE
-from playground.system_api.showing import Showing
+from playground.system_api import Showing
 from playground.systems.ring.workload import RingWorkload
 
 KEYS = 240

@@ -17,14 +17,14 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, first_ring, initial_tokens, names_of, placement
 from algorithms.ring.versions import NOTHING, Versions, is_deleted, join
 from nodes.observation import Turn
-from playground.config.zones import settings_in_zones
-from playground.health.holdings import Held, Holders, Holding, MemberChange, Shares, counts_of, gains, imbalance
+from playground.config import settings_in_zones
+from playground.health import Held, Holders, Holding, MemberChange, Shares, counts_of, gains, imbalance
 from playground.systems.ring.checks.replicas import is_same
 from playground.systems.ring.lookup import Store, live_keys, servers, store_of, table
 from playground.systems.ring.movement import gains_by_modulo, homes_of, shares_of
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
 REQUESTS = (messages.ReadRequest, messages.WriteRequest)
 TO_REPLICAS = (messages.Store, messages.Fetch)

@@ -18,7 +18,7 @@ from algorithms.ring.storage import PREFIX
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import NOTHING, Version, Versions, is_deleted, join, live_values
 from nodes.world import World
-from playground.checks import calls
+from playground.checks import services_with
 from playground.systems.ring.checks.translator import told
 
 
@@ -30,7 +30,7 @@ def servers(world: World, service: str) -> dict[str, State]:
 
 def ring_services(world: World) -> tuple[str, ...]:
     """The ring services with a running server."""
-    return calls.services_with(world, RingMachine)
+    return services_with(world, RingMachine)
 
 
 def newest(world: World, service: str) -> State | None:

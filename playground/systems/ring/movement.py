@@ -12,7 +12,7 @@ from algorithms.placement.fixed_buckets import TOP
 from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import placement
-from playground.health.holdings import Placed, counts_of, gains
+from playground.health import Placed, counts_of, gains
 
 
 class Share(Record, frozen=True):

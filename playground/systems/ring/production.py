@@ -10,8 +10,7 @@ from algorithms.machine import counted
 from algorithms.ring.connections import channel_of
 from algorithms.ring.settings import RingSettings
 from algorithms.units import MS, SECOND
-from playground.system_api.production import Default, Production
-from playground.system_api.timings import RealTimings
+from playground.system_api import Default, Production, RealTimings
 from playground.systems.ring.assumptions import ASSUMPTIONS
 from playground.systems.ring.real_setting_names import PERCENTILE_99, SPELLING
 from playground.systems.ring.workload import RingWorkload

@@ -7,10 +7,8 @@ import re
 from typing import Any
 
 from algorithms.units import MS, SECOND
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.ranges import CENTURY
-from playground.system_api.spelling import Changes, Notation, Spelling
+from playground.io import CENTURY, BadInput, brief
+from playground.system_api import Changes, Notation, Spelling
 
 PERCENTILE_99 = 10 * MS
 """The time that stands for a percentile of the read latencies. With a capacity, servers measure it instead."""

@@ -22,14 +22,14 @@ from algorithms.ring.commands import Found
 from algorithms.ring.state import State
 from algorithms.ring.versions import Versions
 from nodes.world import World
-from playground.cluster.probe import Probe
+from playground.cluster import Probe
 from playground.systems.ring.checks.reads import PROBE_KEY
 from playground.systems.ring.checks.replicas import JUST_NOW, is_same, waits_for_an_operator
 from playground.systems.ring.lookup import newest, servers, table
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
-    from playground.system_api.running import Running
+    from playground.model import ServiceSpec
+    from playground.system_api import Running
 
 PROBE_RETRY_INTERVAL = 250_000
 """The minimum virtual time between two probe requests (us)."""

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from algorithms.ring.settings import RingSettings
-from playground.model.spec import ServiceSpec
-from playground.system_api.cures import Cure, Exposure
+from playground.model import ServiceSpec
+from playground.system_api import Cure, Exposure
 
 
 def cure(service: ServiceSpec, exposure: Exposure) -> Cure | None:

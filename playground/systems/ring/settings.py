@@ -9,12 +9,11 @@ from algorithms.machine import Record
 from algorithms.placement.hashing import hash_named
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
-from playground.io.errors import nearest
-from playground.io.ranges import NODES, SOME, TIME_OR_NONE, Range, Ranges
-from playground.system_api.machines import Variable
+from playground.io import NODES, SOME, TIME_OR_NONE, Range, Ranges, nearest
+from playground.system_api import Variable
 
 if TYPE_CHECKING:
-    from playground.io.tables import Table
+    from playground.io import Table
 
 RANGES: Ranges = {
     **dict.fromkeys(("n", "r", "w"), NODES),

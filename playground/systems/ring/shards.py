@@ -16,13 +16,22 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, placement
 from nodes.world import World
-from playground.health.causes import CLOSED, NO_SPACE, TAKEN_FOR_DEAD, Cause, Missing, Reason, missing_among
-from playground.health.servers import Servers
-from playground.health.state import WHOLE, Route
+from playground.health import (
+    CLOSED,
+    NO_SPACE,
+    TAKEN_FOR_DEAD,
+    WHOLE,
+    Cause,
+    Missing,
+    Reason,
+    Route,
+    Servers,
+    missing_among,
+)
 from playground.systems.ring.lookup import table
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 MOST_ROUTES = 16
 """The most pending requests of a client whose routes are read at one time. An overload has thousands."""

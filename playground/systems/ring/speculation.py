@@ -6,8 +6,7 @@ from collections.abc import Mapping
 
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
-from playground.health.causes import Cause, Reason, missing_among
-from playground.health.servers import Servers
+from playground.health import Cause, Reason, Servers, missing_among
 
 
 def why_reads_miss_quorum(

@@ -31,12 +31,28 @@ from algorithms.ring.membership import DEAD, SUSPECTED
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, placement
 from algorithms.ring.view import RingClientView
-from playground.health.causes import Cause, Reason, missing_among
-from playground.health.member_changes import ChangeStatus, Obstacle
-from playground.health.servers import SPLIT
-from playground.health.state import WHOLE, Heading, Member, Past, Route, ServiceState
-from playground.health.unavailability import MissingResource, Unavailability, Work
-from playground.health.values import DETECTING, SENTENCE, Health, Offer, Status
+from playground.health import (
+    DETECTING,
+    SENTENCE,
+    SPLIT,
+    WHOLE,
+    Cause,
+    ChangeStatus,
+    Heading,
+    Health,
+    Member,
+    MissingResource,
+    Obstacle,
+    Offer,
+    Past,
+    Reason,
+    Route,
+    ServiceState,
+    Status,
+    Unavailability,
+    Work,
+    missing_among,
+)
 from playground.systems.ring import change_status
 from playground.systems.ring.lookup import Store, alive, live_keys, servers, store_of, table
 from playground.systems.ring.movement import Change, copies_of, movement
@@ -52,7 +68,7 @@ from playground.systems.ring.shards import (
     unreached_ranges,
 )
 from playground.systems.ring.speculation import why_reads_miss_quorum
-from playground.text.phrases import lasting, listed, they
+from playground.text import lasting, listed, they
 
 MOST_COPIES = 10_000
 """The most stored copies for which each key's replicas are counted. More would make every status update too slow."""

@@ -40,17 +40,16 @@ from algorithms.without_tcp import ConnectionReset
 from algorithms.zoning import Zoning
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
-from playground.checks.invariants import INVARIANTS
-from playground.checks.verdict import CheckResult
-from playground.config.zones import settings_in_zones
-from playground.health.unavailability import Work
-from playground.model.values import Ask
-from playground.system_api.cures import Cure, Exposure
-from playground.system_api.system import (
+from playground.checks import INVARIANTS, CheckResult, HistoryRecorder
+from playground.config import settings_in_zones
+from playground.health import Work
+from playground.model import Ask
+from playground.system_api import (
     Checker,
     Checking,
+    Cure,
     Demo,
+    Exposure,
     FaultModel,
     Inspection,
     Machines,
@@ -88,7 +87,7 @@ from playground.systems.ring.validation import VERBS, files, place, refusal, req
 from playground.systems.ring.workload import RingWorkload, RingWorkloads, as_request
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
+    from playground.model import ServiceSpec, Spec
 
 
 def preload(members: tuple[str, ...], settings: RingSettings) -> Iterator[tuple[str, Save]]:

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from algorithms.kv import Get, Put, Value
-from playground.io.errors import BadInput
-from playground.io.ranges import NODES
+from playground.io import NODES, BadInput
 from playground.systems.ring import lookup
 from playground.systems.ring.language.verbs import Delete
-from playground.typed_clients.service_client import ServiceClient, checked_number, checked_text, checked_value
+from playground.typed_clients import ServiceClient, checked_number, checked_text, checked_value
 
 
 class RingClient(ServiceClient):

@@ -20,17 +20,16 @@ from algorithms.ring.table import Ring
 from algorithms.ring.versions import Manifest, Versions
 from nodes.random_streams import RandomStream
 from nodes.world import World
-from playground.io.errors import BadInput, nearest
-from playground.model.requests import verb_of
-from playground.model.values import Ask, PlaceSelector, name_of, names_in
+from playground.io import BadInput, nearest
+from playground.model import Ask, PlaceSelector, name_of, names_in, verb_of
 from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.language.spool import spool_of
 from playground.systems.ring.language.verbs import AddNode, Delete, GetFile, PutFile, RemoveNode, RepairNodes, SetWeight
 from playground.systems.ring.lookup import alive, newest, table
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
-    from playground.system_api.running import Running
+    from playground.model import ServiceSpec
+    from playground.system_api import Running
 
 VERBS = ("put", "get", "delete", "add node", "remove node", "weight", "repair", "file put", "file get")
 

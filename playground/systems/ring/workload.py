@@ -9,11 +9,9 @@ from algorithms.machine import Record
 from algorithms.ring.commands import Delete, Quorum, Read, Write
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import Value
-from playground.io.tables import Table
-from playground.model.values import Ask, Reach
-from playground.model.workload import Operations, WorkloadSpec
-from playground.system_api.requests import SimulationCost
-from playground.system_api.system import Workloads
+from playground.io import Table
+from playground.model import Ask, Operations, Reach, WorkloadSpec
+from playground.system_api import SimulationCost, Workloads
 from playground.systems.ring.language import verbs
 from playground.systems.ring.settings import check_reach
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.connections import Disconnected
 from algorithms.without_tcp import ConnectionReset
-from playground.system_api.speech import Saying, Sayings
+from playground.system_api import Saying, Sayings
 
 ENDS = {
     "closed": "The connection is closed.",

@@ -6,7 +6,7 @@ from typing import assert_never
 
 from algorithms import kv
 from algorithms.listing import KeysListed, ListKeys
-from playground.system_api.speech import Saying, Sayings, few, literal, shown
+from playground.system_api import Saying, Sayings, few, literal, shortened_name
 
 NO_VALUE = "Done; no value to return."
 """An answer does not name its command, so this must suit a write as well as a read that has found nothing."""
@@ -19,7 +19,7 @@ LISTING: Sayings = {
 
 def command_phrase(command: kv.Command) -> str:
     """`Set x to 5.`"""
-    key = shown(command.key)
+    key = shortened_name(command.key)
     match command:
         case kv.Get():
             return f"What is {key}?"

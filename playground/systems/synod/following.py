@@ -24,10 +24,9 @@ from algorithms.synod.messages import (
 )
 from nodes.observation import Turn
 from nodes.world import World
-from playground.system_api.followed import Remark, Tone
-from playground.system_api.following import Following, Reaction, Tracer, Trail, notes, rule_of, sends, shown, values
-from playground.systems.replicated.narration.fault_walkthrough import QuorumReaction
-from playground.text.phrases import are_needed, listed, they
+from playground.system_api import Following, Reaction, Remark, Tone, Tracer, Trail, notes, rule_of, sends, shown, values
+from playground.systems.replicated import QuorumReaction
+from playground.text import are_needed, listed, they
 
 COLOURS = ("red", "blue", "green")
 

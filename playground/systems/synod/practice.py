@@ -15,10 +15,7 @@ from algorithms.synod import rules
 from algorithms.synod.machine import SynodMachine
 from algorithms.synod.messages import Accept, Accepted, AcceptorState, Nack, Prepare, Promise, ProposeRequest
 from algorithms.synod.settings import SynodSettings
-from playground.teaching.practice.answers import REJECT, OneOf
-from playground.teaching.practice.bench import MachineHarness, Packet
-from playground.teaching.practice.case import Case, Kind, Table
-from playground.teaching.practice.draws import Draws
+from playground.teaching.practice import REJECT, Case, Draws, Kind, MachineHarness, OneOf, Packet, Table
 
 SERVERS = ("n1", "n2", "n3", "n4", "n5")
 MAJORITY = 3

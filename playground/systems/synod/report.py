@@ -10,11 +10,11 @@ from algorithms.machine import Answer, Ok, Record, Send, counted
 from algorithms.synod.messages import Prepare
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.io.amounts import write_duration
-from playground.system_api.system import Section
+from playground.io import write_duration
+from playground.system_api import Section
 from playground.systems.synod.checks.evidence import Choice, Evidence
 from playground.systems.synod.lookup import views
-from playground.text.values import join_with_and
+from playground.text import join_with_and
 
 
 class SynodLedger:

@@ -7,12 +7,11 @@ from typing import TYPE_CHECKING
 from algorithms.machine import Record
 from algorithms.synod.settings import SynodSettings
 from nodes.world import World
-from playground.io.errors import BadInput, nearest
-from playground.io.ranges import NODES, TIME_OR_NONE, Range, Ranges
+from playground.io import NODES, TIME_OR_NONE, BadInput, Range, Ranges, nearest
 from playground.systems.synod.lookup import views
 
 if TYPE_CHECKING:
-    from playground.io.tables import Table
+    from playground.io import Table
 
 RANGES: Ranges = {
     **dict.fromkeys(("phase_1_quorum", "phase_2_quorum"), Range(0, NODES.most)),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.synod import messages as synod
-from playground.system_api.speech import Saying, Sayings, literal
+from playground.system_api import Saying, Sayings, literal
 
 
 def _proposal(message: synod.Accept | synod.Accepted) -> str:

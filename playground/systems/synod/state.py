@@ -16,14 +16,13 @@ from algorithms.synod.machine import CELL
 from algorithms.synod.messages import AcceptorState
 from algorithms.synod.settings import SynodSettings
 from algorithms.synod.view import SynodView
-from playground.health.state import ServiceState
-from playground.health.values import Health, Status
-from playground.io.escaping import brief
+from playground.health import Health, ServiceState, Status
+from playground.io import brief
 from playground.systems.synod.lookup import views
-from playground.text.phrases import they
+from playground.text import they
 
 if TYPE_CHECKING:
-    from playground.system_api.running import Running
+    from playground.system_api import Running
 
 
 LONGEST_VALUE = 16

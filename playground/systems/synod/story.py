@@ -11,14 +11,12 @@ from algorithms.synod import messages as synod
 from algorithms.synod import rules
 from algorithms.synod.view import SynodView
 from nodes.observation import Turn
-from playground.health.story import Narrator, cites
-from playground.health.values import Health
-from playground.io.escaping import brief
-from playground.model.chapter import Chapter, rules_in
-from playground.model.log_line import Sort
-from playground.system_api.service_log import ServiceNotes
+from playground.health import Health, Narrator, cites
+from playground.io import brief
+from playground.model import Chapter, Sort, rules_in
+from playground.system_api import ServiceNotes
 from playground.systems.synod.state import LONGEST_VALUE, SynodState
-from playground.text.phrases import they
+from playground.text import they
 
 SYNOD = Chapter(
     "synod",

@@ -13,12 +13,10 @@ from algorithms.synod.messages import Message
 from algorithms.synod.settings import SynodClientSettings, SynodSettings
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder, Key
-from playground.checks.invariants import INVARIANTS
-from playground.io.problems import unsupported
-from playground.model.requests import verb_of
-from playground.model.values import Ask, Reach
-from playground.system_api.system import (
+from playground.checks import INVARIANTS, HistoryRecorder, Key
+from playground.io import unsupported
+from playground.model import Ask, Reach, verb_of
+from playground.system_api import (
     Checker,
     Checking,
     FaultModel,
@@ -40,7 +38,7 @@ from playground.systems.synod.state import SynodSettling, SynodState
 from playground.systems.synod.story import SynodLog, SynodNarrator
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 VERBS = ("propose", "learn")
 

@@ -12,7 +12,7 @@ from algorithms.two_phase.messages import Message
 from algorithms.two_phase.participant import Participant
 from nodes.node import Factory
 from nodes.world import World
-from playground.system_api.system import Inspection, Machines, Messaging, Requests, System
+from playground.system_api import Inspection, Machines, Messaging, Requests, System
 
 HELD = "held"
 

@@ -12,8 +12,7 @@ import msgspec
 from msgspec import UNSET, Meta, Struct, UnsetType, field
 
 from nodes.world import World
-from playground.io.errors import BadInput
-from playground.io.release import RELEASE_0BE8155, Release, this_release
+from playground.io import RELEASE_0BE8155, BadInput, Release, this_release
 from playground.migrations import migrate_step
 from playground.teaching.lessons.lesson import Goal, Lesson
 from playground.teaching.lessons.prediction import NO_IDEA

@@ -12,9 +12,7 @@ from difflib import get_close_matches
 from typing import NamedTuple
 
 from algorithms.machine import Record
-from playground.io.errors import LONGEST, BadInput, nearest
-from playground.io.escaping import brief
-from playground.io.tables import Table, read_toml
+from playground.io import LONGEST, BadInput, Table, brief, nearest, read_toml
 
 EDGE = "+++"
 FENCE = "```"
@@ -90,7 +88,7 @@ def _edges(lines: list[str], where: str) -> tuple[int, int]:
     return edges[0], edges[1]
 
 
-def blocks(text: str, where: str) -> Iterator[Prose | Block]:
+def split_into_blocks(text: str, where: str) -> Iterator[Prose | Block]:
     """The parts after the front matter, in order, without blank prose.
 
     A fence counts however deeply it is indented. A Markdown parser would take some for text, and leave a claim in them

@@ -19,9 +19,7 @@ from typing import Any
 import tomli_w
 from msgspec.structs import asdict, replace
 
-from playground.io.escaping import brief, visible, visible_lines
-from playground.io.input_file import read_text
-from playground.io.tables import read_toml
+from playground.io import brief, read_text, read_toml, visible, visible_lines
 from playground.teaching.lessons.lesson import ENGLISH, Cover, Lesson
 
 HOME = Path(__file__).resolve().parent

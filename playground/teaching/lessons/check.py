@@ -15,20 +15,17 @@ from itertools import chain
 from msgspec import Struct, field
 from msgspec.structs import replace
 
-from playground.cluster.failure import crash_handler
-from playground.cluster.session import Session
-from playground.io.errors import BadInput
-from playground.language import write, write_condition
-from playground.model.conditions import Both, Call, Condition, Either, Negation, ValueComparison, Word, asks
-from playground.model.spec import Spec
-from playground.scripts.conditions.evaluation import Value, calls_in, explain, named
-from playground.scripts.conditions.impossible import impossible
+from playground.cluster import Session, crash_handler
+from playground.io import BadInput
+from playground.language import write_command, write_condition
+from playground.model import Both, Call, Condition, Either, Negation, Spec, ValueComparison, Word, asks
+from playground.scripts.conditions import Value, calls_in, explain, explain_impossible, named
 from playground.teaching.lessons.lesson import CounterRun, DeadEnd, Demonstration, Goal, Lesson, Page, Setup
 from playground.teaching.lessons.parser import SEEDS
 from playground.teaching.lessons.player import LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, option_of, truths
 from playground.teaching.lessons.scene import Opener, Scene, attempted, breach, scene_at
-from playground.teaching.lessons.sheet import sheet
+from playground.teaching.lessons.sheet import sheet_of
 from playground.teaching.lessons.walk import flaw_of_walk
 from playground.teaching.lessons.wording import lacking, unmet, why_refused
 
@@ -172,7 +169,7 @@ class _Checker:
     def _read(self, player: LessonPlayer) -> None:
         page = player.page
         scene = player.scene
-        sheet(player)
+        sheet_of(player)
         if page.preparation:
             self._failures(scene)
         for premise in page.premises:
@@ -199,7 +196,7 @@ class _Checker:
 
     def _can_vary(self, line: int, condition: Condition, scene: Scene) -> bool:
         """A comparison with a value that cannot occur proves nothing."""
-        if mistake := impossible(condition, scene.session, scene.names):
+        if mistake := explain_impossible(condition, scene.session, scene.names):
             self.flaw(line, f"{write_condition(condition)}: {mistake}", _values_in([condition], scene))
         return not mistake
 
@@ -367,7 +364,7 @@ def _pending_request(scene: Scene) -> str:
     for request_id, ask in reversed(answers.requests.items()):
         if answers.outcome(request_id) is None:
             step = f"wait until answer({ask.client}) within {LONGEST_REQUEST}"
-            return f"; `{write(ask)}` is still pending, so end the run with `{step}`"
+            return f"; `{write_command(ask)}` is still pending, so end the run with `{step}`"
     return ""
 
 

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import closing
 
-from playground.live_report.so_far import groups_so_far, record_since
-from playground.meters.recorder.second_run import second_run
-from playground.record.incidents.group_record import GroupIncidentKind, GroupRecord
-from playground.report.lanes import Panel, as_text, paint_lanes
+from playground.live_report import groups_so_far, record_since
+from playground.meters import second_run
+from playground.record import GroupIncidentKind, GroupRecord
+from playground.report import Panel, as_text, paint_lanes
 from playground.teaching.lessons.lesson import Lesson
 from playground.teaching.lessons.scene import scene_at
 

@@ -13,19 +13,13 @@ from typing import NamedTuple
 
 from algorithms.machine import Failed, Unknown
 from algorithms.units import SECOND
-from playground.cluster.session import Session
-from playground.health.causes import Reason
-from playground.health.holdings import Held, Move
-from playground.health.state import WHOLE, ServiceState
-from playground.health.timeline import Timeline
-from playground.health.values import Health, Status
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.model.conditions import Call, Constant, Word
-from playground.narration.live.monitor import Monitor
-from playground.record.measured.moves import added_up, by_holding, net_hand_overs
-from playground.record.words.moves import FEW
-from playground.scripts.conditions.evaluation import Value, look_up
+from playground.cluster import Session
+from playground.health import WHOLE, Health, Held, Move, Reason, ServiceState, Status, Timeline
+from playground.io import BadInput, visible
+from playground.model import Call, Constant, Word
+from playground.narration import Monitor
+from playground.record import FEW, added_up, by_holding, net_hand_overs
+from playground.scripts.conditions import Value, look_up
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.prediction import rounded
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from functools import cache
 
-from playground.model.spec import Spec
-from playground.system_api.registry import system_of
+from playground.model import Spec
+from playground.system_api import system_of
 from playground.teaching.lessons.catalogue import HOME
 from playground.teaching.lessons.lesson import ENGLISH
 

@@ -13,11 +13,11 @@ from difflib import get_close_matches
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.io.errors import BadInput
-from playground.language import Names, names_of, parse_step, write
+from playground.io import BadInput
+from playground.language import Names, names_of, parse_step, write_command
 from playground.migrations import migrate_step
-from playground.model.steps import Step, commands_in, requests
-from playground.scripts.files.chaos_script import names_after
+from playground.model import Step, commands_in, requests_in
+from playground.scripts.files import names_after
 from playground.teaching.lessons.blocks import Written
 from playground.teaching.lessons.hand_in_text import without_formatting
 from playground.teaching.lessons.lesson import Goal, Lesson, Page
@@ -219,8 +219,8 @@ def _steps_of(pages: Iterable[Page]) -> Iterator[Step]:
 
 
 def _keys(steps: Iterable[Step]) -> set[object]:
-    return {key for step in steps for ask in requests(step) if (key := getattr(ask.request, "key", None))}
+    return {key for step in steps for ask in requests_in(step) if (key := getattr(ask.request, "key", None))}
 
 
 def _verbs(steps: Iterable[Step]) -> set[str]:
-    return {SERVICE.sub("", write(command)).split()[0] for step in steps for command in commands_in(step)}
+    return {SERVICE.sub("", write_command(command)).split()[0] for step in steps for command in commands_in(step)}

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from codecs import BOM_UTF8
 
-from playground.io.input_file import encoding_of, read_bytes
+from playground.io import encoding_of, read_bytes
 
 FENCE_OR_RULE = re.compile(r"(?:`{3,}|~{3,})[\w ]*|[-=*_]{3,}")
 LIST_MARKER = re.compile(r"^(?:[-*+•>]|\d{1,4}[.)])\s+")

@@ -13,13 +13,10 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from playground.io.errors import BadInput, did_you_mean, nearest
-from playground.io.escaping import brief, visible, visible_lines
-from playground.io.input_file import read_text
-from playground.io.release import VERSION
+from playground.io import VERSION, BadInput, brief, did_you_mean, nearest, read_text, visible, visible_lines
 from playground.model.catalogue import INTRODUCTIONS, other_names, system_called
 from playground.teaching.first_steps import MERGED, SHORT_PATH, WHOLE_COURSE
-from playground.teaching.lessons.blocks import EDGE, Prose, blocks, front_matter
+from playground.teaching.lessons.blocks import EDGE, Prose, front_matter, split_into_blocks
 from playground.teaching.lessons.catalogue import HOME, Phrases, read_catalogue, released_paragraphs, translated
 from playground.teaching.lessons.lesson import ENGLISH, Cover, Lesson
 from playground.teaching.lessons.parser import read_cover, read_lesson
@@ -127,7 +124,7 @@ class Course:
         path = self.path(cover.name)
         text = visible_lines(read_text(path))
         original = read_cover(front_matter(text, _shown(path)), cover.name)
-        captions = [part.text for part in blocks(text, _shown(path)) if isinstance(part, Prose)]
+        captions = [part.text for part in split_into_blocks(text, _shown(path)) if isinstance(part, Prose)]
         body = "\n".join((*captions, *self.catalogue(cover.name).values()))
         key = self.key(cover.name)
         systems = _systems_introduced_by(key)

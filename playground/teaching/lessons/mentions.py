@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-from playground.cluster.session import Session
+from playground.cluster import Session
 
 WORD = re.compile(r"[\w/]+(?:[-.:][\w/]+)*", re.ASCII)
 PARTITION = re.compile(r"\b(?:[Pp]artition\s+|p(?=\d\b)|[a-z]+/)(\d+)\b", re.ASCII)

@@ -21,8 +21,7 @@ from playground.teaching.first_steps import (
 from playground.teaching.lessons.catalogue import HOME
 from playground.teaching.lessons.lesson import Cover, Lesson
 from playground.teaching.lessons.library import Course
-from playground.teaching.practice.case import Kind
-from playground.teaching.practice.catalogue import kinds_of, topics_for
+from playground.teaching.practice import Kind, kinds_of, topics_for
 
 GO_DEEPER = "go-deeper"
 HUNT = "go-hunt"

@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from playground.checks.drawing import describe_operation
-from playground.checks.histories.history import Operation
-from playground.io.escaping import brief
+from playground.checks import Operation, describe_operation
+from playground.io import brief
 
 MOST_OPERATIONS = 8
 """The maximum number of operations in one drawing."""

@@ -12,25 +12,17 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from playground.cluster.file_access import require_files
-from playground.config.own_code import is_hosted
-from playground.config.real_tables import translate_products
-from playground.config.spec_tables import read_spec, with_workloads
-from playground.config.variation import varied
-from playground.io import consent
-from playground.io.errors import BadInput
-from playground.io.ranges import WHOLE, Range
-from playground.io.tables import Table, read_toml
+from playground.cluster import require_files
+from playground.config import is_hosted, read_spec, translate_products, varied, with_workloads
+from playground.io import WHOLE, BadInput, Range, Table, consent, read_toml
 from playground.language import names_of
 from playground.migrations import migrate_scenario, migrate_settings
+from playground.model import Line, commands_in, reject_excess_traffic
 from playground.model.catalogue import OWN_CODE
-from playground.model.line import Line
-from playground.model.load import reject_excess_traffic
-from playground.model.steps import commands_in
-from playground.scripts.files.scenario import read_chaos
-from playground.system_api.planted_bugs.catalogue import planted_bug
+from playground.scripts.files import read_chaos
+from playground.system_api import planted_bug
 from playground.teaching.lessons import showing, tasks
-from playground.teaching.lessons.blocks import Block, Prose, blocks, front_matter
+from playground.teaching.lessons.blocks import Block, Prose, front_matter, split_into_blocks
 from playground.teaching.lessons.lesson import Cover, Demonstration, Doubt, Formerly, Goal, Lesson, Page, Setup
 from playground.teaching.lessons.links import addresses_in, with_addresses
 from playground.teaching.lessons.tasks import Place
@@ -51,7 +43,7 @@ def read_lesson(text: str, name: str, where: str) -> Lesson:
     former = front.table("formerly")
     note = migrate_scenario(front.values)
     with consent.collecting() as accesses:
-        assembly = _Assembly(blocks(text, where), _setup(front, seeds[0]), where)
+        assembly = _Assembly(split_into_blocks(text, where), _setup(front, seeds[0]), where)
         assembly.note_migration(1, note)
         pages = assembly.assemble()
         if not pages:

@@ -10,26 +10,22 @@ from contextlib import closing
 from itertools import takewhile
 from operator import eq
 
-from playground.cluster.event_log.lines import text_lines
-from playground.cluster.event_log.run_log import RunLog
-from playground.cluster.event_log.sentences import is_routine
-from playground.cluster.failure import crash_handler
-from playground.cluster.requests import comparable
-from playground.cluster.session import Session
-from playground.io.amounts import read_whole
-from playground.io.errors import BadInput
-from playground.language import write
-from playground.meters.recorder.live import LiveRecorder
-from playground.model.spec import Spec
-from playground.narration.live.monitor import Monitor
-from playground.system_api.client_panel import KEY, column_of
+from playground.cluster import Session, comparable, crash_handler
+from playground.cluster.event_log import RunLog, is_routine, text_lines
+from playground.io import BadInput, read_whole
+from playground.language import write_command
+from playground.meters import LiveRecorder
+from playground.model import Spec
+from playground.narration import Monitor
+from playground.system_api import KEY, column_of
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.experiment import Experiment
 from playground.teaching.lessons.glossary import terms_in, terms_of
+from playground.teaching.lessons.passage import Passage
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
 from playground.teaching.lessons.prediction import answer_in, rounded
 from playground.teaching.lessons.progress import LessonSession
-from playground.teaching.lessons.sheet import Passage, free_play, sheet
+from playground.teaching.lessons.sheet import free_play, sheet_of
 from playground.teaching.lessons.text import opening
 from playground.teaching.lessons.walk import advance_and_walk, told
 
@@ -140,7 +136,7 @@ class _Dialogue:
         match line.split():
             case [] | ["n" | "next"] if player.stage is Stage.CODING:
                 self.print(self.sitting.hand_in(player))
-                self.told = sheet(player).body
+                self.told = sheet_of(player).body
             case [] | ["n" | "next"]:
                 self._go_on()
             case [key] if key == player.page.focus.press and player.asked is None:
@@ -172,7 +168,7 @@ class _Dialogue:
         player = self.player
         if player.is_in_free_play and player.asked is not None:
             player.restore()
-            self.told = sheet(player).body  # The question is asked again.
+            self.told = sheet_of(player).body  # The question is asked again.
         elif player.was_reached and not player.scene.commands:
             player.give_up()  # The next page needs the cluster as the goal leaves it.
             self.visit = player.visits
@@ -250,7 +246,7 @@ class _Dialogue:
         for number, ask in session.answers.requests.items():
             column = columns.get(ask.service or "")
             if number not in self.announced and column is not None and column.operation(ask) is not None:
-                self.requests[number] = write(ask)
+                self.requests[number] = write_command(ask)
                 self.announced.add(number)
         self._tell_responses()
 
@@ -279,7 +275,7 @@ class _Dialogue:
             caption = self.experiment.caption(*player.scene.session.timelines)
             self.print("\n".join(map(spoken, free_play(player, [caption]))))
             return
-        body, task = sheet(player, self.in_words)
+        body, task = sheet_of(player, self.in_words)
         if self.visit != player.visits:
             case = _case_lines(player.page.focus.case) if player.asked is not None else []
             lines = [*heading, *map(spoken, body), *case, "", *map(spoken, task)]

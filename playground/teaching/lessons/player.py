@@ -27,12 +27,11 @@ from itertools import chain
 
 from msgspec.structs import replace
 
-from playground.cluster.session import Session
-from playground.io.errors import BadInput
-from playground.language import Command, bind, names_of, parse, parse_step, write
-from playground.model.line import Line
-from playground.model.steps import After, At, Changes, Every, Now, Step, commands_in, is_one_command
-from playground.system_api.running import Done
+from playground.cluster import Session
+from playground.io import BadInput
+from playground.language import bind, names_of, parse, parse_step, write_command
+from playground.model import After, At, Changes, Command, Every, Line, Now, Step, commands_in, is_one_command
+from playground.system_api import Done
 from playground.teaching.lessons.attempt import Attempt, Move, Verb
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.free_hint import has_free_hint
@@ -428,7 +427,7 @@ class LessonPlayer:
         """Raise BadInput if the watched goal forbids this command, or if it would exceed the goal's fault budget."""
         if self.scene.goal is None:
             return
-        resolved = write(self.scene.resolved(command))
+        resolved = write_command(self.scene.resolved(command))
         if broken_rule := breach(self.scene.goal, [*self.scene.commands, resolved]):
             raise BadInput(self.say(*broken_rule))
 
@@ -467,7 +466,7 @@ class LessonPlayer:
         bound = bind(command, self.scene.column_names)
         if parsed is None and bound == command:
             return text
-        return write(bound)
+        return write_command(bound)
 
     def _prepare_for_input(self, at_once: bool) -> None:
         """Prepare for the reader's next input, letting the previous one finish unless this one comes `at_once`."""

@@ -6,9 +6,8 @@ An answer is the number of an option, from 1, or a typed value. It is the same i
 from __future__ import annotations
 
 from algorithms.machine import Record
-from playground.io.amounts import whole_in
-from playground.io.escaping import brief
-from playground.scripts.conditions.evaluation import Value, format_answer
+from playground.io import brief, whole_in
+from playground.scripts.conditions import Value, format_answer
 from playground.teaching.lessons.lesson import Option, Predict, Quiz
 from playground.teaching.lessons.scene import Scene
 

@@ -17,12 +17,18 @@ from pathlib import Path
 
 import msgspec
 
-from playground.io.browser import IN_BROWSER, download, tell_page
-from playground.io.errors import BadInput
-from playground.io.escaping import as_cell, visible
-from playground.io.folders import data_folder
-from playground.io.input_file import read_text
-from playground.io.output_file import PRIVATE, Output
+from playground.io import (
+    IN_BROWSER,
+    PRIVATE,
+    BadInput,
+    Output,
+    as_cell,
+    data_folder,
+    download,
+    read_text,
+    tell_page,
+    visible,
+)
 from playground.teaching.first_steps import BEFORE_THE_LABS, WHOLE_COURSE
 from playground.teaching.lessons.attempt import Attempt, Score, read_attempt
 from playground.teaching.lessons.lesson import Cover, Lesson

@@ -6,8 +6,8 @@ The end depends only on the run, so the next command meets the same cluster howe
 from __future__ import annotations
 
 from algorithms.units import SECOND
-from playground.cluster.session import Session
-from playground.narration.follow.walk import Walk
+from playground.cluster import Session
+from playground.narration.follow import Walk
 
 GRID = 50_000
 """The time between two looks (us)."""

@@ -18,23 +18,18 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from nodes.random_streams import RandomStream
-from playground.cluster.session import Session
-from playground.config.own_code import hosting, with_node
-from playground.debugger.replicas import Replicas
-from playground.debugger.sequence.conversation import Conversation
-from playground.debugger.sequence.selection import ColumnValue, Selection
-from playground.io.errors import BadInput
-from playground.language.resolve import bind, bind_node, resolve, resolve_node
-from playground.meters.recorder.second_run import breaks_something
-from playground.model.conditions import Condition, Term, asks
-from playground.model.line import Claim, Line
-from playground.model.spec import Spec
-from playground.model.values import Command, Group, Named, Who
-from playground.nemesis.schedule import uniform_faults
-from playground.scripts.conditions.evaluation import Value, evaluate, look_up, named
-from playground.scripts.steps.script import Script
-from playground.scripts.steps.state import GRID
-from playground.system_api.planted_bugs.catalogue import with_bug
+from playground.cluster import Session
+from playground.config import hosting, with_node
+from playground.debugger import Replicas
+from playground.debugger.sequence import ColumnValue, Conversation, Selection
+from playground.io import BadInput
+from playground.language import bind, bind_node, resolve_command, resolve_node
+from playground.meters import breaks_something
+from playground.model import Claim, Command, Condition, Group, Line, Named, Spec, Term, Who, asks
+from playground.nemesis import uniform_faults
+from playground.scripts.conditions import Value, evaluate, look_up, named
+from playground.scripts.steps import GRID, Script
+from playground.system_api import with_bug
 from playground.teaching.lessons.lesson import (
     DeadEnd,
     Demonstration,
@@ -159,7 +154,9 @@ class Scene:
     def resolved(self, command: Command) -> Command:
         """The command with the nodes that it would act on. It draws from no stream of the run. Raises BadInput."""
         session = self.session
-        return resolve(bind(command, self.names), session.world, session.spec, RandomStream(session.seed, "trial"))
+        return resolve_command(
+            bind(command, self.names), session.world, session.spec, RandomStream(session.seed, "trial")
+        )
 
     @property
     def column_names(self) -> dict[str, Group]:

@@ -1,6 +1,6 @@
 """Builds what the reader of a lesson sees at one moment, as plain data.
 
-`sheet` turns the state of a `LessonPlayer` into a `Sheet` of `Passage` paragraphs, which the dashboard, the plain-text
+`sheet_of` turns a `LessonPlayer`'s state into a `Sheet` of `Passage` paragraphs, which the dashboard, the plain-text
 dialogue and the web pages then draw. The other public functions build single sections of it.
 
 A page may have a *run* (commands that the lesson executes), a question, or a *goal* that the reader must reach. A *bet*
@@ -22,28 +22,21 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.checks.histories.history import Operation
-from playground.checks.verdict import CheckResult
-from playground.cluster.session import Session
-from playground.debugger.why.diagram import Diagram
-from playground.debugger.why.graph import Graph
-from playground.io.amounts import duration
-from playground.io.browser import IN_BROWSER
-from playground.meters.recorder.second_run import second_run
-from playground.model.conditions import Condition
-from playground.model.spec import Spec
-from playground.model.steps import Let, Step, Wait, commands_in
-from playground.model.values import Ask, Group
-from playground.narration.captions.steps import captions
-from playground.scripts.conditions.evaluation import calls_in, named
-from playground.system_api.planted_bugs.catalogue import planted_bug
+from playground.checks import CheckResult, Operation
+from playground.cluster import Session
+from playground.debugger.why import Diagram, Graph
+from playground.io import IN_BROWSER, duration
+from playground.meters import second_run
+from playground.model import Ask, Condition, Group, Let, Spec, Step, Wait, commands_in
+from playground.narration import step_captions
+from playground.scripts.conditions import calls_in, named
+from playground.system_api import planted_bug
 from playground.teaching.lessons.catalogue import Phrases, translated_captions
 from playground.teaching.lessons.compared_lanes import lanes_drawing
 from playground.teaching.lessons.free_hint import has_free_hint
 from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Need, Predict, Quiz
 from playground.teaching.lessons.operation_bars import draw_bars
-from playground.teaching.lessons.passage import Passage as Passage
-from playground.teaching.lessons.passage import Tone as Tone
+from playground.teaching.lessons.passage import Passage, Tone
 from playground.teaching.lessons.player import TYPED, LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, rounded
 from playground.teaching.lessons.scene import faults_in
@@ -71,7 +64,7 @@ class Sheet(NamedTuple):
     task: tuple[Passage, ...]
 
 
-def sheet(player: LessonPlayer, in_words: bool = False, keys: Mapping[str, str] = NO_KEYS) -> Sheet:
+def sheet_of(player: LessonPlayer, in_words: bool = False, keys: Mapping[str, str] = NO_KEYS) -> Sheet:
     """Return the current page, or the score after the last page.
 
     With `in_words`, the page's run is described in sentences instead of commands. `keys` maps the general form of a
@@ -130,7 +123,7 @@ def steps_of(run: Demonstration, spec: Spec, language: str, names: dict[str, Gro
     services = [service.name for service in spec.services]
 
     texts = []
-    for caption in captions(steps, services, nodes):
+    for caption in step_captions(steps, services, nodes):
         # A caption is the sentence for one step. It `acts` unless the step only waits.
         if caption.acts or _is_fault_duration(steps, caption.place):
             texts.append(caption.text)

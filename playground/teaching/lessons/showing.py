@@ -9,15 +9,12 @@ from typing import NamedTuple, get_args
 from msgspec.structs import replace
 
 from algorithms.machine import RECORD_KINDS, counted
-from playground.debugger.sequence.events import CLOCKS
-from playground.health.details import DETAILS, Detail
-from playground.io.errors import nearest
-from playground.io.escaping import brief
-from playground.language import parse_step, read_duration, write
-from playground.language.names import no_such
-from playground.model.steps import Let, commands_in
-from playground.system_api.client_panel import KEY
-from playground.system_api.replicas import Extra
+from playground.debugger.sequence import CLOCKS
+from playground.health import DETAILS, Detail
+from playground.io import brief, nearest, read_duration
+from playground.language import no_such, parse_step, write_command
+from playground.model import Let, commands_in
+from playground.system_api import KEY, Extra
 from playground.teaching.lessons.blocks import Block
 from playground.teaching.lessons.lesson import Demonstration, Drawn, Focus, Gauge, LowerPane, Page
 from playground.teaching.lessons.tasks import Entry, Place, entries_of
@@ -220,5 +217,5 @@ def check_page(page: Page, place: Place) -> None:
 def first_command(page: Page) -> str:
     """The first command of the page's run, without its service; empty if there is none."""
     lines = page.task.lines if isinstance(page.task, Demonstration) else ()
-    commands = (write(command) for line in lines for command in commands_in(line.step))
+    commands = (write_command(command) for line in lines for command in commands_in(line.step))
     return SERVICE.sub("", next(commands, ""))

@@ -14,19 +14,12 @@ from typing import Literal, NamedTuple
 from markdown_it import MarkdownIt
 from rich.cells import cell_len
 
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Page, Quiz
 from playground.teaching.lessons.links import addresses_in, with_addresses
+from playground.teaching.lessons.passage import Passage
 from playground.teaching.lessons.player import LessonPlayer, Stage
-from playground.teaching.lessons.sheet import (
-    NO_KEYS,
-    Passage,
-    ending,
-    readings,
-    task_of,
-    verdict,
-    what_runs,
-)
+from playground.teaching.lessons.sheet import NO_KEYS, ending, readings, task_of, verdict, what_runs
 
 LONGEST = 280
 """Cells of a caption, which are four rows of a small screen. A longer paragraph is divided between sentences."""
@@ -60,7 +53,7 @@ class Slide(NamedTuple):
 
 
 def slides_of(player: LessonPlayer, in_words: bool = True, keys: Mapping[str, str] = NO_KEYS) -> list[Slide]:
-    """The verdicts on the last run, the page's paragraphs, and its task. The arguments are those of `sheet`."""
+    """The verdicts on the last run, the page's paragraphs, and its task. The arguments are those of `sheet_of`."""
     verdicts = [*_verdicts(player)]
     if player.stage is Stage.OVER:
         return [*verdicts, Slide("score", tuple(ending(player)))]

@@ -7,8 +7,8 @@ earned them. Anybody can edit the release that a record names, so the label is w
 
 from __future__ import annotations
 
-from playground.io.release import VERSION, this_release
-from playground.scripts.conditions.evaluation import calls_in
+from playground.io import VERSION, this_release
+from playground.scripts.conditions import calls_in
 from playground.teaching.lessons.attempt import Attempt, Mark, state_digest
 from playground.teaching.lessons.lesson import Goal, Lesson, Page, Quiz
 from playground.teaching.lessons.player import LessonPlayer

@@ -13,16 +13,12 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.cluster.recording import Recording
-from playground.io.amounts import read_whole
-from playground.io.errors import BadInput
-from playground.io.ranges import Range
-from playground.language import Names, Term, introduced, parse_condition, parse_step, read_duration, read_share
-from playground.language.names import no_such
+from playground.cluster import Recording
+from playground.io import BadInput, Range, read_duration, read_share, read_whole
+from playground.language import Names, no_such, parse_condition, parse_step
 from playground.migrations import migrate_settings, migrate_step
-from playground.model.conditions import Both, Call, Condition, Constant, Negation
-from playground.model.line import Line
-from playground.system_api.planted_bugs.catalogue import planted_bug
+from playground.model import Both, Call, Condition, Constant, Line, Negation, Term, introduced
+from playground.system_api import planted_bug
 from playground.teaching.lessons.blocks import Block, Written
 from playground.teaching.lessons.lesson import (
     CounterRun,
@@ -164,7 +160,7 @@ def counter(block: Block, setup: Setup, usual: tuple[Line, ...], place: Place) -
                 steps.append(line)
     settings, note = migrate_settings(settings, {service.name: service.kind for service in setup.spec.services})
     if settings:
-        from playground.debugger.time_travel.comparison import with_settings  # It loads all checkers.
+        from playground.debugger.time_travel import with_settings  # It loads all checkers.
 
         with place.at(block.line):
             setup = replace(setup, spec=with_settings(Recording(setup.spec, setup.seed, (), 0), settings).spec)

@@ -5,8 +5,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument
+from playground.io import BadInput, as_argument
 from playground.teaching.first_steps import SECTIONS
 from playground.teaching.lessons.catalogue import HOME, Phrases
 from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Lesson, Predict
@@ -18,8 +17,7 @@ from playground.teaching.lessons.sheet import needed, rules
 from playground.teaching.lessons.vocabulary import preview
 from playground.teaching.lessons.walk import steps_on, told
 from playground.teaching.lessons.wording import demands
-from playground.text.layout import aligned
-from playground.text.markdown import escaped, escaped_around_code, fenced
+from playground.text import aligned, escaped, escaped_around_code, fenced
 
 
 def list_text(course: Course, standings: Mapping[str, AttemptSummary], notes: Sequence[str] = ()) -> str:

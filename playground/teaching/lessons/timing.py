@@ -6,9 +6,8 @@ from contextlib import closing
 
 from msgspec.structs import replace
 
-from playground.io.errors import BadInput
-from playground.model.line import Line
-from playground.model.steps import Let, commands_in
+from playground.io import BadInput
+from playground.model import Let, Line, commands_in
 from playground.teaching.lessons.lesson import Goal, Lesson
 from playground.teaching.lessons.reaction import ReactionWatch
 from playground.teaching.lessons.scene import Scene, scene_at

@@ -8,12 +8,22 @@ from functools import lru_cache
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.io.escaping import visible
-from playground.language import STEPS, Ask, Command, parse, write, write_step
-from playground.language.table import language
-from playground.model.forms import Form
-from playground.model.line import Line
-from playground.model.steps import Acting, Expect, ExpectFor, Now, Show, Wait, WaitUntil, commands_in
+from playground.io import visible
+from playground.language import STEPS, language, parse, write_command, write_step
+from playground.model import (
+    Acting,
+    Ask,
+    Command,
+    Expect,
+    ExpectFor,
+    Form,
+    Line,
+    Now,
+    Show,
+    Wait,
+    WaitUntil,
+    commands_in,
+)
 from playground.teaching.lessons.lesson import Demonstration, RunExcerpt
 
 QUOTED = re.compile(r'"(?:[^"\\]|\\.)*"')
@@ -71,7 +81,7 @@ def forms_in(solution: tuple[Line, ...]) -> tuple[str, ...]:
 
 def _form_of(command: Command) -> str:
     """The form in the language's table that fits best, with only those options that the command has."""
-    text = QUOTED.sub("TEXT", write(command))
+    text = QUOTED.sub("TEXT", write_command(command))
     words = SERVICE.sub("", text).split()
     candidates = (candidate for candidate in language().commands if candidate.verb == words[0])
     form = max(candidates, key=lambda candidate: _fit(candidate, command, words)).form

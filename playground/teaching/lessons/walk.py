@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import closing
 
-from playground.language import Ask
-from playground.narration.follow.walk import Walk
-from playground.system_api.followed import Step
+from playground.model import Ask
+from playground.narration.follow import Walk
+from playground.system_api import Step
 from playground.teaching.lessons.attempt import Attempt
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import Demonstration, Lesson
+from playground.teaching.lessons.passage import Passage
 from playground.teaching.lessons.player import LessonPlayer, Stage
-from playground.teaching.lessons.sheet import Passage
 
 FIRST_REQUEST = ""
 

@@ -15,23 +15,23 @@ from typing import Literal, NamedTuple
 from markdown_it import MarkdownIt
 from msgspec.structs import replace
 
-from playground.cluster.failure import crash_handler
-from playground.export.film.packing import CELLS_SCRIPT, packed
+from playground.cluster import crash_handler
+from playground.export import CELLS_SCRIPT, packed
 from playground.teaching.lessons.attempt import Attempt
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.free_hint import has_free_hint
 from playground.teaching.lessons.glossary import terms_in, terms_of
 from playground.teaching.lessons.lesson import CounterRun, Demonstration, Goal, Lesson, Predict, Quiz
-from playground.teaching.lessons.passage import split_at_code
+from playground.teaching.lessons.passage import Passage, split_at_code
 from playground.teaching.lessons.player import LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet
 from playground.teaching.lessons.scene import attempted
-from playground.teaching.lessons.sheet import Passage, checklist, needed, rules, solution, steps_of, verdict, what_runs
+from playground.teaching.lessons.sheet import checklist, needed, rules, solution, steps_of, verdict, what_runs
 from playground.teaching.lessons.slides import Slide, slide_counts, slides_of
 from playground.teaching.lessons.vocabulary import code, preview
 from playground.teaching.lessons.walk import step_passage, walked_service
 from playground.teaching.lessons.wording import why_refused
-from playground.text.pages import render, source
+from playground.text import render, source
 from tui.views.lesson_camera import LessonCamera
 from tui.views.lesson_frames import Album, Frame
 

@@ -3,20 +3,8 @@
 from __future__ import annotations
 
 from playground.language import write_condition, write_term
-from playground.model.conditions import (
-    Both,
-    Call,
-    Condition,
-    Constant,
-    Either,
-    Negation,
-    Sum,
-    Term,
-    ValueComparison,
-    Word,
-)
-from playground.narration.captions.conditions import condition_clause
-from playground.narration.captions.naming import Naming
+from playground.model import Both, Call, Condition, Constant, Either, Negation, Sum, Term, ValueComparison, Word
+from playground.narration import Naming, condition_clause
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import Goal, Need
 from playground.teaching.lessons.prediction import rounded

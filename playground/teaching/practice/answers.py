@@ -11,8 +11,7 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple, Protocol
 
 from algorithms.wording import join_with_and
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
+from playground.io import BadInput, brief
 
 FILLERS = ("and", "only", "on", "to", "is", "it", "the", "be")
 NONE = ("none", "nothing", "nobody")

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from importlib import import_module
 
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
+from playground.io import BadInput, brief, nearest
 from playground.model.catalogue import PRACTICE, system_called
 from playground.teaching.practice.case import Kind
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from algorithms.machine import counted
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.teaching.practice.quiz import DO_NOT_KNOW, Quiz
 from playground.teaching.practice.text import explanation, paragraph, question_text, verdict, where_taught
 

@@ -13,12 +13,7 @@ from typing import Annotated
 
 import msgspec
 
-from playground.io.browser import tell_page
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.io.folders import data_folder
-from playground.io.input_file import read_text
-from playground.io.output_file import replace
+from playground.io import BadInput, data_folder, read_text, replace, tell_page, visible
 from playground.teaching.practice.case import IN_A_ROW
 
 VERSION = 1

@@ -9,7 +9,7 @@ from itertools import count
 
 from msgspec.structs import replace
 
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.teaching.practice.answers import is_no_idea
 from playground.teaching.practice.case import Kind
 from playground.teaching.practice.progress import PracticeStore, Standing

@@ -10,7 +10,7 @@ from algorithms.machine import counted
 from algorithms.wording import join_with_and
 from playground.teaching.practice.case import Case, CirclePicture, Kind, LogPicture, Picture, Point, Table
 from playground.teaching.practice.progress import Standing
-from playground.text.layout import aligned
+from playground.text import aligned
 
 GAP = "   "
 WIDTH = 78

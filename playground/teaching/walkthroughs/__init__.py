@@ -8,8 +8,8 @@ the run or generates them. `results` formats what the steps have found, `panes` 
 formats the run's report. `linked` builds the walkthrough of a link.
 """
 
-from playground.scripts.files.script_comments import as_comment
-from playground.teaching.walkthroughs.building import Walkthrough, walkthrough_of
-from playground.teaching.walkthroughs.session import WalkthroughSession
-
-__all__ = ["Walkthrough", "WalkthroughSession", "as_comment", "walkthrough_of"]
+# mypy: implicit-reexport
+lazy from .building import Walkthrough, walkthrough_of
+lazy from .linked import linked_walkthrough
+lazy from .session import WalkthroughSession
+lazy from .stops import stops_at

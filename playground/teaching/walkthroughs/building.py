@@ -9,27 +9,30 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.cluster.timelines import title_of
-from playground.config.variation import as_options, format_for_title, key_of
-from playground.io.browser import hint
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, visible
-from playground.model.line import Line
-from playground.model.steps import Wait
-from playground.model.untrusted import check_budget
-from playground.report.report import report_of
-from playground.runner.evidence import earned
-from playground.runner.run import Run
-from playground.runner.suspects import with_suspects_tested
-from playground.scripts.files.chaos_script import WARM_UP, is_script
-from playground.scripts.files.compared_designs import Design, designs_of, first_design, unfixed_alternatives
-from playground.scripts.files.estimate import announce_cost
-from playground.scripts.files.scenario import Scenario, read_file
-from playground.scripts.files.script_comments import MOST_CAPTIONS, Commentary, commentary_of, tiles_in
-from playground.scripts.files.what_if import edited, refuse_too_few_nodes
-from playground.teaching.lessons.check import Flaw
-from playground.teaching.lessons.lesson import Cover, Lesson, Page, Setup
-from playground.teaching.lessons.passage import Passage
+from playground.cluster import title_of
+from playground.config import as_options, format_for_title, key_of
+from playground.io import BadInput, as_argument, hint, visible
+from playground.model import Line, Wait, check_budget
+from playground.report import report_of
+from playground.runner import Run, earned, with_suspects_tested
+from playground.scripts.files import (
+    MOST_CAPTIONS,
+    WARM_UP,
+    Commentary,
+    Design,
+    Scenario,
+    announce_cost,
+    commentary_of,
+    designs_of,
+    edited,
+    first_design,
+    is_script,
+    read_file,
+    refuse_too_few_nodes,
+    tiles_in,
+    unfixed_alternatives,
+)
+from playground.teaching.lessons import Cover, Flaw, Lesson, Page, Passage, Setup
 from playground.teaching.walkthroughs.ending import (
     comparison_slide,
     describe_failure,
@@ -41,7 +44,7 @@ from playground.teaching.walkthroughs.ending import (
 from playground.teaching.walkthroughs.pages import PageDraft, pages_of
 from playground.teaching.walkthroughs.panes import PaneChooser
 from playground.teaching.walkthroughs.stops import Position, Stop, early_captions, end_of, generated_stops, stops_at
-from playground.text.values import join_with_and
+from playground.text import join_with_and
 
 
 class Walkthrough(NamedTuple):

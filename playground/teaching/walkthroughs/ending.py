@@ -6,20 +6,15 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from playground.experiments.compare.comparison_document import comparison_sections
-from playground.experiments.compare.comparison_table import ComparisonTable
-from playground.experiments.experiment import Experiment, Variant
-from playground.io.escaping import visible
-from playground.model.steps import Expect, ExpectFor, WaitUntil
-from playground.report.check_entries import CheckEntry
-from playground.report.headline import closing_words
-from playground.report.report import RunReport
-from playground.report.sections import GROUPS
-from playground.runner.shortcuts import needs_invariants
-from playground.scripts.files.compared_designs import Design, heading_of
-from playground.scripts.files.scenario import Scenario
-from playground.teaching.lessons.passage import Passage
-from playground.text.console import plain_lines
+from playground.experiments import Experiment, Variant
+from playground.experiments.compare import ComparisonTable, comparison_sections
+from playground.io import visible
+from playground.model import Expect, ExpectFor, WaitUntil
+from playground.report import GROUPS, CheckEntry, RunReport, closing_words
+from playground.runner import needs_invariants
+from playground.scripts.files import Design, Scenario, heading_of
+from playground.teaching.lessons import Passage
+from playground.text import plain_lines
 
 COMPARED_SEEDS = 5
 """As in `playground run`, so that both give the same table."""

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.debugger.sharing.script_links import kept_copy, opened_link
+from playground.debugger.sharing import kept_copy, opened_link
 from playground.teaching.walkthroughs.building import Walkthrough, walkthrough_of
 
 NOTICE = "This walkthrough comes from a link. Its sender wrote the captions."

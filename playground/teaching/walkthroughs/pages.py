@@ -8,11 +8,9 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.language import parse
-from playground.model.line import Line
-from playground.model.steps import At, StepAction, Wait
-from playground.runner.run import Run
-from playground.teaching.lessons.lesson import Demonstration, Page, RunExcerpt
-from playground.teaching.lessons.passage import Passage
+from playground.model import At, Line, StepAction, Wait
+from playground.runner import Run
+from playground.teaching.lessons import Demonstration, Page, Passage, RunExcerpt
 from playground.teaching.walkthroughs.panes import PaneChooser
 from playground.teaching.walkthroughs.results import StepResult, results_of
 from playground.teaching.walkthroughs.stops import Position

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from playground.config.default_cluster import TILES
-from playground.runner.run import Run
-from playground.system_api.client_panel import KEY, column_of
-from playground.teaching.lessons.lesson import Focus, LowerPane
+from playground.config import TILES
+from playground.runner import Run
+from playground.system_api import KEY, column_of
+from playground.teaching.lessons import Focus, LowerPane
 from playground.teaching.walkthroughs.stops import Position
 
 

@@ -6,15 +6,13 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from algorithms.machine import Failed, Unknown
-from playground.cluster.requests import comparable
-from playground.io.escaping import brief, visible
-from playground.record.account import ReportBlock
-from playground.runner.run import Run
-from playground.teaching.lessons.passage import Passage
-from playground.teaching.lessons.prediction import rounded
+from playground.cluster import comparable
+from playground.io import brief, visible
+from playground.record import ReportBlock
+from playground.runner import Run
+from playground.teaching.lessons import Passage, rounded
 from playground.teaching.walkthroughs.stops import Position, start_of
-from playground.text.layout import aligned
-from playground.text.phrases import in_tenths
+from playground.text import aligned, in_tenths
 
 
 class StepResult(NamedTuple):

@@ -5,12 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-from playground.io.browser import IN_BROWSER
-from playground.teaching.lessons.lesson import Lesson
-from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.onward import Offer
-from playground.teaching.lessons.player import LessonPlayer
-from playground.teaching.lessons.progress import LessonSession
+from playground.io import IN_BROWSER
+from playground.teaching.lessons import Course, Lesson, LessonPlayer, LessonSession, Offer
 from playground.teaching.walkthroughs.building import Walkthrough
 
 

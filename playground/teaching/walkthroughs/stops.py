@@ -9,18 +9,15 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.cluster.commands.given_commands import GivenCommand
-from playground.io.escaping import brief, visible
-from playground.language import Command, parse
-from playground.model.steps import Changes, Every, RollingRestart
-from playground.model.values import HealAll, Named, OnNodes, SetLoad
-from playground.narration.captions.commands import caption, command_clause, sentence
-from playground.narration.captions.naming import Naming
-from playground.narration.captions.steps import captions
-from playground.runner.run import Run
-from playground.scripts.files.script_comments import Comment
-from playground.teaching.lessons.check import Flaw
-from playground.text.phrases import lasting
+from playground.cluster import GivenCommand
+from playground.io import brief, visible
+from playground.language import parse
+from playground.model import Changes, Command, Every, HealAll, Named, OnNodes, RollingRestart, SetLoad
+from playground.narration import Naming, caption, command_clause, sentence, step_captions
+from playground.runner import Run
+from playground.scripts.files import Comment
+from playground.teaching.lessons import Flaw
+from playground.text import lasting
 
 MOST_GENERATED = 50
 """The most stops that are generated. Loops and random faults can give thousands of commands."""
@@ -113,7 +110,7 @@ def _background_steps(run: Run) -> Iterator[Stop]:
     """Yield the steps that issue their commands later: loops, triggers and rolling restarts."""
     for index, line in enumerate(run.scenario.lines):
         if isinstance(line.step, Every | Changes | RollingRestart):
-            (described,) = captions([line.step], _services(run))
+            (described,) = step_captions([line.step], _services(run))
             yield Stop(start_of(run, index), described.text)
 
 

@@ -19,7 +19,7 @@ from types import ModuleType
 from typing import Any
 from urllib.parse import unquote
 
-from playground.io.python_sources import empty_module
+from playground.io import empty_module
 
 PATH = "<path>"
 """An argument that is a path is written as this word and its text."""

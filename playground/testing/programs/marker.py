@@ -16,19 +16,13 @@ from urllib.parse import quote
 
 import pytest
 
-from playground.cluster.saved_files import keep_new
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import as_argument
-from playground.io.folders import state_folder
-from playground.nemesis.profiles import PROFILES
+from playground.cluster import keep_new
+from playground.io import BadInput, as_argument, nearest, state_folder
+from playground.nemesis import PROFILES
 from playground.testing.programs import function
-from playground.usercode.hosts.program.env import masked, replay_reminder
-from playground.usercode.testing.options import Limits, Options
-from playground.usercode.testing.preparation import prepare
-from playground.usercode.testing.programs.setup import PROMISES
+from playground.usercode.hosts.program import masked, replay_reminder
+from playground.usercode.testing import NEVER_TRUE, PROMISES, Examination, Limits, Options, prepare
 from playground.usercode.testing.report import failure_rows, file_rows, verdict_rows
-from playground.usercode.testing.search import Examination
-from playground.usercode.testing.sweep import NEVER_TRUE
 
 USUAL_SEEDS = 20
 LISTS = ("services", "topics", "input", "env", "allow", "spare", "never", "eventually", "sometimes", "progress")
@@ -48,7 +42,7 @@ TMP_PATH = "/tmp/simulated-test"
 """`tmp_path` on the node's own disk. pytest's folder has a new name each time, and a run must not depend on that."""
 
 
-def call(item: pytest.Function, marker: pytest.Mark) -> None:
+def call_as_program(item: pytest.Function, marker: pytest.Mark) -> None:
     """Run the test under each seed, and fail with the report on the first that breaks it."""
     option = item.config.option
     try:

@@ -22,3 +22,22 @@ search takes for endless gets a `second_look` outside that budget. If no run end
 A node in another language is tested in real time. Four runs go at once, because they mostly wait. Each server gets up
 to three clients, so that requests overlap.
 """
+
+# mypy: implicit-reexport
+lazy from . import report
+lazy from .debugger import debug
+lazy from .failure import Failure
+lazy from .memory import Memory
+lazy from .options import EFFORT_OPTIONS, REPORT_OPTIONS, Limits, Options, limits_of
+lazy from .preparation import Experiment, prepare, prepare_scenario
+lazy from .programs.command_lines import stem_of
+lazy from .programs.setup import PROMISES, setup_of
+lazy from .recipe import flags_of, is_a_failure_file, recipe_in, version_of
+lazy from .retrial import Retrial
+lazy from .run_report import Row
+lazy from .saving import how_to_look, saved, written
+lazy from .search import Examination
+lazy from .second_look import is_only_slow
+lazy from .slowness import SlowDryRun, profile_slow_run
+lazy from .sources import IN_WORDS, Kind, kind_of
+lazy from .sweep import NEVER_TRUE

@@ -5,17 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
-from playground.checks.evidence import LEADER, Evidence
-from playground.config.own_code import is_hosted
-from playground.nemesis.profiles import profile_of
-from playground.text.values import join_with_and
-from playground.usercode.hosts.maelstrom.consistency import CONSISTENCY
-from playground.usercode.hosts.maelstrom.evidence import ELECTED
-from playground.usercode.hosts.maelstrom.rules.declared import declared_in
-from playground.usercode.hosts.maelstrom.specs import settings_of
-from playground.usercode.hosts.program.checks import HEARTBEAT, IN_ORDER, ONE_HOLDER
-from playground.usercode.hosts.program.checks.variables import CUT_SHORT
-from playground.usercode.hosts.program.no_crash import NO_CRASH
+from playground.checks import LEADER, Evidence
+from playground.config import is_hosted
+from playground.nemesis import profile_of
+from playground.text import join_with_and
+from playground.usercode.hosts.maelstrom import CONSISTENCY, ELECTED, declared_in, settings_of
+from playground.usercode.hosts.program import CUT_SHORT, HEARTBEAT, IN_ORDER, NO_CRASH, ONE_HOLDER
 from playground.usercode.hosts.variables.safety import OF_LOGS
 from playground.usercode.testing.preparation import Experiment
 

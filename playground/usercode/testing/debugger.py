@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from playground.cluster.debugging import BREAKPOINT
-from playground.debugger.stopping import Step, stop_at_breakpoints, stop_in_run, stop_in_story
-from playground.experiments.own_nodes import Counterexample
-from playground.io.terminal import tell
+from playground.cluster import BREAKPOINT
+from playground.debugger import Step, stop_at_breakpoints, stop_in_run, stop_in_story
+from playground.experiments import Counterexample
+from playground.io import tell
 from playground.usercode.testing.search import Examination
 
 # Kinds of steps.

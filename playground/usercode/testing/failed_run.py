@@ -11,24 +11,18 @@ from msgspec.structs import replace
 
 from algorithms.machine import Started
 from nodes.observation import Observation, Turn, Watch
-from playground.checks.evidence import Remark
-from playground.checks.verdict import CheckResult
-from playground.cluster.recording import Intervention, Recording
-from playground.experiments.causes import cause_of, failed_checks
-from playground.experiments.shrinking.edits import whole_faults
-from playground.experiments.shrinking.shrinker import Shrinker
-from playground.io.deadline import TimeIsUp, deadline, part_way
-from playground.io.errors import BadInput
-from playground.io.run_limits import OVER_LIMIT
+from playground.checks import CheckResult, Remark
+from playground.cluster import Intervention, Recording
+from playground.experiments import cause_of, failed_checks
+from playground.experiments.shrinking import Shrinker, whole_faults
+from playground.io import OVER_LIMIT, BadInput, TimeIsUp, part_way, with_deadline
+from playground.model import Spec
 from playground.model.catalogue import PROGRAM
-from playground.model.spec import Spec
-from playground.nemesis.program_lives import Lives
-from playground.record.run_record import STEPS, RunRecord
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Expectations, Scenario
-from playground.usercode.hosts.program.activity import Activity
-from playground.usercode.hosts.program.pitfalls import torn_files
-from playground.usercode.hosts.program.process import traced
+from playground.nemesis import Lives
+from playground.record import STEPS, RunRecord
+from playground.runner import Run
+from playground.scripts.files import Expectations, Scenario
+from playground.usercode.hosts.program import Activity, torn_files, traced
 from playground.usercode.testing.programs.trace import Trace, TraceEvent
 from playground.usercode.testing.programs.transcript import Printed, Transcript
 
@@ -166,7 +160,7 @@ def shrunk(failure: FailedRun, least_time: int, seconds: float, are_peers: bool 
     except BadInput:  # The check is undecided.
         return failure
     is_late = True
-    with suppress(TimeIsUp), deadline(part_way(0.5)):  # The result has yet to be confirmed.
+    with suppress(TimeIsUp), with_deadline(part_way(0.5)):  # The result has yet to be confirmed.
         is_late = any(time.monotonic() > end for _ in shrinker.attempts_for_programs(least_time, are_peers))
     smallest = _again(failure, shrinker.best) or failure
     return smallest._replace(settings=failure.settings, stopped_by=TIME_LIMIT if is_late else "")

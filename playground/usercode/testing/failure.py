@@ -10,16 +10,13 @@ from typing import NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from playground.checks.verdict import CheckResult
-from playground.cluster.origin import Origin, PackedLines
-from playground.cluster.recording import Recording, save
-from playground.debugger.saved_runs.saving import origin_of
-from playground.debugger.sharing.sharing import as_scenario, tidied
-from playground.experiments.own_nodes import Counterexample
-from playground.experiments.stored_story import save_with_story
-from playground.usercode.hosts.maelstrom.search.following import Schedule
-from playground.usercode.hosts.program.env import masked, masked_data, names_of
-from playground.usercode.hosts.program.settings import ServerSettings
+from playground.checks import CheckResult
+from playground.cluster import Origin, PackedLines, Recording, save
+from playground.debugger.saved_runs import origin_of
+from playground.debugger.sharing import as_scenario, tidied
+from playground.experiments import Counterexample, save_with_story
+from playground.usercode.hosts.maelstrom import Schedule
+from playground.usercode.hosts.program import ServerSettings, masked, masked_data, names_of
 from playground.usercode.testing.plan import Circumstance
 from playground.usercode.testing.recipe import Recipe
 from playground.usercode.testing.severity import has_crash, is_outage

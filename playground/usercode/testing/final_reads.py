@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from algorithms.maelstrom.protocol import CONVERGENT, LWW_KV, SEQ_KV
-from playground.checks.evidence import Remark
-from playground.config.own_code import node_of
-from playground.io.escaping import as_argument
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.usercode.hosts.maelstrom import hosting
-from playground.usercode.hosts.maelstrom.consistency import CONSISTENCY
-from playground.usercode.hosts.maelstrom.specs import settings_of
+from playground.checks import Remark
+from playground.config import node_of
+from playground.io import as_argument
+from playground.runner import Run
+from playground.scripts.files import Scenario
+from playground.usercode.hosts.maelstrom import CONSISTENCY, hosting, settings_of
 
 ONE_FINAL_READ = "recovery=10s"
 SEEDS = 10

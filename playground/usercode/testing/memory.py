@@ -8,8 +8,7 @@ from hashlib import blake2b
 
 import msgspec
 
-from playground.io import output_file
-from playground.io.folders import state_folder
+from playground.io import replace, state_folder
 from playground.usercode.testing.options import OF_THE_CODE, Options
 from playground.usercode.testing.recipe import Recipe, decode_recipe, flags_of
 from playground.usercode.testing.retrial import Retrial
@@ -36,4 +35,4 @@ class Memory:
         """One that is gone stays, because the next edit may bring it back."""
         with suppress(OSError):
             self._path.parent.mkdir(parents=True, exist_ok=True)
-            output_file.replace(str(self._path), msgspec.json.encode((recipe, is_gone)), private=True)
+            replace(str(self._path), msgspec.json.encode((recipe, is_gone)), private=True)

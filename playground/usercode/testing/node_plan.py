@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from msgspec.structs import replace
 
 from algorithms.maelstrom.protocol import INDEPENDENT
-from playground.checks.evidence import Evidence, Remark, heard
-from playground.experiments.own_nodes import SIZES
+from playground.checks import Evidence, Remark, heard
+from playground.experiments import SIZES
 from playground.usercode.testing.observations import NodeObservations
 from playground.usercode.testing.plan import Choice, Plan
 from playground.usercode.testing.sources import NodeSyntax

@@ -10,16 +10,12 @@ from algorithms.machine import Note, Received, Send
 from algorithms.maelstrom.protocol import SHARED_SERVICES, Message
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
-from playground.checks.histories.history import Operation
-from playground.checks.verdict import Finding
-from playground.cluster.session import replay
-from playground.debugger.event_report import what_led
-from playground.io.escaping import visible
-from playground.record.run_record import LIVENESS
-from playground.usercode.hosts.maelstrom.rules.declared import ASSERTIONS
-from playground.usercode.hosts.maelstrom.search.values import Writer
-from playground.usercode.hosts.maelstrom.server import NO_CRASH, PROTOCOL
-from playground.usercode.hosts.maelstrom.specs import settings_of
+from playground.checks import Finding, Operation
+from playground.cluster import replay
+from playground.debugger import what_led
+from playground.io import visible
+from playground.record import LIVENESS
+from playground.usercode.hosts.maelstrom import ASSERTIONS, NO_CRASH, PROTOCOL, Writer, settings_of
 from playground.usercode.testing.failed_run import FailedRun
 from playground.usercode.testing.run_report import LONGEST_LINE, LONGEST_TRACEBACK, Row
 

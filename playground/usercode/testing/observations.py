@@ -24,15 +24,12 @@ from typing import NamedTuple
 
 from algorithms.maelstrom.protocol import INDEPENDENT
 from algorithms.units import SECOND
-from playground.checks.evidence import Evidence
-from playground.experiments.own_nodes import SIZES
-from playground.model.spec import Spec
-from playground.scripts.files.scenario import Scenario
-from playground.usercode.hosts.maelstrom.dry_run import DryRun
+from playground.checks import Evidence
+from playground.experiments import SIZES
+from playground.model import Spec
+from playground.scripts.files import Scenario
+from playground.usercode.hosts.maelstrom import SYSTEM, DryRun, class_in, settings_of
 from playground.usercode.hosts.maelstrom.hosting import states
-from playground.usercode.hosts.maelstrom.recognition import class_in
-from playground.usercode.hosts.maelstrom.specs import settings_of
-from playground.usercode.hosts.maelstrom.system import SYSTEM
 from playground.usercode.testing.sources import NodeSyntax
 
 # The first election may be slow.

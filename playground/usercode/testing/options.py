@@ -8,12 +8,10 @@ from typing import Literal, NamedTuple
 
 from msgspec import Struct
 
-from playground.checks.evidence import Remark
-from playground.experiments.own_nodes import USUAL_STEPS
-from playground.io.deadline import OUT_OF_TIME
-from playground.io.processes import cores
-from playground.io.ranges import WHOLE
-from playground.usercode.hosts.maelstrom.options import read_changes
+from playground.checks import Remark
+from playground.experiments import USUAL_STEPS
+from playground.io import OUT_OF_TIME, WHOLE, cores
+from playground.usercode.hosts.maelstrom import read_changes
 
 SEEDS = 100
 STEPS = 600_000

@@ -13,13 +13,12 @@ from math import inf
 from pathlib import Path
 
 from nodes.observation import Observation
-from playground.experiments.sweeps.batch import SeedResult, run_seed
-from playground.experiments.sweeps.sweep import Sweep
-from playground.io.deadline import postpone
+from playground.experiments.sweeps import SeedResult, Sweep, run_seed
+from playground.io import postpone
 from playground.model.catalogue import PROGRAM
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.usercode.hosts.program.checks.checker import Backlog, checker_of
+from playground.runner import Run
+from playground.scripts.files import Scenario
+from playground.usercode.hosts.program import Backlog, checker_of
 
 POLL = 500_000
 """The virtual time between two updates of a run's backlog (us)."""

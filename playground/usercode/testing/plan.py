@@ -16,7 +16,7 @@ from typing import Literal
 from msgspec import Struct
 from msgspec.structs import replace
 
-from playground.checks.evidence import Evidence, Remark
+from playground.checks import Evidence, Remark
 from playground.usercode.testing.programs.setup import Setup
 
 Circumstance = Literal["several-servers", "restart", "no-fault"]

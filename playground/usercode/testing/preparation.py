@@ -6,17 +6,14 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.checks.evidence import Evidence, Remark
-from playground.config.own_code import OPTIONS, NodeOptions, node_of, node_options
-from playground.config.timings import timings_in_words
-from playground.experiments.own_nodes import can_search
-from playground.io.escaping import as_argument, visible
-from playground.scripts.files.scenario import Scenario, built_in, load
-from playground.serve.cluster import allowing
-from playground.system_api.registry import system_of
-from playground.usercode.hosts.maelstrom import hosting
-from playground.usercode.hosts.maelstrom.options import read_changes
-from playground.usercode.hosts.maelstrom.recognition import is_python_file, recognise
+from playground.checks import Evidence, Remark
+from playground.config import OPTIONS, NodeOptions, node_of, node_options, timings_in_words
+from playground.experiments import can_search
+from playground.io import as_argument, visible
+from playground.scripts.files import Scenario, built_in_scenarios, load
+from playground.serve import allowing
+from playground.system_api import system_of
+from playground.usercode.hosts.maelstrom import hosting, is_python_file, read_changes, recognise
 from playground.usercode.testing.node_plan import plan_node
 from playground.usercode.testing.observations import NodeObservations, observe_node
 from playground.usercode.testing.options import Options
@@ -80,7 +77,7 @@ def prepare_scenario(name: str, profile: str | None = None, settings: Sequence[s
     scenario = load(name, settings)
     given = OPTIONS.get()
     node = node_of(scenario.spec)
-    if node and (is_python_file(name) or (name in built_in() and profile is None)):
+    if node and (is_python_file(name) or (name in built_in_scenarios() and profile is None)):
         return _of_node(given.node or name, name, given, read_changes(given.changes), profile)
     return Experiment(node or name, Plan(), scenario.with_profile(profile))
 

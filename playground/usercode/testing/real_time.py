@@ -9,11 +9,9 @@ from collections.abc import Generator, Sequence
 from concurrent.futures import FIRST_COMPLETED, wait
 from time import monotonic
 
-from playground.experiments.sweeps.batch import SeedResult, pack, run_batch, version
-from playground.experiments.sweeps.sweep import PULSE, WORKERS_DIED
-from playground.io.deadline import check_time
-from playground.io.processes import processes
-from playground.scripts.files.scenario import Scenario
+from playground.experiments.sweeps import PULSE, WORKERS_DIED, SeedResult, pack, run_batch, version
+from playground.io import check_time, local_workers
+from playground.scripts.files import Scenario
 from playground.usercode.testing.failed_run import FailedRun, failure_of
 from playground.usercode.testing.severity import distinct_causes
 
@@ -23,7 +21,7 @@ Played = tuple[SeedResult, dict[str, FailedRun | None]]
 
 def in_rounds(scenario: Scenario, seeds: Sequence[int], jobs: int, end: float) -> Generator[Played]:
     """The runs as they end, `jobs` in a round. None is broken off, so a further round must probably end by `end`."""
-    with processes(min(jobs, len(seeds))) as workers:
+    with local_workers(min(jobs, len(seeds))) as workers:
         for first in range(0, len(seeds), jobs):
             began = monotonic()
             runs = {workers.submit(_play, scenario, pack(scenario), seed): seed for seed in seeds[first : first + jobs]}

@@ -14,16 +14,11 @@ from typing import Any
 import msgspec
 from msgspec.structs import asdict, replace
 
-from playground.cluster.origin import PackedLines
-from playground.cluster.recording import Intervention
-from playground.io import consent
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, visible
-from playground.io.input_file import RECORDING, read_text
+from playground.cluster import Intervention, PackedLines
+from playground.io import RECORDING, BadInput, as_argument, consent, read_text, visible
 from playground.migrations import migrate_failure_recipe
-from playground.usercode.hosts.maelstrom.guests.access import files_of
+from playground.usercode.hosts.maelstrom import Schedule, files_of
 from playground.usercode.hosts.maelstrom.hosting import code_of
-from playground.usercode.hosts.maelstrom.search.following import Schedule
 from playground.usercode.testing.options import EFFORT_OPTIONS, OF_THE_CODE, REPORT_OPTIONS, Options
 from playground.usercode.testing.plan import Scope
 from playground.usercode.testing.programs.setup import is_command

@@ -8,16 +8,14 @@ from typing import Any
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.checks.decision import Decision, decide
-from playground.checks.evidence import Evidence, Remark
-from playground.experiments.own_nodes import Counterexample, can_search
-from playground.experiments.sweeps.progress import span
-from playground.io.escaping import as_argument, visible
-from playground.io.run_limits import OVER_LIMIT, TooManyMessages
+from playground.checks import Decision, Evidence, Remark, decide
+from playground.experiments import Counterexample, can_search
+from playground.experiments.sweeps import span
+from playground.io import OVER_LIMIT, TooManyMessages, as_argument, visible
 from playground.model.catalogue import PROGRAM
-from playground.report.junit import Case, Suite
-from playground.serve.remedies import remedy_for
-from playground.text.values import join_with_and
+from playground.report import Case, Suite
+from playground.serve import remedy_for
+from playground.text import join_with_and
 from playground.usercode.testing import coverage
 from playground.usercode.testing.failure import Failure, exception_in
 from playground.usercode.testing.node_timeline import timeline_rows

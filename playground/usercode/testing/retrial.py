@@ -19,17 +19,12 @@ from typing import Literal
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.decision import Decision, decide
-from playground.checks.evidence import Evidence, Remark
-from playground.checks.verdict import CheckResult
-from playground.cluster.recording import Recording
-from playground.experiments.causes import cause_of, failed_checks
-from playground.experiments.own_nodes import can_search
-from playground.io.deadline import TimeIsUp, deadline
-from playground.io.errors import BadInput
-from playground.scripts.files.scenario import Scenario
-from playground.usercode.hosts.maelstrom.search.following import Schedule
-from playground.usercode.hosts.maelstrom.search.searching import follow
+from playground.checks import CheckResult, Decision, Evidence, Remark, decide
+from playground.cluster import Recording
+from playground.experiments import can_search, cause_of, failed_checks
+from playground.io import BadInput, TimeIsUp, with_deadline
+from playground.scripts.files import Scenario
+from playground.usercode.hosts.maelstrom import Schedule, follow
 from playground.usercode.testing.failed_run import FailedRun, played, without_harmless_switches
 from playground.usercode.testing.failure import Failure, exception_in
 from playground.usercode.testing.preparation import Experiment
@@ -80,7 +75,7 @@ class Retrial:
             if not experiment.is_in_real_time:
                 self._replay(experiment.scenario, end)
             if self.is_alone or not (self.was_gone or experiment.is_in_real_time):
-                with deadline(end):
+                with with_deadline(end):
                     self._try_seeds(experiment.scenario)
 
     def _try_seeds(self, scenario: Scenario) -> None:
@@ -110,7 +105,7 @@ class Retrial:
         except BadInput as error:
             self._obstacle = str(error)
             return
-        with deadline(end):
+        with with_deadline(end):
             for variant in () if self.was_gone else variants:
                 with suppress(BadInput):  # A fault may be impossible in another run.
                     self._replays += self.failure is None and self._passes(variant, variant.seed, scenario)

@@ -22,18 +22,16 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.checks.evidence import Evidence
-from playground.checks.verdict import LINEARIZABLE
-from playground.cluster.recording import Intervention
-from playground.experiments.causes import OF_CONSENSUS
-from playground.experiments.shrinking.edits import command_of
-from playground.io.amounts import duration
-from playground.io.escaping import brief, visible
-from playground.language import write
+from playground.checks import LINEARIZABLE, Evidence
+from playground.cluster import Intervention
+from playground.experiments import OF_CONSENSUS
+from playground.experiments.shrinking import command_of
+from playground.io import brief, duration, visible
+from playground.language import write_command
+from playground.model import OnNodes
 from playground.model.catalogue import PROGRAM
-from playground.model.values import OnNodes
-from playground.text.values import join_with_and
-from playground.usercode.hosts.program.tracebacks import outside_libraries
+from playground.text import join_with_and
+from playground.usercode.hosts.program import outside_libraries
 from playground.usercode.testing.failed_run import FailedRun, Fault
 from playground.usercode.testing.programs.setup import LOSSES
 from playground.usercode.testing.programs.trace import decisive
@@ -284,7 +282,7 @@ def _format_fault(group: Sequence[Fault], failure: FailedRun) -> str:
     if len(group) > 1 and isinstance(first_command, OnNodes):
         node_lists = [command.nodes for command in commands if isinstance(command, OnNodes)]
         merged_command = replace(first_command, nodes=tuple(chain.from_iterable(node_lists)))
-        begin = replace(begin, text=write(merged_command))
+        begin = replace(begin, text=write_command(merged_command))
 
     text = visible(_format_command(begin, failure))
     if end is None:

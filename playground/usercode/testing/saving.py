@@ -5,11 +5,9 @@ from __future__ import annotations
 from hashlib import blake2b
 from pathlib import Path
 
-from playground.cluster.saved_files import keep_new
-from playground.config.own_code import NodeOptions
-from playground.io.escaping import as_argument
-from playground.io.folders import state_folder
-from playground.io.output_file import Output
+from playground.cluster import keep_new
+from playground.config import NodeOptions
+from playground.io import Output, as_argument, state_folder
 from playground.usercode.testing.failure import Failure
 from playground.usercode.testing.programs.command_lines import stem_of
 

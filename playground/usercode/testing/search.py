@@ -26,19 +26,13 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.checks.decision import NO_PROPERTY, Decision, decide
-from playground.checks.evidence import Evidence, Remark
-from playground.checks.holds import Verdict
-from playground.experiments.causes import cause_of
-from playground.experiments.own_nodes import Searched, can_search, search_node
-from playground.experiments.sweeps.progress import SweepProgress, span
-from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
-from playground.io.escaping import brief
-from playground.io.signals import interrupts_noted
-from playground.io.terminal import tell
-from playground.scripts.files.scenario import Scenario
-from playground.text.values import join_with_and
-from playground.usercode.hosts.program.no_crash import NO_CRASH
+from playground.checks import NO_PROPERTY, Decision, Evidence, Remark, Verdict, decide
+from playground.experiments import Searched, can_search, cause_of, search_node
+from playground.experiments.sweeps import SweepProgress, span
+from playground.io import OUT_OF_TIME, TimeIsUp, brief, interrupts_noted, tell, with_deadline
+from playground.scripts.files import Scenario
+from playground.text import join_with_and
+from playground.usercode.hosts.program import NO_CRASH
 from playground.usercode.testing import coverage
 from playground.usercode.testing.failed_run import FailedRun
 from playground.usercode.testing.failure import Failure
@@ -166,7 +160,7 @@ class Examination:
         """
         end = math.inf if self.experiment.is_in_real_time else self._deadline_after(self.limits.total_time)
         try:
-            with deadline(end, self._show_progress):
+            with with_deadline(end, self._show_progress):
                 yield
         except KeyboardInterrupt:
             self.is_interrupted = True

@@ -9,10 +9,15 @@ from collections.abc import Sequence
 from contextlib import suppress
 from math import inf
 
-from playground.io.deadline import TimeIsUp, deadline
-from playground.io.long_computations import LONG_COMPUTATIONS, how_to_get_more_time, long_limit
-from playground.io.run_limits import EndlessTurn
-from playground.io.terminal import tell
+from playground.io import (
+    LONG_COMPUTATIONS,
+    EndlessTurn,
+    TimeIsUp,
+    how_to_get_more_time,
+    long_limit,
+    tell,
+    with_deadline,
+)
 from playground.usercode.hosts.maelstrom.hosting import forget
 from playground.usercode.testing.failure import Failure
 from playground.usercode.testing.preparation import Experiment
@@ -26,7 +31,7 @@ def is_only_slow(failures: Sequence[Failure], experiment: Experiment) -> bool:
         return False
     tell(f"Possible infinite loop: retrying with a limit of {long_limit()} s; {how_to_get_more_time()}.")
     forget()  # What the servers have written includes their end.
-    with suppress(KeyboardInterrupt), deadline(inf, _stop_after_a_long_computation):
+    with suppress(KeyboardInterrupt), with_deadline(inf, _stop_after_a_long_computation):
         retrial = Retrial(endless.recipe, was_gone=True)
         retrial.run(experiment, inf)
         return retrial.failure is None and LONG_COMPUTATIONS.are_needed

@@ -15,12 +15,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import IntEnum
 
-from playground.checks.verdict import CheckResult
-from playground.config.own_code import is_hosted
-from playground.experiments.causes import CONSEQUENCES, is_minor
-from playground.io.run_limits import OVER_LIMIT
-from playground.record.run_record import LIVENESS, RunRecord
-from playground.usercode.hosts.program.no_crash import NO_CRASH
+from playground.checks import CheckResult
+from playground.config import is_hosted
+from playground.experiments import CONSEQUENCES, is_minor
+from playground.io import OVER_LIMIT
+from playground.record import LIVENESS, RunRecord
+from playground.usercode.hosts.program import NO_CRASH
 from playground.usercode.testing.failed_run import FailedRun
 
 STALLS = (LIVENESS, "progress", "eventually")

@@ -14,19 +14,14 @@ from algorithms.machine import Received, TimerFired, counted
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.evidence import Evidence, Remark
-from playground.experiments.sweeps.progress import span
-from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
-from playground.io.escaping import brief
+from playground.checks import Evidence, Remark
+from playground.experiments.sweeps import span
+from playground.io import OUT_OF_TIME, TimeIsUp, brief, with_deadline
 from playground.model.catalogue import PROGRAM
-from playground.nemesis.program_lives import Lives
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.usercode.hosts.program.activity import Activity
-from playground.usercode.hosts.program.machine import SLEEP, START, Durable
-from playground.usercode.hosts.program.packets import Data, Datagram
-from playground.usercode.hosts.program.payloads import in_words
-from playground.usercode.hosts.program.process import traced
+from playground.nemesis import Lives
+from playground.runner import Run
+from playground.scripts.files import Scenario
+from playground.usercode.hosts.program import SLEEP, START, Activity, Data, Datagram, Durable, in_words, traced
 from playground.usercode.testing.programs.observations import SLOWEST
 from playground.usercode.testing.programs.streaks import MESSAGE_FLOOD, Streaks
 
@@ -136,7 +131,7 @@ def profile_slow_run(scenario: Scenario, seed: int | None, time_of_test: float) 
         profile = Profile(world, seconds, [node for ends in stated for node in ends])
         world.add_observer(profile.observe)
         extra_seconds = EXTRA_LOOK if has_programs else 0
-        with deadline(monotonic() + seconds + extra_seconds):
+        with with_deadline(monotonic() + seconds + extra_seconds):
             running.play()
             if has_programs and seed is None:
                 running.play_to(SLOWEST)

@@ -10,15 +10,9 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Literal, NamedTuple
 
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief, visible
-from playground.io.python_sources import MOST_FILES, own_sources
-from playground.io.python_syntax import bare_code
-from playground.io.ranges import NODES
-from playground.usercode.hosts.maelstrom.dry_run import mentions
-from playground.usercode.hosts.maelstrom.recognition import recognise, without_comments
-from playground.usercode.hosts.program.real_ports import how_to_serve
-from playground.usercode.hosts.program.start_line import StartLine, start_line
+from playground.io import MOST_FILES, NODES, BadInput, as_argument, bare_code, brief, own_sources, visible
+from playground.usercode.hosts.maelstrom import mentions, recognise, without_comments
+from playground.usercode.hosts.program import StartLine, how_to_serve, parse_start_line
 from playground.usercode.testing.options import Options
 from playground.usercode.testing.programs.command_lines import words_of
 
@@ -91,7 +85,7 @@ def _kind_of(line: str, is_node: bool) -> Kind:
 def _files_in_another_language(line: str) -> list[str] | None:
     """The program's own files; None if the line starts Python, or nothing that exists."""
     try:
-        given = StartLine((line,)) if os.path.isfile(line) else start_line(line)
+        given = StartLine((line,)) if os.path.isfile(line) else parse_start_line(line)
         first, *arguments = given.words
     except ValueError:
         return None

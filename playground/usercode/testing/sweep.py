@@ -14,29 +14,30 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.checks.evidence import Evidence, Remark
-from playground.checks.invariants import INVARIANTS
-from playground.checks.verdict import CheckResult
-from playground.config.own_code import programs_of
-from playground.config.set_option import apply_set_options
-from playground.debugger.saved_runs.saving import how_to_replay
-from playground.experiments.causes import new_causes
-from playground.experiments.sweeps.batch import SeedResult
-from playground.experiments.sweeps.outcomes import Outcomes
-from playground.experiments.sweeps.sweep import WORKERS_DIED, Sweep
-from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
-from playground.io.errors import BadInput, RunFailed
-from playground.io.processes import Workers, processes
-from playground.io.run_limits import EndlessTurn
-from playground.language import write_duration
+from playground.checks import INVARIANTS, CheckResult, Evidence, Remark
+from playground.config import apply_set_options, programs_of
+from playground.debugger.saved_runs import how_to_replay
+from playground.experiments import new_causes
+from playground.experiments.sweeps import WORKERS_DIED, Outcomes, SeedResult, Sweep
+from playground.io import (
+    OUT_OF_TIME,
+    BadInput,
+    EndlessTurn,
+    RunFailed,
+    TimeIsUp,
+    Workers,
+    local_workers,
+    with_deadline,
+    write_duration,
+)
+from playground.model import Spec
 from playground.model.catalogue import PROGRAM
-from playground.model.spec import Spec
-from playground.nemesis.profiles import PEERS, profile_of
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
-from playground.text.values import join_with_and
+from playground.nemesis import PEERS, profile_of
+from playground.runner import Run
+from playground.scripts.files import Scenario
+from playground.text import join_with_and
 from playground.usercode.hosts.maelstrom.hosting import is_real_time
-from playground.usercode.hosts.program.checks.elections import RUNAWAY
+from playground.usercode.hosts.program import RUNAWAY
 from playground.usercode.testing.failed_run import (
     TIME_LIMIT,
     FailedRun,
@@ -165,7 +166,7 @@ class SeedSweep:
                             break
                 is_over |= self._is_real_time
         if self.found and not self._keeps_going:
-            with deadline(max(end, monotonic()) + seconds if self._is_real_time else inf):
+            with with_deadline(max(end, monotonic()) + seconds if self._is_real_time else inf):
                 self._shrink(self.found[0], seconds, on_failure)
 
     def _results(self, seeds: Sequence[int], jobs: int, end: float, overtime: float) -> Generator[SeedResult]:
@@ -176,7 +177,7 @@ class SeedSweep:
                     yield result
         else:
             scratch = TemporaryDirectory(prefix="playground-backlog-", ignore_cleanup_errors=True)
-            with scratch as directory, processes(min(jobs, len(seeds))) as workers:
+            with scratch as directory, local_workers(min(jobs, len(seeds))) as workers:
                 extension = Overtime(Path(directory), end, overtime)
                 yield from self._in_order(next(_ranges(seeds)), workers, extension)
 

@@ -11,13 +11,11 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.checks.evidence import REQUEST, Remark
-from playground.checks.verdict import CheckResult
-from playground.cluster.recording import Recording
-from playground.experiments.causes import cause_of, new_causes
-from playground.experiments.own_nodes import Counterexample, search_node
-from playground.experiments.shrinking.edits import WHOLE_FAULTS
-from playground.scripts.files.scenario import Expectations, Scenario
+from playground.checks import REQUEST, CheckResult, Remark
+from playground.cluster import Recording
+from playground.experiments import Counterexample, cause_of, new_causes, search_node
+from playground.experiments.shrinking import WHOLE_FAULTS
+from playground.scripts.files import Expectations, Scenario
 from playground.usercode.testing.failed_run import FailedRun, played, shrunk
 from playground.usercode.testing.failure import Failure
 from playground.usercode.testing.options import Limits

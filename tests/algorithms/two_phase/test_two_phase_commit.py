@@ -14,7 +14,7 @@ from algorithms.two_phase.messages import Booking, Decision, Prepare, Prepared
 from algorithms.two_phase.participant import Participant, Reservation
 from playground.cluster.session import Session
 from playground.systems.two_phase.system import HELD, SYSTEM
-from playground.teaching.lessons import load
+from playground.teaching.lessons.library import load
 
 BOOKING = Booking("Ada", 1, "x", 1)
 SERVERS, CLIENTS = ("airline", "hotel"), ("Ada", "Bob")

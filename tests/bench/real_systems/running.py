@@ -19,13 +19,14 @@ from algorithms.units import SECOND
 from nodes import faults
 from playground.cluster.commands.standing_faults import StandingFault, StandingFaults
 from playground.config.production import REAL_GRACE
-from playground.language import Command, Step, faults_of, parse_condition, write, write_step, write_who
+from playground.language import faults_of, parse_condition, write_command, write_step, write_who
 from playground.model.requests import as_node_shutdown
-from playground.model.steps import At, Let, Now, RollingRestart, StepAction, Wait, WaitUntil
+from playground.model.steps import At, Let, Now, RollingRestart, Step, StepAction, Wait, WaitUntil
 from playground.model.values import (
     Ask,
     But,
     Choice,
+    Command,
     Group,
     InRole,
     Named,
@@ -122,7 +123,7 @@ class Player:
     # ------------------------------------------------------------ commands
 
     def _ask(self, request: Ask) -> None:
-        verb, _, name = write(request).rpartition(" ")
+        verb, _, name = write_command(request).rpartition(" ")
         verb = verb.removesuffix(" on")
         name = self._names.get(name, name)
         actions = {
@@ -132,7 +133,7 @@ class Player:
             "remove node": self._cluster.remove_node,
         }
         if verb not in actions:
-            raise _impossible(write(request))
+            raise _impossible(write_command(request))
         self._faults.append(Fault(verb, name, time.time()))
         actions[verb](name)
 
@@ -182,12 +183,12 @@ class Player:
         for node in names_in(command.nodes):
             # The application's log of requests would not survive a fault of its process.
             if command.fault not in actions or node not in cluster.processes or node == APPLICATION:
-                raise _impossible(write(command))
+                raise _impossible(write_command(command))
             self._faults.append(Fault(command.fault, node, time.time()))
             actions[command.fault](node)
 
     def _change_links(self, command: Command) -> None:
-        verb, _, links = write(command).partition(" ")
+        verb, _, links = write_command(command).partition(" ")
         self._faults.append(Fault(verb, links, time.time()))
         for fault in faults_of(command):
             match fault:
@@ -202,7 +203,7 @@ class Player:
                     self._cuts.clear()
                     self._losses.clear()
                 case _:
-                    raise _impossible(write(command))
+                    raise _impossible(write_command(command))
 
     def _dropped(self) -> dict[network.Link, float]:
         return {link: share for link, share in self._losses.items() if share} | dict.fromkeys(self._cuts, 1.0)

@@ -18,7 +18,7 @@ from textual.pilot import Pilot, WaitForScreenTimeout
 
 from playground.config.default_cluster import showcase
 from playground.model.spec import Spec
-from playground.scripts.files.scenario import built_in
+from playground.scripts.files.built_in import built_in_scenarios
 from playground.scripts.files.scenario import load as load_scenario
 from playground.teaching.lessons import names as lesson_names
 from playground.teaching.lessons.library import Course
@@ -71,7 +71,7 @@ def screen(seed: int) -> MainScreen:
                 main.start_when_ready(coached=True)
             return main
         case 1:
-            scenario = load_scenario(rng.choice(built_in()))
+            scenario = load_scenario(rng.choice(built_in_scenarios()))
             return MainScreen(scenario_run(scenario, seed, pace, config.paused), config, scenario.title)
         case 2:
             return lesson_screen(LessonSession(Course(), rng.choice(lesson_names())), config)

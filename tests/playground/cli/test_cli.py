@@ -16,7 +16,7 @@ from playground.cli.event_options import EventOptions
 from playground.cli.main import _main
 from playground.io.errors import BUG, DEBUG
 from playground.model.spec import Spec
-from playground.runner.run import check_names
+from playground.runner.expectations import check_names
 from playground.scripts.files.built_in import all_names
 
 ROOT = Path(__file__).parents[3]

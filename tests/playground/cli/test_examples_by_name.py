@@ -10,7 +10,7 @@ from helpers.tiers import cases
 
 from playground.cli.main import _main
 from playground.model.catalogue import INTRODUCTIONS
-from playground.scripts.files.built_in import EXAMPLES, FOLDER, SCRIPTS, built_in, source_of
+from playground.scripts.files.built_in import EXAMPLES, FOLDER, SCRIPTS, built_in_scenarios, source_of
 from playground.scripts.files.scenario import load
 
 
@@ -27,7 +27,7 @@ def copy(name):
 
 def test_every_file_is_listed_and_no_scenario_has_its_name():
     assert sorted(each.stem for each in (FOLDER / "examples").iterdir()) == sorted(SCRIPTS)
-    assert set(SCRIPTS).isdisjoint(built_in())
+    assert set(SCRIPTS).isdisjoint(built_in_scenarios())
 
 
 @pytest.mark.parametrize("name", EXAMPLES)
@@ -38,7 +38,7 @@ def test_an_example_is_short_and_asks_a_question(name):
     assert lines[0] == f"# {load(name).question}"
 
 
-@pytest.mark.parametrize("name", cases(quick=["acks"], slow=["paused-leader"], long=[*EXAMPLES, *built_in()]))
+@pytest.mark.parametrize("name", cases(quick=["acks"], slow=["paused-leader"], long=[*EXAMPLES, *built_in_scenarios()]))
 def test_a_copy_has_the_same_cluster_seed_and_steps(name):
     ours, theirs = load(name), load(copy(name))
     for part in ("spec", "seed", "lines", "chaos", "expect", "source"):

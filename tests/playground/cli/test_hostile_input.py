@@ -29,7 +29,7 @@ from playground.cli.main import _main
 from playground.cluster.session import Session
 from playground.config.variation import MOST_EXAMINED
 from playground.io.errors import BadInput
-from playground.language import COMMANDS, parse, write
+from playground.language import COMMANDS, parse, write_command
 
 resource = pytest.importorskip("resource")
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="watches time and memory by Linux's means")
@@ -267,6 +267,6 @@ def test_lines_in_the_console(rng: Random) -> None:
                 done = session.do(mutated(rng, line, commands()) if rng.random() < 0.5 else line)
             except BadInput:
                 continue
-            assert write(parse(done.text)) == done.text
+            assert write_command(parse(done.text)) == done.text
             session.run_until(session.world.now + rng.choice((0, 1_000, 20_000)))
         session.run_until(session.world.now + 100_000)

@@ -31,7 +31,8 @@ from playground.model.spec import ServiceSpec, Spec, service_of
 from playground.model.workload import KvWorkload
 from playground.report.json_report import as_json
 from playground.runner.evidence import run_scenario as run
-from playground.runner.run import Run, check_names
+from playground.runner.expectations import check_names
+from playground.runner.run import Run
 from playground.scripts.conditions.evaluation import evaluate
 from playground.scripts.files.scenario import Scenario, read_scenario
 from playground.system_api.registry import system_of

@@ -19,10 +19,11 @@ from playground.cluster.session import Session, replay
 from playground.debugger.sharing.sharing import recorded
 from playground.debugger.time_travel.keyframes import Keyframe
 from playground.debugger.violations import checked, violation
+from playground.debugger.why.chains import chain
 from playground.debugger.why.diagram import SHIVIZ, Diagram, as_perfetto, as_shiviz, as_svg
-from playground.debugger.why.evidence import decision, evidence
+from playground.debugger.why.evidence import decision, supporting_receipts
 from playground.debugger.why.graph import Flight, Graph, Point, clocks
-from playground.debugger.why.why import chain, why
+from playground.debugger.why.why import explain_subject
 from playground.experiments.blame import blame
 from playground.io.errors import BadInput
 from playground.model.spec import Spec
@@ -89,13 +90,13 @@ def test_a_graph_from_a_keyframe_is_the_end_of_the_whole_one() -> None:
     ],
 )
 def test_a_timeout_is_explained_by_what_became_of_the_heartbeats(command: str, fate: str) -> None:
-    *_, absence, root = why(after(command, "cut c1 -> n1"), "term(n1)").reasons
+    *_, absence, root = explain_subject(after(command, "cut c1 -> n1"), "term(n1)").reasons
     assert absence.text.endswith(fate)
     assert root.text == command
 
 
 def test_an_election_names_the_votes_of_its_majority() -> None:
-    reasons = why(after("kill n3"), "leader(raft)").reasons
+    reasons = explain_subject(after("kill n3"), "leader(raft)").reasons
     assert ["also depends on" in each.text for each in reasons[:4]] == [False, True, True, False]
     assert len({each.flights[0].sender.node for each in reasons[:3]}) == 3
 
@@ -117,7 +118,7 @@ def test_a_decision_needs_its_evidence_and_nothing_outside_its_past(name: str, c
     graph = Graph.of(Recording(replace(load(name).spec, service_time=0), 1, (), SECOND + count * 70_000))
     rng, tried = Random(1), 0
     for point in rng.sample(graph.points, len(graph.points)):
-        named = [each[0].received for each in evidence(point) if len(each) == 1]
+        named = [each[0].received for each in supporting_receipts(point) if len(each) == 1]
         if not (named := [each for each in named if each.sender.node != each.target]):
             continue
         assert not still_happens(graph, point, named[0]), str(point)

@@ -19,8 +19,8 @@ from playground.debugger.sequence.reasons import of_answer
 from playground.debugger.time_travel.keyframes import Keyframes
 from playground.debugger.why.absence import absences
 from playground.debugger.why.graph import Graph
-from playground.debugger.why.latest_change import latest_change
-from playground.debugger.why.why import of_event, of_line, why
+from playground.debugger.why.latest_change import find_latest_change
+from playground.debugger.why.why import explain_subject, of_event, of_line
 from playground.model.log_line import LogLine, Sort
 from playground.scripts.files.scenario import load
 
@@ -111,7 +111,7 @@ def test_trace_draws_the_reaction_to_the_faults_unless_it_is_given_a_beginning(t
 
 def test_a_follower_that_is_cut_off_with_its_leader_times_out_because_that_has_stepped_down(tmp_path):
     session, nodes = started(tmp_path, "raft")
-    story = [each.said for each in why(after(session, nodes, ["partition {0} {1} | *"]), nodes[1]).story]
+    story = [each.said for each in explain_subject(after(session, nodes, ["partition {0} {1} | *"]), nodes[1]).story]
     assert story[0].startswith("Partitioned")
     assert any(f"{nodes[0]} steps down" in each for each in story)
 
@@ -249,4 +249,4 @@ def test_a_diagram_does_not_deny_the_decisions_that_it_folds(tmp_path):
 
 def test_a_heading_names_only_the_node_that_has_acted_at_its_time():
     line = LogLine(1, 1_000, Sort.SUSPICION, "n4 n1", "gives up", service="ring")
-    assert "n1" not in latest_change([line], "ring", "n5").words("the ring")
+    assert "n1" not in find_latest_change([line], "ring", "n5").words("the ring")

@@ -20,10 +20,10 @@ from playground.debugger.sequence.rows import Mark, Stretch
 from playground.debugger.sequence.wording import action_words
 from playground.debugger.why.absence import absences
 from playground.debugger.why.graph import Graph, Point
-from playground.debugger.why.latest_change import latest_change
+from playground.debugger.why.latest_change import find_latest_change
 from playground.debugger.why.reliance import relied_on
 from playground.debugger.why.summary import decisive_notes
-from playground.debugger.why.why import of_line, why
+from playground.debugger.why.why import explain_subject, of_line
 from playground.model.catalogue import BUILT_IN
 from playground.model.log_line import LogLine, Sort
 from playground.system_api.followed import Step
@@ -109,7 +109,7 @@ def test_an_entry_for_a_node_is_named_with_its_table_even_if_the_node_is_a_word(
 def test_a_timeout_is_not_blamed_on_a_node_whose_name_is_a_word_of_its_note():
     cluster = 'set services=["broker"]; set nodes=["b","c","d","a","e"]'
     graph = graph_after(f"{cluster}; wait 500ms; kill a; wait 1500ms; kill e; wait 1400ms")
-    story = story_of(why(graph.recording, "fenced(e)"))
+    story = story_of(explain_subject(graph.recording, "fenced(e)"))
     assert "Killed e." in story
     assert "Killed a." not in story
 
@@ -148,7 +148,7 @@ def test_the_latest_change_is_not_about_a_node_that_is_named_like_a_key():
     rule = Rule("", "", "@ moves {key} to {target}.")
     of_node = LogLine(1, 10, Sort.MOVE, "n1", "", service="ring", words=rule.words(key="x", target="a"))
     of_key = LogLine(2, 20, Sort.MOVE, "n1", "", service="ring", words=rule.words(key="a", target="n2"))
-    assert latest_change([of_node, of_key], "ring", "a").line == of_node
+    assert find_latest_change([of_node, of_key], "ring", "a").line == of_node
 
 
 def test_the_leader_is_named_only_beside_a_fault_that_is_aimed_at_it():

@@ -22,7 +22,7 @@ from playground.debugger.sequence.reaction import latest_reaction
 from playground.debugger.sequence.reasons import of_answer
 from playground.debugger.sequence.rows import DeliveryStatus, Fold, Marks, Messages, Order, phrase_of
 from playground.debugger.time_travel.keyframes import Keyframes
-from playground.debugger.why.why import why
+from playground.debugger.why.why import explain_subject
 from playground.io.errors import BadInput
 from playground.model.spec import Spec
 from playground.scripts.files.scenario import load
@@ -135,7 +135,7 @@ def test_why_tells_no_loss_before_the_cut_that_caused_it():
     for command in ("slow * -- * 60ms", f"isolate {leader}"):
         session.do(command)
         session.run_until(session.world.now + ACTED)
-    answer = why(session.recording(), f"role({leader})")
+    answer = explain_subject(session.recording(), f"role({leader})")
     before, _, after = (
         Layout(arranged(*of_answer(answer, is_short=True)), 200).text().partition(f"Partitioned {leader}")
     )

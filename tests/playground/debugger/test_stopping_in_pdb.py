@@ -10,7 +10,7 @@ import pytest
 from helpers.own_nodes import failures, scenario
 from msgspec.structs import replace
 
-from playground.cluster.debugging import debugging
+from playground.cluster.debugging import with_breakpoints
 from playground.config.own_code import hosting
 from playground.debugger.stopping import Step, stop_in_run, stop_in_story
 from playground.io.errors import BadInput
@@ -98,7 +98,7 @@ def test_a_breakpoint_stops_a_single_run_and_changes_nothing_in_it(with_line, ty
     remarks = [remark for check in passed.checks if check.seen for remark in check.seen.remarks]
     assert "a breakpoint (mine.py, line 5) was skipped" in remarks[0].fact
     typing(*["p text", "c"] * 1_000)  # The final healing makes further requests.
-    with debugging():
+    with with_breakpoints():
         stopped = run(found)
     assert (failures(stopped), stopped.digest) == ({}, passed.digest)
     shown = capsys.readouterr().out
@@ -110,7 +110,7 @@ def test_a_breakpoint_stops_a_single_run_and_changes_nothing_in_it(with_line, ty
 def test_leaving_ends_the_run_even_if_the_code_catches_everything(with_line, typing) -> None:
     found = with_line("with __import__('contextlib').suppress(BaseException): breakpoint(); len(text)")
     typing("q")
-    with debugging(), pytest.raises(KeyboardInterrupt):
+    with with_breakpoints(), pytest.raises(KeyboardInterrupt):
         run(found)
 
 
@@ -119,6 +119,6 @@ def test_leaving_ends_the_run_even_if_the_code_catches_everything(with_line, typ
 def test_the_variable_chooses_what_a_breakpoint_does(with_line, monkeypatch, chosen: str) -> None:
     monkeypatch.setenv("PYTHONBREAKPOINT", chosen)
     found = with_line(f"assert breakpoint() == {None if chosen == '0' else 0}")
-    with debugging() as visit:
+    with with_breakpoints() as visit:
         assert failures(run(found)) == {}
     assert not visit.has_stopped

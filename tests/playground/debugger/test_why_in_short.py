@@ -16,7 +16,7 @@ from playground.debugger.why.absence import delayed_by, lost_by
 from playground.debugger.why.graph import Graph
 from playground.debugger.why.sentences import outcome_words
 from playground.debugger.why.summary import MOST_LINES
-from playground.debugger.why.why import of_line, why
+from playground.debugger.why.why import explain_subject, of_line
 from playground.io.errors import BadInput
 from playground.model.log_line import LogLine, Sort
 from playground.model.spec import Spec
@@ -104,7 +104,7 @@ def after(commands, subject, service):
     session = Session(showcase(), 1)
     for each in (500_000, *commands):
         session.run_until(session.world.now + each) if isinstance(each, int) else session.do(each)
-    return told(why(session.recording(), subject, service))
+    return told(explain_subject(session.recording(), subject, service))
 
 
 @pytest.mark.slow
@@ -147,7 +147,7 @@ def test_a_line_about_a_cut_is_explained_by_the_cut_and_not_by_an_earlier_turn()
     run, leader, _ = struck("isolate")
     line = LogLine(0, 1_000_000, Sort.NOTE, leader, "The leader is cut off.", service="raft")
     assert [each.said.split()[:2] for each in of_line(Graph.of(run), line).story] == [["Partitioned", leader]]
-    assert "from follower to pre-candidate" in why(run, f"role({leader}, raft)").heading
+    assert "from follower to pre-candidate" in explain_subject(run, f"role({leader}, raft)").heading
 
 
 def test_a_line_about_a_loss_is_explained_by_that_message():
@@ -159,7 +159,7 @@ def test_a_line_about_a_loss_is_explained_by_that_message():
 def test_a_peer_is_found_by_the_name_that_the_inspector_shows():
     run, leader, _ = struck("pause")
     peer = next(name for name in run.spec.nodes if name != leader)
-    assert "changed from 0 to 1" in why(run, f"{leader}.raft.peers.{peer}.match_index").heading
+    assert "changed from 0 to 1" in explain_subject(run, f"{leader}.raft.peers.{peer}.match_index").heading
 
 
 def played(spec, *commands):
@@ -173,7 +173,7 @@ def played(spec, *commands):
 def test_a_node_that_died_before_the_graph_begins_is_explained():
     session = played(Spec(), "kill n1")
     graph = Graph.of(session.recording(), Keyframe(session))
-    assert [each.said for each in why(session.recording(), "n1", graph=graph).story] == ["Killed n1."]
+    assert [each.said for each in explain_subject(session.recording(), "n1", graph=graph).story] == ["Killed n1."]
 
 
 @pytest.mark.slow
@@ -204,13 +204,13 @@ def all_systems():
     ],
 )
 def test_a_question_is_about_the_selected_service_and_the_answer_names_it(all_systems, subject, service, heading):
-    assert why(all_systems.recording, subject, service, graph=all_systems).heading.startswith(heading)
+    assert explain_subject(all_systems.recording, subject, service, graph=all_systems).heading.startswith(heading)
 
 
 @pytest.mark.parametrize("subject", ["epoch(n1)", "primary(raft)", "leader == n1", "role(n1) == leading"])
 def test_a_question_that_the_system_cannot_answer_is_refused(subject):
     with pytest.raises(BadInput):
-        why(played(Spec(), "heal").recording(), subject)
+        explain_subject(played(Spec(), "heal").recording(), subject)
 
 
 def test_shared_lines_keep_the_order_of_each_node():
@@ -224,7 +224,7 @@ def said_of_the_leader(fault, wait, repair):
     for command, time in (("heal", 500_000), (fault, wait), (repair, 600_000)):
         session.do(command)
         session.run_until(session.world.now + time)
-    return " ".join(each.said for each in why(session.recording(), "term(raft)").reasons)
+    return " ".join(each.said for each in explain_subject(session.recording(), "term(raft)").reasons)
 
 
 def test_the_repair_between_a_fault_and_its_outcome_is_told():

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from playground.experiments.each_fault.answer import Survey
-from playground.experiments.each_fault.kept_failing import kept_failing
+from playground.experiments.each_fault.kept_failing import kept_failing_metrics
 from playground.experiments.each_fault.report import FaultReport, TriedCure
 from playground.experiments.each_fault.table import Detail
 from playground.experiments.experiment import Experiment, Variant
@@ -23,7 +23,7 @@ def survey_of(settings, *faults):
     brief = {fault: replace(each, is_lean=True, brief_fault=fault) for fault, each in scenarios.items()}
     spec = scenarios[faults[0]].spec
     variants = [Variant("", scenario) for scenario in brief.values()]
-    experiment = Experiment(variants, range(1, 2), measure=partial(kept_failing, duration=fault_duration(spec)))
+    experiment = Experiment(variants, range(1, 2), measure=partial(kept_failing_metrics, duration=fault_duration(spec)))
     experiment.run()
     return Survey(dict(zip(faults, experiment.finished(), strict=True)), spec)
 

@@ -27,7 +27,7 @@ from playground.cli.handlers.causes import violation as first_violation
 from playground.cli.main import _main
 from playground.debugger.violations import checked
 from playground.experiments.model_checking.catalogue import SearchReport, model_named, models
-from playground.experiments.model_checking.fingerprint import fingerprint
+from playground.experiments.model_checking.fingerprint import fingerprint_of
 from playground.experiments.model_checking.model import Directions, Envelope, Model, Situation
 from playground.experiments.model_checking.search import Search
 from playground.system_api.planted_bugs.catalogue import with_bug
@@ -190,7 +190,7 @@ def counting(order: Callable[[int], list[Effect]], crashes: int) -> Model:
         crashes=crashes,
         history=(),
         sent=counted_twice,
-        fingerprint=lambda machine: fingerprint(machine, ("order",)),
+        fingerprint=lambda machine: fingerprint_of(machine, ("order",)),
     )
 
 
@@ -242,9 +242,9 @@ def test_the_last_turn_and_the_order_of_arrival_make_no_other_state() -> None:
     one, other = Counter(forgets), Counter(forgets)
     one.effects = [CancelTimer("a"), SetTimer("a", 1, 1), Append("log", 1, ())]
     one.__dict__["votes"], other.__dict__["votes"] = {"n1": 1, "n2": 2}, {"n2": 2, "n1": 1}
-    assert fingerprint(one) == fingerprint(other)
+    assert fingerprint_of(one) == fingerprint_of(other)
     other.count = 1
-    assert fingerprint(one) != fingerprint(other)
+    assert fingerprint_of(one) != fingerprint_of(other)
 
 
 # ---------------------------------------------------------------- the command

@@ -20,12 +20,12 @@ from algorithms.raft.settings import RaftSettings
 from playground.cli.main import _main
 from playground.experiments.hunt import EXCEPTION, HuntResult, Method, ablated, hunt, refuse_bad
 from playground.experiments.kill_matrix import heat_lines
-from playground.runner.run import check_names
+from playground.runner.expectations import check_names
 from playground.scripts.files.scenario import load
-from playground.system_api.planted_bugs.catalogue import chosen, planted_bug, planted_bugs
+from playground.system_api.planted_bugs.catalogue import all_planted_bugs, chosen, planted_bug
 from playground.system_api.planted_bugs.mutation import Mutation, diff, edited, function_of, planted, source_of
 
-BUGS = planted_bugs()
+BUGS = all_planted_bugs()
 PACKAGES = Path(__file__).parents[3]
 
 
@@ -254,7 +254,7 @@ def typed(row: dict[str, object]) -> dict[str, object]:
 
 
 def test_the_guide_counts_the_sources_of_the_bugs_truly() -> None:
-    sources = [each.mutation.source for each in planted_bugs().values()]
+    sources = [each.mutation.source for each in all_planted_bugs().values()]
     tracked = r"(?!compare)(\S+ #\d|[A-Z]+-\d|aphyr|Cassandra,)"
     real, related, own = (
         sum(bool(re.match(start, each)) for each in sources) for start in (tracked, "compare", "this playground")

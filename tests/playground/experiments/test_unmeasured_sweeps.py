@@ -8,7 +8,8 @@ from playground.experiments.sweeps.batch import run_profile
 from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.language import parse_step
 from playground.model.line import Line
-from playground.scripts.files.scenario import built_in, load, script_scenario
+from playground.scripts.files.built_in import built_in_scenarios
+from playground.scripts.files.scenario import load, script_scenario
 
 RANDOM = [f"{system}-random-chaos" for system in ("raft", "ring", "broker")]
 
@@ -24,7 +25,9 @@ def with_step(text):
     return replace(scenario, lines=(Line(1, parse_step("wait 1s")), Line(2, parse_step(text))))
 
 
-@pytest.mark.parametrize("name", cases(slow=RANDOM[:1], long=[name for name in built_in() if name != RANDOM[0]]))
+@pytest.mark.parametrize(
+    "name", cases(slow=RANDOM[:1], long=[name for name in built_in_scenarios() if name != RANDOM[0]])
+)
 def test_a_seed_has_the_same_result_without_meters(name):
     scenario = load(name)
     lean = without_unused_meters(scenario)

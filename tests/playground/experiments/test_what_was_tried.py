@@ -14,7 +14,7 @@ from playground.cli.main import _main
 from playground.cluster.recording import Intervention, Recording
 from playground.experiments.causes import cause_of, new_causes
 from playground.experiments.shrinking.edits import whole_faults
-from playground.language import parse, write
+from playground.language import parse, write_command
 from playground.model.spec import Spec
 from playground.nemesis.fault_kinds import KINDS, ending
 from playground.nemesis.tally import injected
@@ -71,7 +71,7 @@ def commands(*texts):
 )
 def test_the_table_says_which_command_ends_a_fault(begin, end):
     found = ending(parse(begin))
-    assert (found and write(found)) == end
+    assert (found and write_command(found)) == end
 
 
 def test_a_fault_is_left_out_with_its_end_unless_that_ends_others_too():

@@ -14,7 +14,7 @@ from helpers.screen.boards import Watched
 from helpers.screen.costs import table_of
 
 from playground.cluster.recording import Recording
-from playground.export.film.page import embed, page
+from playground.export.film.page import embed, render_film_page
 from playground.model.spec import Spec
 from playground.runner.run import played
 from playground.scripts.files.scenario import load, script_scenario
@@ -34,7 +34,7 @@ def script():
 
 @pytest.fixture(scope="module")
 def exported(script):
-    return page({"main": script}, "Lost writes")
+    return render_film_page({"main": script}, "Lost writes")
 
 
 def branch_of(html):
@@ -98,7 +98,7 @@ def test_what_only_the_final_checks_find_is_shown_at_the_last_step():
     found_at = [finding.at or 0 for check in run.result().checks for finding in check.violations]
     assert max(found_at) > last_step
 
-    branch = branch_of(page({"main": scenario}, "Late"))
+    branch = branch_of(render_film_page({"main": scenario}, "Late"))
     violations = [at for at, sort, *_ in branch["events"] if sort == "wrong"]
     assert (len(violations), max(violations)) == (len(found_at), last_step)
     assert "acknowledged writes lost" in last_picture(branch["board"], 0)
@@ -128,13 +128,17 @@ def test_a_dashboard_run_has_the_tiles_of_the_dashboard_and_those_that_its_comma
     assert len(quiet.spec.services) == 5
     for scenario, count in ((quiet, 3), (asking, 4)):
         recording = played(scenario).recording_before_settling
-        assert len(tiles_of(page({"main": scenario}, ""))) == len(tiles_of(page({"main": recording}, ""))) == count
-    assert tiles_of(page({"main": quiet}, "", tiles=("keeper", "raft"))) == ["keeper", "raft"]
+        assert (
+            len(tiles_of(render_film_page({"main": scenario}, "")))
+            == len(tiles_of(render_film_page({"main": recording}, "")))
+            == count
+        )
+    assert tiles_of(render_film_page({"main": quiet}, "", tiles=("keeper", "raft"))) == ["keeper", "raft"]
 
 
 def test_on_a_laptop_the_page_opens_at_the_first_action_with_the_whole_table_and_no_error(saved_play, tmp_path):
     assert any(check.is_expected_failure for check in played(saved_play).result().checks)
-    (tmp_path / "run.html").write_text(page({"main": saved_play}, "Play"), encoding="utf-8")
+    (tmp_path / "run.html").write_text(render_film_page({"main": saved_play}, "Play"), encoding="utf-8")
     edge = "document.querySelector('{}').getBoundingClientRect().{}".format
     with chromium(tmp_path / "profile") as browser:
         browser.open((tmp_path / "run.html").as_uri(), 1280, 800)

@@ -18,7 +18,7 @@ from helpers.browser import PATIENCE, Browser, chromium
 from playground.cli.main import _main
 from playground.cluster.recording import Intervention, Recording
 from playground.export.film import film
-from playground.export.film.page import embed, embed_assets, page
+from playground.export.film.page import embed, embed_assets, render_film_page
 from playground.model.spec import Spec
 
 CALM = Recording(Spec(), 1, (), 1_000_000)
@@ -59,7 +59,7 @@ def test_a_busy_film_keeps_the_messages_near_important_events(monkeypatch: pytes
 @pytest.mark.slow
 def test_keys_move_through_time_and_branches_without_the_network(browser: Browser, tmp_path: Path) -> None:
     file, title = tmp_path / "run.html", "</title><img src=x>"
-    file.write_text(page({"main": CALM, "b1": CRASH}, title), encoding="utf-8")
+    file.write_text(render_film_page({"main": CALM, "b1": CRASH}, title), encoding="utf-8")
     show(browser, file)
     assert browser.texts(".title, .branches button") == [title, "main: seed 1", "b1: with kill n3 at 0.400 s"]
     assert browser.texts(".verdict")[0].startswith("✓ all")
@@ -80,7 +80,7 @@ def test_keys_move_through_time_and_branches_without_the_network(browser: Browse
 
 @pytest.mark.slow
 def test_the_page_opens_with_the_tiles_and_they_follow_the_time(browser: Browser, tmp_path: Path) -> None:
-    (tmp_path / "run.html").write_text(page({"main": CRASH}, "A crash"), encoding="utf-8")
+    (tmp_path / "run.html").write_text(render_film_page({"main": CRASH}, "A crash"), encoding="utf-8")
     show(browser, tmp_path / "run.html")
     tile, chart = "document.querySelector('.tiles canvas')", "document.querySelector('.chart')"
     visible = f"[{tile}, {chart}].map(each => each.checkVisibility())"

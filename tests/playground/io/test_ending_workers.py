@@ -8,7 +8,7 @@ import time
 import pytest
 from helpers.tiers import cases
 
-from playground.io.processes import processes
+from playground.io.processes import local_workers
 
 HALF_A_RESULT = '''
 import sys
@@ -17,7 +17,7 @@ from concurrent.futures import wait
 from multiprocessing.connection import Connection
 from pathlib import Path
 
-from playground.io.processes import processes
+from playground.io.processes import local_workers
 
 
 def stop_while_sending(flag):
@@ -34,7 +34,7 @@ def stop_while_sending(flag):
 
 if __name__ == "__main__":
     flag = Path(sys.argv[1])
-    with processes(2) as workers:
+    with local_workers(2) as workers:
         future = workers.submit(stop_while_sending, flag)
         while not flag.exists():
             wait([future], 0.01)
@@ -61,7 +61,7 @@ from multiprocessing.connection import Connection
 from pathlib import Path
 
 from playground.io.errors import BadInput
-from playground.io.processes import processes, spread
+from playground.io.processes import local_workers, spread
 from playground.scripts.files.scenario import load
 from playground.experiments.sweeps.batch import run_seed
 from playground.experiments.sweeps.sweep import Sweep
@@ -101,7 +101,7 @@ def with_large_tasks_waiting():
 
 def in_a_sweep():
     Path("short.chaos").write_text('set services=["raft"]\\nwait 1s', encoding="utf-8")
-    with processes(2) as workers:
+    with local_workers(2) as workers:
         sweep = Sweep([load("short.chaos")], range(1, 4), workers, runner=fatal_second_seed)
         print(*(result.verdict for result in sweep.in_order()), *set(workers.losses()))
 
@@ -133,7 +133,7 @@ def test_a_worker_that_is_killed_while_it_sends_its_result_is_reported(use, star
 
 @pytest.mark.slow
 def test_a_pool_leaves_other_child_processes_alone():
-    with processes(2):
+    with local_workers(2):
         child = multiprocessing.get_context("spawn").Process(target=time.sleep, args=(600,), daemon=True)
         child.start()
     child.join(0.1)

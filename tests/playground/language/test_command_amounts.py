@@ -7,19 +7,19 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from nodes.faults import Constant, Exponential, Latency, Uniform
-from playground.io.amounts import whole_in
-from playground.io.errors import BadInput
-from playground.io.ranges import OFFSET, SIZE
-from playground.language import (
+from playground.io.amounts import (
     read_duration,
     read_latency,
     read_share,
     read_size,
+    whole_in,
     write_duration,
     write_latency,
     write_share,
     write_size,
 )
+from playground.io.errors import BadInput
+from playground.io.ranges import OFFSET, SIZE
 
 
 @pytest.mark.parametrize(

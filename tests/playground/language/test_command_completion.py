@@ -11,7 +11,7 @@ from helpers.tiers import cases
 
 from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.language import COMMANDS, complete, parse
+from playground.language import COMMANDS, complete_word, parse
 from playground.language.complete import WORD
 from playground.language.grammar import literals, parser
 from playground.model.catalogue import forms
@@ -20,7 +20,7 @@ from playground.model.spec import Spec
 
 @cache
 def offered(text: str, start: str = "command") -> list[str]:
-    return complete(text, len(text), Spec(), start=start)
+    return complete_word(text, len(text), Spec(), start=start)
 
 
 def test_at_the_beginning_every_verb_is_offered_in_the_order_of_help() -> None:
@@ -68,7 +68,7 @@ def test_behind_on_come_clients() -> None:
 
 def test_keys_of_the_store_are_offered(stage: Any) -> None:
     stage.set("n1", store={"apple": 1, "pear": 2, "two words": 3})
-    assert complete("get ", 4, stage.spec, stage.world) == ["apple", "pear"]
+    assert complete_word("get ", 4, stage.spec, stage.world) == ["apple", "pear"]
 
 
 def test_conditions_have_questions() -> None:
@@ -77,12 +77,12 @@ def test_conditions_have_questions() -> None:
 
 
 def test_a_completion_in_the_middle_looks_only_at_what_is_before() -> None:
-    assert complete("kill  n2", 5, Spec())[:2] == ["n1", "n2"]
+    assert complete_word("kill  n2", 5, Spec())[:2] == ["n1", "n2"]
 
 
 def test_a_flag_that_needs_a_group_is_offered_only_behind_the_group() -> None:
     def after(text):
-        return complete(text, len(text), side_by_side())
+        return complete_word(text, len(text), side_by_side())
 
     assert "--auto-store false" not in after("consume orders ")
     assert "--auto-store false" in after("consume orders --group billing ")
@@ -97,7 +97,7 @@ def test_behind_a_mistake_nothing_is_offered() -> None:
 
 
 def offered_in(session: Session, text: str, start: str = "command") -> list[str]:
-    return complete(text, len(text), session.spec, session.world, start)
+    return complete_word(text, len(text), session.spec, session.world, start)
 
 
 def test_behind_add_node_comes_the_next_free_name(ring: Session) -> None:

@@ -18,7 +18,7 @@ from playground.language import (
     parse,
     parse_condition,
     parse_step,
-    write,
+    write_command,
     write_condition,
     write_step,
 )
@@ -228,7 +228,7 @@ steps: st.SearchStrategy[Step] = (
 @pytest.mark.slow
 @given(commands)
 def test_a_command_that_was_written_reads_as_the_same_command(command: Command) -> None:
-    assert parse(write(command)) == command
+    assert parse(write_command(command)) == command
 
 
 @pytest.mark.slow
@@ -248,7 +248,7 @@ def test_a_step_that_was_written_reads_as_the_same_step(step: Step) -> None:
 
 @pytest.mark.parametrize("example", [each.example for each in COMMANDS])
 def test_every_example_of_a_command_is_one(example: str) -> None:
-    assert parse(write(parse(example))) == parse(example)
+    assert parse(write_command(parse(example))) == parse(example)
 
 
 @pytest.mark.parametrize("example", [each.example for each in STEPS])

@@ -11,14 +11,14 @@ from algorithms import kv
 from algorithms.replicated.messages import ChangeConfiguration, TransferLeadership
 from nodes import faults as faults
 from playground.io.errors import BadInput
-from playground.language import Ask, affected_nodes, bind, faults_of, parse, resolve, resolve_node, write
+from playground.language import affected_nodes, bind, faults_of, parse, resolve_command, resolve_node, write_command
 from playground.language.faults import DESCRIPTIONS
-from playground.model.values import Named
+from playground.model.values import Ask, Named
 from playground.systems.raft.system import SYSTEM
 
 
 def resolved(stage: Any, text: str, seed: int = 1) -> str:
-    return write(resolve(parse(text), stage.world, stage.spec, Random(f"{seed}:commands")))
+    return write_command(resolve_command(parse(text), stage.world, stage.spec, Random(f"{seed}:commands")))
 
 
 def no_file(sha256: str) -> Any:
@@ -143,7 +143,7 @@ def test_any_number_of_nodes_are_different_ones(stage: Any) -> None:
 
 def test_names_of_a_scenario_count_within_selectors(stage: Any) -> None:
     names = {"old": (Named("n1"),)}
-    assert write(bind(parse("kill follower(raft) but old"), names)) == "kill follower(raft) but n1"
+    assert write_command(bind(parse("kill follower(raft) but old"), names)) == "kill follower(raft) but n1"
 
 
 def test_an_unknown_node_is_reported_with_the_nearest(stage: Any) -> None:
@@ -169,7 +169,7 @@ def test_a_client_can_be_named_like_a_server(stage: Any, text: str) -> None:
 def test_at_a_point_it_is_the_node_that_does_something(stage: Any) -> None:
     stage.set("n4", role="leader")
     command = bind(parse("when leader(raft) saves log kill it"), {"it": (Named("n1"),)})
-    assert write(resolve(command, stage.world, stage.spec, Random(1))) == "when n4 saves log kill n4"
+    assert write_command(resolve_command(command, stage.world, stage.spec, Random(1))) == "when n4 saves log kill n4"
 
 
 def test_what_can_never_happen_at_a_point_is_refused(stage: Any) -> None:
@@ -195,9 +195,9 @@ def test_one_node_can_be_meant(stage: Any) -> None:
 
 def test_names_that_a_scenario_gave_are_replaced() -> None:
     names = {"old": (Named("n1"), Named("n2"))}
-    assert write(bind(parse("kill old n3"), names)) == "kill n1 n2 n3"
-    assert write(bind(parse("cut old -> n3"), names)) == "cut n1 n2 -> n3"
-    assert write(bind(parse("partition old | rest"), names)) == "partition n1 n2 | rest"
+    assert write_command(bind(parse("kill old n3"), names)) == "kill n1 n2 n3"
+    assert write_command(bind(parse("cut old -> n3"), names)) == "cut n1 n2 -> n3"
+    assert write_command(bind(parse("partition old | rest"), names)) == "partition n1 n2 | rest"
 
 
 @pytest.mark.parametrize(
@@ -299,7 +299,7 @@ def test_every_fault_there_is_can_be_said() -> None:
     ],
 )
 def test_each_request_comes_to_what_a_client_is_asked(stage: Any, text: str, command: object) -> None:
-    request = resolve(parse(text), stage.world, stage.spec, Random(1))
+    request = resolve_command(parse(text), stage.world, stage.spec, Random(1))
     assert isinstance(request, Ask)
     assert request.client == "c1"
     assert request.service == "raft"

@@ -7,7 +7,7 @@ from msgspec.structs import astuple, fields, replace
 from playground.cluster.commands.descriptions import describe
 from playground.cluster.event_log.faults import fault_line
 from playground.cluster.event_log.sentences import fault_sentence
-from playground.language import faults_of, parse, write
+from playground.language import faults_of, parse, write_command
 from playground.language.faults import DESCRIPTIONS, typed_arguments
 from playground.narration.captions.commands import caption
 from playground.narration.live.actions import action_lines
@@ -32,7 +32,7 @@ def phrases(command):
         "event": fault_sentence(fault),
         "story": action_lines(0, [fault], ())[0].text,
         "caption": caption(command),
-        "label": describe(command) or write(command),
+        "label": describe(command) or write_command(command),
     }
 
 
@@ -45,7 +45,7 @@ def test_every_phrase_states_a_field_that_differs_from_its_default(description, 
         replace(example, arguments=astuple(replace(typed_arguments(example), **{field.name: value}))[ends:])
         for value in (field.default, probe)
     )
-    assert parse(write(given)) == given
+    assert parse(write_command(given)) == given
     assert bool(describe(given)) == bool(describe(usual)), "The report falls back to the command."
     before, after = phrases(usual), phrases(given)
     names = ["caption"] if (description.name, field.name) in ONLY_IN_CAPTION else after

@@ -7,7 +7,7 @@ import re
 import pytest
 
 from playground.io.errors import BadInput
-from playground.language import COMMANDS, STEPS, Names, complete, parse, parse_step, write_step
+from playground.language import COMMANDS, STEPS, Names, complete_word, parse, parse_step, write_step
 from playground.language.grammar import keywords, lexed, literals, parser
 from playground.language.keywords import RESERVED, classify_keywords
 from playground.language.parser_tables import grammar, make_parser
@@ -130,4 +130,4 @@ def test_a_long_line_of_words_with_two_readings_is_refused_without_trying_every_
 
 def test_completion_goes_on_behind_a_keyword_that_is_a_name():
     line = "put start 1 on "
-    assert complete(line, len(line), Spec(("n1",), ("c1",), (service_of("raft"),))) == ["c1"]
+    assert complete_word(line, len(line), Spec(("n1",), ("c1",), (service_of("raft"),))) == ["c1"]

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.language import parse, write
+from playground.language import parse, write_command
 from playground.model.spec import Spec, service_of
 from playground.scripts.files.scenario import read_scenario
 
@@ -35,7 +35,7 @@ def session_of(*kinds, **more):
 def test_a_short_form_is_recorded_like_the_full_one(short, full):
     one, other = session_of("ring", "raft"), session_of("ring", "raft")
     assert one.do(short) == other.do(full)
-    assert parse(write(parse(short))) == parse(short)
+    assert parse(write_command(parse(short))) == parse(short)
 
 
 def test_the_controller_needs_no_service():

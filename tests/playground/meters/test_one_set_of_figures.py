@@ -24,7 +24,7 @@ from playground.record.weaknesses import STALE
 from playground.record.words.labels import MEASURES, value_of
 from playground.record.words.sentences import sentences_of
 from playground.report.json_report import as_json, plain
-from playground.report.junit import junit, suite_of
+from playground.report.junit import as_junit_xml, suite_of
 from playground.scripts.conditions.evaluation import calls_in
 from playground.scripts.steps.script import Script
 
@@ -50,7 +50,7 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
     assert conclude(Ending.of(scenario, steps)).result.figures == result.figures
     in_json, of_diff = json.loads(as_json(result, 1.0))["figures"], unjudged(scenario)[1]
     in_diff = {(row.service, row.title): row.cells[0].text for row in differences([Column("A", [of_diff])])[0]}
-    suite = ElementTree.fromstring(b"".join(junit([suite_of(result, 1.0)])))
+    suite = ElementTree.fromstring(b"".join(as_junit_xml([suite_of(result, 1.0)])))
     in_junit = {found.get("name"): found.get("value") for found in suite.iter("property")}
     for service, figures in result.figures.items():
         live, outage = monitor.services[service].meter.figures(steps.now), value_of(figures, "longest_outage")

@@ -8,7 +8,8 @@ import pytest
 
 from playground.io.errors import BadInput
 from playground.io.release import VERSION, Release
-from playground.migrations import migrate_scenario, migrate_settings, migrate_step, read_pickled_result
+from playground.migrations import migrate_scenario, migrate_settings, migrate_step
+from playground.migrations.pickles import read_pickled_result
 from playground.migrations.retired import FORMER_DEFAULTS, RETIRED_IN_CLUSTER, RETIRED_IN_SYSTEM
 from playground.model.spec import LoadSpec, Spec
 from playground.scripts.files.scenario import Scenario, read_scenario

@@ -11,10 +11,10 @@ from playground.cluster.commands.implied_targets import in_view
 from playground.cluster.session import Session
 from playground.config.default_cluster import showcase
 from playground.io.errors import BadInput
-from playground.language import Form
+from playground.model.forms import Form
 from playground.narration.console import carry_out
 from playground.scripts.files.scenario import load
-from playground.scripts.hints.for_the_console import advise
+from playground.scripts.hints.for_the_console import advise_console
 from playground.scripts.hints.help_command import explain
 from playground.scripts.hints.situation import Situation
 
@@ -38,7 +38,7 @@ def said(situation, line):
     try:
         return carry_out(situation, line, situation.session.do)
     except BadInput as mistake:
-        return advise(situation, line, mistake)
+        return advise_console(situation, line, mistake)
 
 
 def offers(text):

@@ -7,7 +7,8 @@ from helpers.tiers import cases
 
 from playground.cluster.session import Session
 from playground.narration.opening import opening_of
-from playground.scripts.files.scenario import built_in, load, read_scenario
+from playground.scripts.files.built_in import built_in_scenarios
+from playground.scripts.files.scenario import load, read_scenario
 from playground.scripts.steps.script import Script
 from tui.live.pace import UNLIMITED, Pace
 from tui.live.runs import scenario_run_for_viewer
@@ -49,7 +50,7 @@ def test_a_short_scenario_does_not_open_on_its_end(steps):
 
 
 @pytest.mark.parametrize(
-    "name", cases(quick=QUICK, slow=SLOW, long=[each for each in built_in()[::3] if each not in QUICK + SLOW])
+    "name", cases(quick=QUICK, slow=SLOW, long=[each for each in built_in_scenarios()[::3] if each not in QUICK + SLOW])
 )
 def test_the_opening_changes_nothing_in_the_run(name):
     scenario = load(name)

@@ -22,7 +22,9 @@ from playground.io.ranges import CENTURY
 from playground.model.steps import At
 from playground.model.values import Named, OnNodes
 from playground.nemesis.fault_kinds import LISTED, OF_ALL
-from playground.nemesis.schedule import Chaos, kinds_for, uniform_faults
+from playground.nemesis.profiles import Chaos
+from playground.nemesis.schedule import uniform_faults
+from playground.nemesis.subject import kinds_for
 
 RAFT = cluster("raft")
 

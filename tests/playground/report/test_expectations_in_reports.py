@@ -5,8 +5,8 @@ from xml.etree import ElementTree
 import pytest
 from helpers.measured import script
 
-from playground.record.account import Kind
-from playground.report.junit import junit, suite_of
+from playground.record.account import StepKind
+from playground.report.junit import as_junit_xml, suite_of
 
 OUTAGE = 'set services=["raft"]\nset nodes=3\nwait 500ms\nkill leader\nwait 1s\n'
 FIRST_LINE = OUTAGE.count("\n") + 1
@@ -16,14 +16,14 @@ FIRST_LINE = OUTAGE.count("\n") + 1
 def test_a_limit_that_is_met_is_reported_with_the_measured_value(condition):
     _, result = script(f"{OUTAGE}expect {condition}")
     milliseconds = -(-result.figures["raft"].longest_outage // 1_000)
-    (confirmation,) = (moment.text for moment in result.account.moments if moment.kind is Kind.CONFIRMED)
+    (confirmation,) = (moment.text for moment in result.account.moments if moment.kind is StepKind.CONFIRMED)
     assert f"({milliseconds} ms)" in confirmation
 
 
 def test_each_expect_line_is_one_case_whether_it_passes_or_fails():
     lines = ["expect outage() < 900ms", "expect outage() < 1ms", "expect lost-writes() > 5"]
     _, result = script(OUTAGE + "\n".join(lines))
-    suite = ElementTree.fromstring(b"".join(junit([suite_of(result, 0)])))[0]
+    suite = ElementTree.fromstring(b"".join(as_junit_xml([suite_of(result, 0)])))[0]
     cases = {case.get("name"): case for case in suite.iter("testcase")}
     own = [cases[f"line {number}: {line}"] for number, line in enumerate(lines, FIRST_LINE)]
 

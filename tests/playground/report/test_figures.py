@@ -13,7 +13,7 @@ from playground.cluster.recording import Intervention
 from playground.debugger.event_report import story_of
 from playground.export.page import chapter
 from playground.io.terminal import IN_ASCII
-from playground.record.fault_spans import fault_spans
+from playground.record.fault_spans import fault_spans_of
 from playground.record.figures import ServiceFigures
 from playground.report.figure_table import Spread, sweep_rows
 from playground.report.json_report import as_json
@@ -187,7 +187,7 @@ def test_a_loss_that_shows_only_after_the_final_healing_fails_the_last_expectati
 )
 def test_a_fault_lasts_until_all_of_it_is_repaired(commands, spans):
     given = [Intervention(at, text) for at, text in enumerate(commands.split("; "))]
-    assert [(span.since, span.until) for span in fault_spans(given, 9)] == spans
+    assert [(span.since, span.until) for span in fault_spans_of(given, 9)] == spans
 
 
 @pytest.mark.parametrize(

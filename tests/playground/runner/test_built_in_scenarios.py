@@ -14,10 +14,11 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
 from playground.model.catalogue import BUILT_IN
 from playground.model.spec import ServiceSpec
-from playground.nemesis.schedule import Chaos
+from playground.nemesis.profiles import Chaos
 from playground.record.run_record import RunRecord
 from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario, built_in, load
+from playground.scripts.files.built_in import built_in_scenarios
+from playground.scripts.files.scenario import Scenario, load
 
 SECOND = 1_000_000
 DIGESTS = json.loads(TABLE.read_text(encoding="utf-8"))
@@ -53,8 +54,8 @@ QUICK = (
 
 STORIES = cases(
     quick=[(name, None) for name in QUICK],
-    slow=[(name, None) for name in built_in() if name not in QUICK],
-    long=[(name, seed) for name in built_in() if name not in HEAVY for seed in OTHER_SEEDS],
+    slow=[(name, None) for name in built_in_scenarios() if name not in QUICK],
+    long=[(name, seed) for name in built_in_scenarios() if name not in HEAVY for seed in OTHER_SEEDS],
 )
 """A seed of None is the scenario's own."""
 

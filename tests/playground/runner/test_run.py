@@ -23,8 +23,8 @@ from playground.record.run_record import RunRecord
 from playground.report.document import print_report
 from playground.report.json_report import as_json
 from playground.runner.evidence import run_scenario as run
-from playground.runner.expectations import expected
-from playground.runner.run import Run, check_names
+from playground.runner.expectations import check_names, expected
+from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario, load, read_scenario
 
 SECOND = 1_000_000

@@ -16,7 +16,7 @@ from helpers.dialing import cluster_of, replayed_digest, warmed_up
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult, Finding
 from playground.io.errors import BadInput
-from playground.language import write
+from playground.language import write_command
 from playground.model.sockets import SocketData, as_request, data_line
 from playground.model.values import Ask
 from playground.serve.ports import CHUNK, Binding, Limits, Ports
@@ -218,7 +218,7 @@ def test_the_reply_at_which_a_server_is_killed_is_lost_however_long_the_step_is(
 @pytest.mark.parametrize("data", [b"", bytes(range(256))])
 def test_the_bytes_of_a_client_are_recorded_as_any_command_is_written(data: bytes) -> None:
     event = SocketData(7, data)
-    assert data_line(event, "app", "raft") == write(Ask(as_request(event), "app", "raft"))
+    assert data_line(event, "app", "raft") == write_command(Ask(as_request(event), "app", "raft"))
 
 
 def test_consumers_that_subscribe_by_pattern_cause_one_notice_that_says_what_to_do() -> None:

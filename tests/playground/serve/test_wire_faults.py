@@ -17,7 +17,7 @@ from algorithms.machine import Ok
 from nodes.faults import Constant, Duplicate, Lose, Reorder
 from nodes.network import Link
 from playground.io.errors import BadInput
-from playground.language.complete import complete
+from playground.language.complete import complete_word
 from playground.model.spec import NetworkSpec
 from playground.protocols.kafka.adapter import VOCABULARY
 
@@ -156,8 +156,8 @@ def test_an_impossible_fault_is_refused(command: str, words: str) -> None:
 
 def test_the_faults_are_offered_only_where_there_are_real_clients() -> None:
     served = cluster_of("raft")
-    assert complete("raft: fail", 10, served) == ["fail-next"]
-    assert complete("raft: fail", 10, replace(served, gateways=())) == []
+    assert complete_word("raft: fail", 10, served) == ["fail-next"]
+    assert complete_word("raft: fail", 10, replace(served, gateways=())) == []
 
 
 def test_a_tcp_link_delivers_each_packet_once_and_in_order() -> None:

@@ -9,7 +9,8 @@ from playground.cluster import recording
 from playground.record.run_record import RunRecord
 from playground.runner.evidence import run_scenario as run
 from playground.runner.run import Run
-from playground.scripts.files.scenario import load, read_scenario, source_of
+from playground.scripts.files.built_in import source_of
+from playground.scripts.files.scenario import load, read_scenario
 
 pytestmark = pytest.mark.slow
 

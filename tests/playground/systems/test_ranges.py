@@ -11,9 +11,9 @@ import pytest
 from helpers.tiers import cases
 
 from algorithms.machine import Microseconds
+from playground.io.amounts import write_duration
 from playground.io.errors import BadInput
 from playground.io.ranges import Range, Ranges, range_of
-from playground.language import write_duration
 from playground.model.catalogue import names as systems
 from playground.model.workload import RANGES as WORKLOAD
 from playground.runner.run import Run

@@ -17,7 +17,7 @@ import pytest
 from helpers.lesson_texts import as_released, on_the_page
 
 from playground.io.errors import BadInput
-from playground.scripts.hints.for_the_console import advise
+from playground.scripts.hints.for_the_console import advise_console
 from playground.scripts.hints.situation import Situation
 from playground.teaching.first_steps import FIRST_HOUR, HUNTS, SHORT_PATH
 from playground.teaching.lessons import LessonPlayer, library
@@ -120,4 +120,4 @@ def test_a_misspelt_command_gets_its_right_spelling(name, goal):
         for typed, meant in ATTEMPTS[name, goal]["misspelt"].items():
             with pytest.raises(BadInput) as mistake:
                 player.command(typed)
-            assert f"`{meant}`" in advise(situation, typed, mistake.value)
+            assert f"`{meant}`" in advise_console(situation, typed, mistake.value)

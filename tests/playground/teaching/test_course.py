@@ -9,8 +9,7 @@ from helpers.tiers import cases
 
 from playground.language import parse_step
 from playground.model.line import Line
-from playground.teaching.lessons import load
-from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.library import Course, load
 from playground.teaching.lessons.player import LessonPlayer, Stage
 from playground.teaching.lessons.text import text_of
 

@@ -13,7 +13,7 @@ from helpers.lesson_texts import AIM, ELECT, WRITE, lesson
 from helpers.tiers import cases
 
 from playground.teaching.first_steps import FIRST_HOUR
-from playground.teaching.lessons import load
+from playground.teaching.lessons.library import load
 from playground.teaching.lessons.slides import locate_scene
 from playground.teaching.lessons.web import web_page
 

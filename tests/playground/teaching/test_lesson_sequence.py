@@ -14,8 +14,7 @@ from algorithms.balancer.messages import Finished, Job
 from algorithms.broker.records import KeyValue, RecordBatch
 from playground.debugger.sequence.selection import Selection
 from playground.io.errors import BadInput
-from playground.teaching.lessons import load
-from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.library import Course, load
 from playground.teaching.lessons.parser import read_lesson
 from playground.teaching.lessons.plain import converse
 from playground.teaching.lessons.player import LessonPlayer

@@ -12,7 +12,7 @@ import pytest
 from helpers.lesson_texts import as_in_0_8, as_released
 from helpers.tiers import cases
 
-from playground.language import parse_condition, write
+from playground.language import parse_condition, write_command
 from playground.model.steps import commands_in
 from playground.teaching.first_steps import DEEPER, FIRST_HOUR, MERGED, SECOND_HOUR, SHORT_PATH
 from playground.teaching.lessons import library, names
@@ -38,7 +38,7 @@ def test_a_goal_lists_each_command_and_flag_of_its_solution_and_no_name() -> Non
     goals = [page.task for name in SHIPPED for page in load(name).pages if isinstance(page.task, Goal)]
     for goal in (each for each in goals if each.exercise is None):
         listed = set(re.split(r"[ |]", " ".join(forms_in(goal.solution))))
-        for command in (write(each) for line in goal.solution for each in commands_in(line.step)):
+        for command in (write_command(each) for line in goal.solution for each in commands_in(line.step)):
             verb, *words = re.sub(r'^[\w-]+: |".*"', "", command).split()
             flags = {each for each in words if re.fullmatch(r"--\w.*", each)}
             assert verb in listed, command

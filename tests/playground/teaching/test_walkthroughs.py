@@ -14,9 +14,9 @@ from playground.io.errors import BadInput
 from playground.runner.run import Run
 from playground.scripts.files.built_in import SCRIPTS, question_of, source_of
 from playground.scripts.files.scenario import script_scenario
-from playground.scripts.files.script_comments import commentary_of
+from playground.scripts.files.script_comments import as_comment, commentary_of
 from playground.teaching.lessons import LessonPlayer, Stage
-from playground.teaching.walkthroughs import as_comment, walkthrough_of
+from playground.teaching.walkthroughs import walkthrough_of
 from playground.teaching.walkthroughs.building import MOST_CAPTIONS
 from playground.teaching.walkthroughs.stops import MOST_GENERATED
 

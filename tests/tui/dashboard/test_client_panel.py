@@ -17,7 +17,7 @@ from algorithms.machine import Failed, Unknown
 from playground.checks.harm import Harm
 from playground.cluster.session import Session
 from playground.config.default_cluster import showcase, unlimited_showcase
-from playground.debugger.sharing.as_script import as_script
+from playground.debugger.sharing.as_script import script_of_run
 from playground.health.cause_words import in_words
 from playground.live_report.so_far import overview_so_far
 from playground.runner.run import Run, played
@@ -358,7 +358,7 @@ async def test_the_panel_changes_the_run_only_by_its_requests_and_a_saved_script
         await let_pass(app, pilot, 100 * MS)
         recording = session.recording()
 
-    Path("panel.chaos").write_text(as_script(recording))
+    Path("panel.chaos").write_text(script_of_run(recording))
     repeated = Run.of(load("panel.chaos"))
     repeated.play_to(recording.until)
     assert repeated.digest == played(recording).digest

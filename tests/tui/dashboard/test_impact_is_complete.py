@@ -9,7 +9,8 @@ from helpers.screen.hunting import MS, spec_of
 from helpers.screen.piloting import answer, click_on, let_pass, newcomer, opened, press, without_frames
 
 from algorithms.units import SECOND
-from playground.report.cost_cells import Fact, Weight
+from playground.record.incidents.ranking import Weight
+from playground.report.cost_cells import Fact
 from tui.config import Config
 from tui.dashboard import cell_report
 from tui.dashboard.cost_rows import rows_so_far

@@ -9,7 +9,7 @@ import pytest
 from helpers.screen.boards import Watched, alone
 
 from algorithms.units import MS, SECOND
-from playground.record.fault_spans import fault_spans
+from playground.record.fault_spans import fault_spans_of
 from tui.dashboard.layout import EVENTS, NODE, TABS, TILE
 from tui.dashboard.short_names import ShortNames
 from tui.dashboard.sides import partition_command
@@ -36,7 +36,9 @@ def test_after_a_partition_narrow_tabs_keep_the_system_that_is_down_and_no_idle_
         board.do(partition_command(session, {"n4", "n5"}), then=SECOND)
         board.view.zoom = TILE
         assert all("broker" in board.text(TABS, (width, 1)) for width in (64, 80))
-        assert [span.command for span in fault_spans(session.interventions, board.run.now)] == ["partition n4 n5 | *"]
+        assert [span.command for span in fault_spans_of(session.interventions, board.run.now)] == [
+            "partition n4 n5 | *"
+        ]
 
 
 def test_the_keepers_log_has_plain_numbers_and_whole_words():

@@ -15,7 +15,7 @@ from textual.widgets import Input
 
 from algorithms.broker.topics import TopicPartition
 from playground.config.default_cluster import showcase, unlimited_showcase
-from playground.debugger.sharing.as_script import as_script
+from playground.debugger.sharing.as_script import script_of_run
 from playground.io.errors import BadInput
 from playground.runner.run import Run, played
 from playground.scripts.files.scenario import load
@@ -195,7 +195,7 @@ def test_any_key_and_value_is_read_back_or_rejected_with_a_reason_and_replays_fr
             assert re.search(placement, board.whole(SIZES[index % len(SIZES)])), text
         recording = board.run.session.recording()
 
-    Path("keys.chaos").write_text(as_script(recording), encoding="utf-8")
+    Path("keys.chaos").write_text(script_of_run(recording), encoding="utf-8")
     repeated = Run.of(load("keys.chaos"))
     repeated.play_to(recording.until)
     assert repeated.digest == played(recording).digest

@@ -7,7 +7,7 @@ from helpers.play import random_play
 from helpers.tiers import cases
 
 from playground.config.default_cluster import showcase
-from playground.debugger.sharing.as_script import as_script
+from playground.debugger.sharing.as_script import script_of_run
 from playground.live_report.conclusion import conclude
 from playground.runner.run import played
 from playground.scripts.files.scenario import script_scenario
@@ -48,7 +48,7 @@ def test_a_script_opens_on_its_cluster():
 )
 def test_the_screen_and_the_report_give_one_verdict(text_or_seed):
     is_seed = isinstance(text_or_seed, int)
-    text = as_script(random_play(showcase(), text_or_seed, moves=4)) if is_seed else text_or_seed
+    text = script_of_run(random_play(showcase(), text_or_seed, moves=4)) if is_seed else text_or_seed
     scenario = script_scenario(text, "a.chaos", "a.chaos")
     with closing(scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED))) as run:
         run.paused = False

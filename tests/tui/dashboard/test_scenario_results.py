@@ -18,7 +18,8 @@ from playground.debugger.sharing.sharing import recorded
 from playground.health.values import Line
 from playground.live_report.conclusion import conclude
 from playground.model.spec import Spec
-from playground.scripts.files.scenario import built_in, load, read_scenario
+from playground.scripts.files.built_in import built_in_scenarios
+from playground.scripts.files.scenario import load, read_scenario
 from tui.app import PlaygroundApp, prepared
 from tui.config import Config
 from tui.dashboard import layout
@@ -102,7 +103,9 @@ def watch_at_every_size(board):
             assert [each for each in set(text) if in_ascii(each) == "?" != each] == []
 
 
-@pytest.mark.parametrize("name", cases(slow=IN_CI, long=(each for each in built_in() if each not in IN_CI + HEAVY)))
+@pytest.mark.parametrize(
+    "name", cases(slow=IN_CI, long=(each for each in built_in_scenarios() if each not in IN_CI + HEAVY))
+)
 def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothing_clipped(name):
     scenario = load(name)
     with closing(Watched(run=scenario_run_for_viewer(scenario, scenario.seed, Pace(1.0)))) as board:

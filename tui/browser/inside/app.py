@@ -9,16 +9,15 @@ from urllib.parse import urlencode
 import msgspec
 from textual.driver import Driver
 
-from playground.io.browser import download, tell_page
-from playground.io.errors import BadInput
-from playground.scripts.files.scenario import Scenario
+from playground.io import BadInput, download, tell_page
+from playground.scripts.files import Scenario
 from tui.app import PlaygroundApp
 from tui.browser.inside.driver import PageDriver
 from tui.screens.restarting import Replaced
 from tui.screens.tools import Loaded
 
 if TYPE_CHECKING:
-    from playground.teaching.lessons.progress import LessonSession
+    from playground.teaching.lessons import LessonSession
 
 LOOK = 0.25
 """Real seconds between two checks whether another lesson is open, and whether there are unsaved notes."""

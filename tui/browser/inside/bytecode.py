@@ -13,7 +13,7 @@ from typing import Any
 import msgspec
 import page
 
-from playground.io.release import PACKAGES
+from playground.io import PACKAGES
 from playground.model.catalogue import HOSTS
 from tui.browser.inside.main import Tab
 

@@ -11,14 +11,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from playground.cluster.failure import Crash
-from playground.cluster.recording import StoredRun, save
-from playground.debugger.sharing.links import read_address
-from playground.io.browser import download, tell_page
-from playground.io.errors import BadInput, RunFailed
-from playground.io.escaping import visible
-from playground.io.garbage import without_collector
-from playground.io.job import Job
+from playground.cluster import Crash, StoredRun, save
+from playground.debugger.sharing import read_address
+from playground.io import BadInput, Job, RunFailed, download, tell_page, visible, without_collector
 from tui.browser.inside.app import PageApp
 from tui.browser.inside.loop import PageLoop
 from tui.browser.inside.opening import Target, show
@@ -85,7 +80,7 @@ class Tab:
 
     def _take(self, app: PageApp, name: str, content: bytes) -> str:
         """A dropped file is the answer to a lesson's exercise, or a run to open. Raises BadInput."""
-        from playground.debugger.sharing.sharing import stored_or_scenario
+        from playground.debugger.sharing import stored_or_scenario
 
         if name.endswith(".py"):
             exercise = app.main.lesson.player.exercise if app.sitting else None  # type: ignore[attr-defined]
@@ -106,15 +101,15 @@ class Tab:
 
 
 def _download_crash(crash: Crash) -> str:
-    from playground.debugger.saved_runs.saving import origin_of
+    from playground.debugger.saved_runs import origin_of
 
     return download("crash.json", save(crash.recording, origin_of(crash.recording)).decode())
 
 
 def _restore(progress: dict[str, list[str]]) -> None:
     if progress:
-        from playground.teaching.lessons.progress import ProgressStore
-        from playground.teaching.practice.progress import PAGE_KEY, PracticeStore
+        from playground.teaching.lessons import ProgressStore
+        from playground.teaching.practice import PAGE_KEY, PracticeStore
 
         for key, row in progress.items():
             with suppress(BadInput):

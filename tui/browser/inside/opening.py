@@ -6,13 +6,10 @@ import gc
 from collections.abc import Callable, Collection, Sequence
 from pathlib import Path
 
-from playground.cluster.recording import StoredRun
-from playground.debugger.sharing.links import Address
-from playground.io.browser import tell_page
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
-from playground.scripts.files.built_in import all_names
-from playground.scripts.files.scenario import Scenario, load
+from playground.cluster import StoredRun
+from playground.debugger.sharing import Address
+from playground.io import BadInput, brief, nearest, tell_page
+from playground.scripts.files import Scenario, all_names, load
 from tui.app import PlaygroundApp, ScriptComments, prepared
 from tui.control.refusals import refuse_programs
 from tui.screens.main import MainScreen
@@ -28,7 +25,7 @@ async def show(target: Target, make_app: MakeApp) -> None:
     elif isinstance(target, Scenario):
         await _show_scenario(target, None, make_app)
     elif target.run:
-        from playground.debugger.sharing.sharing import read_line
+        from playground.debugger.sharing import read_line
 
         await _show_run(read_line(target.run), make_app)
     elif target.script:
@@ -60,9 +57,7 @@ async def _show_scenario(scenario: Scenario, seed: int | None, make_app: MakeApp
 
 
 async def _show_lesson(address: Address, make_app: MakeApp) -> None:
-    from playground.teaching.lessons.catalogue import HOME
-    from playground.teaching.lessons.library import Course
-    from playground.teaching.lessons.progress import LessonSession, ProgressStore
+    from playground.teaching.lessons import HOME, Course, LessonSession, ProgressStore
 
     own = _own_file(address.lesson, ".md", [path.stem for path in HOME.glob("*.md")], "lesson")
     course = Course(str(own.parent) if own else None, address.lang)
@@ -74,8 +69,7 @@ async def _show_lesson(address: Address, make_app: MakeApp) -> None:
 
 
 async def _show_walkthrough(packed: str, make_app: MakeApp) -> None:
-    from playground.teaching.walkthroughs import WalkthroughSession
-    from playground.teaching.walkthroughs.linked import linked_walkthrough
+    from playground.teaching.walkthroughs import WalkthroughSession, linked_walkthrough
 
     tell_page("state", text="Running the link's script to prepare its walkthrough.")
     gc.enable()  # The start of the page has turned it off, and the script's runs may be long.
@@ -89,9 +83,8 @@ async def _show_walkthrough(packed: str, make_app: MakeApp) -> None:
 async def _show_run(stored: StoredRun, make_app: MakeApp) -> None:
     from msgspec.structs import replace
 
-    from playground.debugger.saved_runs.comparing import applicable, compare, is_known
-    from playground.debugger.saved_runs.telling import whole_account
-    from playground.system_api.planted_bugs.catalogue import with_bug
+    from playground.debugger.saved_runs import applicable, compare, is_known, whole_account
+    from playground.system_api import with_bug
 
     run = stored.recording
     account = tuple[str, ...]()

@@ -13,8 +13,7 @@ from time import monotonic
 import page
 from pyodide.ffi import can_run_sync, run_sync
 
-from playground.io.errors import BadInput
-from playground.io.job import Cancelled
+from playground.io import BadInput, Cancelled
 
 SLICE = 0.015
 """Real seconds of work between two turns of the screen."""

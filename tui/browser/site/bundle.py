@@ -19,8 +19,7 @@ from tempfile import TemporaryDirectory
 
 import msgspec
 
-from playground.io.output_file import replace
-from playground.io.release import PACKAGES
+from playground.io import PACKAGES, replace
 from tui.browser.inside import lazy_imports, packed
 from tui.browser.site.packages import Files, program, run
 

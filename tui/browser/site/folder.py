@@ -10,13 +10,9 @@ import json
 import re
 from pathlib import Path
 
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.io.folders import cache_folder
-from playground.io.input_file import read_text
-from playground.scripts.files.scenario import load
-from playground.teaching.lessons.blocks import EDGE
-from playground.teaching.lessons.library import Course
+from playground.io import BadInput, cache_folder, read_text, visible
+from playground.scripts.files import load
+from playground.teaching.lessons import EDGE, Course
 from tui.browser.site.bundle import archive, compiled, python_files, standard_zip, write_files
 from tui.browser.site.packages import Files, Package, fetch, pinned, program
 from tui.control.refusals import refuse_programs

@@ -15,9 +15,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.output_file import replace
+from playground.io import BadInput, brief, replace
 
 Files = dict[str, bytes]
 """Contents by path."""

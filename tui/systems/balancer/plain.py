@@ -10,7 +10,7 @@ from algorithms.balancer.messages import Job
 from algorithms.balancer.settings import BalancerSettings, Policy
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.model.workload import Workload
+from playground.model import Workload
 from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
 

@@ -10,10 +10,9 @@ from msgspec import Struct
 from algorithms.balancer.balancer import RECENT
 from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BalancerView, WorkerView
-from playground.health.holdings import imbalance
-from playground.health.values import Health
-from playground.model.spec import ServiceSpec
-from playground.record.measured.latencies import percentile
+from playground.health import Health, imbalance
+from playground.model import ServiceSpec
+from playground.record import percentile
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip

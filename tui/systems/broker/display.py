@@ -6,11 +6,8 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.topics import write_partition
 from algorithms.broker.view import BrokerView
 from algorithms.machine import Ok, Record
-from playground.cluster.commands.add_and_remove_nodes import removed_nodes
-from playground.cluster.session import Session
-from playground.systems.broker.language.welcome import farewell
-from playground.systems.broker.lookup import newest_image
-from playground.systems.broker.state.service import BrokerState
+from playground.cluster import Session, removed_nodes
+from playground.systems.broker import BrokerState, farewell, newest_image
 from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.what_if import questions
 from tui.systems.broker.words import MESSAGES, outcome_words

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.io.escaping import visible
-from playground.systems.broker.state.service import BrokerState
+from playground.io import visible
+from playground.systems.broker import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.frame.scene import Flight, Scene
 from tui.systems.broker.readers import clients_of, is_joining

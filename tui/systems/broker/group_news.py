@@ -7,25 +7,24 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
-from playground.health.backlog import NEVER_READ
-from playground.health.group_history import GroupHistory, LaneState
-from playground.io.escaping import visible
-from playground.record.incidents.group_record import (
+from playground.health import NEVER_READ, GroupHistory, LaneState
+from playground.io import visible
+from playground.record import (
     GroupIncident,
     GroupIncidentKind,
     GroupRecord,
     has_open_pause,
+    unread_phrases,
     unread_times,
 )
-from playground.record.words.groups import unread_phrases
-from playground.text.phrases import at_least, lasting
+from playground.text import at_least, lasting
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 
 if TYPE_CHECKING:
-    from playground.report.lanes import Row
+    from playground.report import Row
 
 RECENT = 10 * SECOND
 """For how long after its end the tile reports an interruption (us)."""
@@ -61,10 +60,7 @@ def news_of(scene: Scene) -> list[GroupNews]:
     histories = recorder.services[scene.spec.name].groups.histories(None)
     if not any(_may_have_news(history, scene.world.now) for history in histories):
         return []
-    from playground.live_report.so_far import (
-        groups_so_far,  # A calm group needs no record.
-        record_since,
-    )
+    from playground.live_report import groups_so_far, record_since  # A calm group needs no record.
 
     records = groups_so_far(recorder, scene.spec.name, scene.world.now - RECENT)
     news = []
@@ -193,7 +189,7 @@ def _deserves_lanes(record: GroupRecord) -> bool:
 
 def _fitted_lanes(record: GroupRecord, width: int, height: int) -> list[Row]:
     """Paint a group's interruptions with as many lanes as fit; nothing if too few do."""
-    from playground.report.lanes import MOST_LANES, Panel, paint_lanes, window_of
+    from playground.report import MOST_LANES, Panel, paint_lanes, window_of
 
     window = window_of([record])
     if window is None:

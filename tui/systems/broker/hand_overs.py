@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.broker.topics import TopicPartition
-from playground.systems.broker.narration.event_log import BrokerLog
+from playground.systems.broker import BrokerLog
 from tui.frame.scene import Scene
 from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import Group

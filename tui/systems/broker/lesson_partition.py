@@ -10,7 +10,7 @@ from rich.cells import cell_len
 from algorithms.broker.commands import ProduceRecord
 from algorithms.broker.records import RecordBatch
 from algorithms.machine import Record
-from playground.systems.broker.state.service import BrokerState
+from playground.systems.broker import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.theme import ink

@@ -10,8 +10,8 @@ from rich.style import Style
 
 from algorithms.broker.groups.group import REBALANCING
 from algorithms.broker.records import RecordBatch
-from playground.io.escaping import visible
-from playground.systems.broker.state.service import BrokerState
+from playground.io import visible
+from playground.systems.broker import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip

@@ -17,8 +17,8 @@ from algorithms.broker.messages.consumer_group import AWAY, ConsumerMember, part
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.transactions.transaction import TransactionState
 from algorithms.machine import counted
-from playground.io.escaping import visible
-from playground.systems.broker.state.service import BrokerState
+from playground.io import visible
+from playground.systems.broker import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Scene

@@ -8,11 +8,9 @@ from typing import NamedTuple
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
-from playground.health.causes import NO_SPACE, Cause, Reason
-from playground.health.state import WHOLE
-from playground.io.escaping import visible
-from playground.systems.broker.state.causes import why_down
-from playground.systems.broker.state.service import BrokerState
+from playground.health import NO_SPACE, WHOLE, Cause, Reason
+from playground.io import visible
+from playground.systems.broker import BrokerState, why_down
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 

@@ -14,9 +14,8 @@ from algorithms.broker.groups.group import Group as Stored
 from algorithms.broker.messages.consumer_group import ConsumerMember, partitions_of
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.view import BrokerClientView
-from playground.io.escaping import visible
-from playground.systems.broker.state.groups import GroupState
-from playground.systems.broker.state.service import BrokerState
+from playground.io import visible
+from playground.systems.broker import BrokerState, GroupState
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
 

@@ -8,7 +8,7 @@ from itertools import product
 from typing import NamedTuple
 
 from algorithms.broker.records import RecordBatch
-from playground.systems.broker.state.service import BrokerState
+from playground.systems.broker import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene

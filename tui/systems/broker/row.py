@@ -6,8 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 from typing import NamedTuple
 
-from playground.systems.broker.narration.event_log import BrokerLog
-from playground.systems.broker.state.service import BrokerState
+from playground.systems.broker import BrokerLog, BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix

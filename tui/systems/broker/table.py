@@ -6,11 +6,10 @@ from collections.abc import Sequence
 from math import ceil
 
 from algorithms.machine import counted
-from playground.io.escaping import visible
-from playground.system_api.client_panel import column_of
-from playground.systems.broker.narration.event_log import BrokerLog
-from playground.systems.broker.state.service import BrokerState
-from playground.text.phrases import listed, they
+from playground.io import visible
+from playground.system_api import column_of
+from playground.systems.broker import BrokerLog, BrokerState
+from playground.text import listed, they
 from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene

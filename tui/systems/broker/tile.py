@@ -19,8 +19,8 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.io.escaping import visible
-from playground.systems.broker.state.service import BrokerState
+from playground.io import visible
+from playground.systems.broker import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Scene

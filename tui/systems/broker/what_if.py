@@ -8,12 +8,19 @@ from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.declared_topics import read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.units import SECOND
-from playground.language import write_duration
-from playground.system_api.cures import for_all_clients
-from playground.systems.broker.language.consumers import client_settings
-from playground.systems.broker.rebalance_protocol import COOPERATIVE, EAGER, KEY, KIP_848, PROTOCOLS, protocol_of
-from playground.systems.broker.topic_settings import TopicSettings
-from playground.text.phrases import lasting
+from playground.io import write_duration
+from playground.system_api import for_all_clients
+from playground.systems.broker import (
+    COOPERATIVE,
+    EAGER,
+    KEY,
+    KIP_848,
+    PROTOCOLS,
+    TopicSettings,
+    client_settings,
+    protocol_of,
+)
+from playground.text import lasting
 from tui.systems.what_if import STOPPED_PARTITIONS, FaultKind, Question, Situation
 
 LONG_SESSION = 2 * SECOND

@@ -11,8 +11,7 @@ from algorithms.broker.messages import MetadataQuorum, Request, Response
 from algorithms.broker.messages.consumer_group import JOINING, partitions_of
 from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Record, counted
-from playground.systems.broker.narration.messages.data import record_count
-from playground.systems.broker.narration.received import format_record
+from playground.systems.broker import format_record, record_count
 from tui.systems.broker.messages import KINDS, broker_kind, refusal
 from tui.systems.display import Label
 from tui.systems.raft.messages import raft_words

@@ -9,7 +9,7 @@ from algorithms.keeper.view import view_of
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Failed, Ok, Record
 from nodes.world import World
-from playground.systems.keeper.lookup import carried, zxid_words
+from playground.systems.keeper import carried, zxid_words
 from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
 from tui.systems.display import Display

@@ -12,7 +12,7 @@ from algorithms.keeper import messages as keeper
 from algorithms.keeper.errors import Error
 from algorithms.keeper.zab import messages as zab
 from algorithms.machine import Record
-from playground.systems.keeper.lookup import carried
+from playground.systems.keeper import carried
 from tui.drawing.glyphs import Kind
 
 KINDS: dict[type[Record], Kind] = {

@@ -9,9 +9,9 @@ from algorithms.keeper.commands import Create, Delete, SetData
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.view import KeeperView
 from algorithms.machine import Record, counted
-from playground.io.escaping import visible
-from playground.systems.keeper.lookup import zxid_words
-from playground.text.phrases import they
+from playground.io import visible
+from playground.systems.keeper import zxid_words
+from playground.text import they
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip

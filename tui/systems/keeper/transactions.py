@@ -11,9 +11,8 @@ from algorithms.keeper.zab.messages import Snapshot, Transaction
 from algorithms.keeper.zab.state import LOG, SNAPSHOT
 from algorithms.keeper.zxid import Zxid
 from algorithms.machine import Record, Saved
-from playground.io.escaping import visible
-from playground.systems.keeper.lookup import zxid_words
-from playground.systems.keeper.narration.abbreviations import txn_words
+from playground.io import visible
+from playground.systems.keeper import txn_words, zxid_words
 from tui.drawing.paper import clip
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene

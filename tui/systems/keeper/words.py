@@ -9,8 +9,7 @@ from algorithms.keeper import messages as keeper
 from algorithms.keeper.errors import Error
 from algorithms.keeper.zab import messages as zab
 from algorithms.machine import Record, counted
-from playground.systems.keeper.lookup import carried, zxid_words
-from playground.systems.keeper.narration.abbreviations import session_words, short_path, txn_words
+from playground.systems.keeper import carried, session_words, short_path, txn_words, zxid_words
 from tui.systems.display import Label
 from tui.systems.keeper.messages import KINDS, keeper_kind
 

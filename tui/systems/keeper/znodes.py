@@ -10,9 +10,8 @@ from algorithms.keeper.tree.data_tree import DataTree
 from algorithms.keeper.tree.paths import ROOT, child_of, name_of
 from algorithms.keeper.tree.znode import Znode
 from algorithms.machine import counted
-from playground.io.escaping import visible
-from playground.systems.keeper.lookup import zxid_words
-from playground.systems.keeper.narration.abbreviations import DIGITS, is_sequential, short_name
+from playground.io import visible
+from playground.systems.keeper import DIGITS, is_sequential, short_name, zxid_words
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Kind

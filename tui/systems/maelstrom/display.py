@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from algorithms.machine import Record
 from algorithms.maelstrom.protocol import Message, Numbered
-from playground.checks.histories.history import Compound
-from playground.io.escaping import brief
-from playground.usercode.hosts.maelstrom.server import ServerView
+from playground.checks import Compound
+from playground.io import brief
+from playground.usercode.hosts.maelstrom import ServerView
 from tui.systems.display import Display, Inspection
 from tui.systems.maelstrom.messages import LABEL
 from tui.systems.maelstrom.tile import draw_tile

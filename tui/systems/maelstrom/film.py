@@ -7,15 +7,18 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
-from playground.cluster.commands.topology import arrange
-from playground.cluster.recording import Recording
-from playground.cluster.session import Session
-from playground.experiments.failure_description import Attributes, FailureDescription, Timers, ToldStep
-from playground.io.escaping import visible
-from playground.usercode.hosts.maelstrom.portrait import LogTail, Portrait, portrait_of
-from playground.usercode.hosts.maelstrom.settings import SERVICES_NODE
-from playground.usercode.hosts.maelstrom.specs import hosted, settings_of
-from playground.usercode.hosts.maelstrom.state import title_of
+from playground.cluster import Recording, Session, arrange
+from playground.experiments import Attributes, FailureDescription, Timers, ToldStep
+from playground.io import visible
+from playground.usercode.hosts.maelstrom import (
+    SERVICES_NODE,
+    LogTail,
+    Portrait,
+    hosted,
+    portrait_of,
+    settings_of,
+    title_of,
+)
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.glyphs import Kind
 from tui.drawing.theme import ink

@@ -8,9 +8,8 @@ from functools import lru_cache
 from typing import Any
 
 from algorithms.maelstrom.protocol import Message
-from playground.io.escaping import brief
-from playground.usercode.hosts.maelstrom.portrait import REQUESTS
-from playground.usercode.hosts.maelstrom.speech import is_heartbeat
+from playground.io import brief
+from playground.usercode.hosts.maelstrom import REQUESTS, is_heartbeat
 from tui.drawing.glyphs import Kind
 from tui.systems.display import Label
 

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-from playground.io.escaping import visible
-from playground.usercode.hosts.maelstrom.portrait import LogTail, Portrait
-from playground.usercode.hosts.maelstrom.server import Server
-from playground.usercode.hosts.maelstrom.settings import SERVICES_NODE
-from playground.usercode.hosts.maelstrom.state import own_timers, portrait_of_server
+from playground.io import visible
+from playground.usercode.hosts.maelstrom import SERVICES_NODE, LogTail, Portrait, Server, own_timers, portrait_of_server
 from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
 from tui.systems.own_servers import Changes, ShownCluster, ShownServer, draw_cluster

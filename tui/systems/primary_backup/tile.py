@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from algorithms.primary_backup.view import PrimaryBackupView
-from playground.io.escaping import visible
+from playground.io import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from playground.usercode.hosts.program.packets import Ack, Data, Datagram, Fin, Probe, Reset, Syn
+from playground.usercode.hosts.program import Ack, Data, Datagram, Fin, Probe, Reset, Syn
 from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
 from tui.systems.display import Display, Label

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.usercode.hosts.maelstrom.portrait import LogTail, portrait_of
-from playground.usercode.hosts.program.state import ProgramState
+from playground.usercode.hosts.maelstrom import LogTail, portrait_of
+from playground.usercode.hosts.program import ProgramState
 from tui.frame.scene import Scene
 from tui.systems.own_servers import Changes, ShownCluster, ShownServer
 from tui.tiles.member import Member

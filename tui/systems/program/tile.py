@@ -4,10 +4,8 @@ from __future__ import annotations
 
 from textwrap import wrap
 
-from playground.io.escaping import brief, visible
-from playground.usercode.hosts.program.settings import ClientSettings, ServerSettings
-from playground.usercode.hosts.program.state import ProgramState
-from playground.usercode.hosts.program.views import ProgramView
+from playground.io import brief, visible
+from playground.usercode.hosts.program import ClientSettings, ProgramState, ProgramView, ServerSettings
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Role

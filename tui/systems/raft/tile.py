@@ -22,7 +22,7 @@ from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, RequestVote, RequestVoteResponse
 from algorithms.raft.state import State
 from nodes.node import Node
-from playground.systems.raft.state import backers
+from playground.systems.raft import backers
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Flight, Scene

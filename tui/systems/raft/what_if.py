@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from algorithms.machine import counted
 from algorithms.raft.settings import RaftSettings
 from algorithms.units import MS
-from playground.language import write_duration
-from playground.system_api.faults import write_list
-from playground.text.phrases import lasting
+from playground.io import write_duration
+from playground.system_api import write_list
+from playground.text import lasting
 from tui.systems.what_if import FaultKind, Question, Situation
 
 USUAL_TIMEOUT = 150 * MS

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from algorithms.redis_server.messages import FailoverRequest, FailoverVote, FullSync, ReplicaAck, Replicate
-from playground.protocols.redis_server.messages import PORT, NotPrimary, Reply, Request
-from playground.usercode.hosts.program.packets import Ack, Data, Fin, Probe, Reset, Syn
+from playground.protocols.redis_server import PORT, NotPrimary, Reply, Request
+from playground.usercode.hosts.program import Ack, Data, Fin, Probe, Reset, Syn
 from tui.drawing.glyphs import Kind
 from tui.systems.display import Display, Label
 from tui.systems.redis_server.tile import draw_tile

@@ -7,9 +7,8 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.redis_server.settings import RedisSettings
-from playground.model.spec import ServiceSpec
-from playground.protocols.redis_server.server import RedisServer
-from playground.protocols.redis_server.views import RedisView, described
+from playground.model import ServiceSpec
+from playground.protocols.redis_server import RedisServer, RedisView, described
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip

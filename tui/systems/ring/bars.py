@@ -8,8 +8,8 @@ from math import ceil
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from playground.health.servers import CUT_OFF
-from playground.systems.ring.movement import shares_of
+from playground.health import CUT_OFF
+from playground.systems.ring import shares_of
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.drawing.theme import ink, mix

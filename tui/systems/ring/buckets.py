@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.machine import counted
-from playground.systems.ring.movement import divisor
+from playground.systems.ring import divisor
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.theme import ink, mix

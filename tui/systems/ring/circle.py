@@ -12,8 +12,8 @@ from rich.cells import cell_len
 
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.table import owners_at
-from playground.health.servers import CUT_OFF
-from playground.io.escaping import visible
+from playground.health import CUT_OFF
+from playground.io import visible
 from tui.drawing.blocks import POINTS
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Dots

@@ -8,10 +8,9 @@ from algorithms.machine import Record, counted
 from algorithms.ring.commands import FileFound
 from algorithms.ring.view import RingView
 from nodes.world import World
-from playground.cluster.commands.add_and_remove_nodes import removed_nodes
-from playground.cluster.session import Session
-from playground.language.names import next_name
-from playground.systems.ring.lookup import table
+from playground.cluster import Session, removed_nodes
+from playground.language import next_name
+from playground.systems.ring import table
 from tui.input.key_commands import CannotNow
 from tui.systems.display import NOTHING, Display, Inspection, initial_members
 from tui.systems.ring.messages import MESSAGES

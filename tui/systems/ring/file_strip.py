@@ -9,11 +9,9 @@ from typing import NamedTuple
 from algorithms.machine import Failed, Record, Unknown, counted
 from algorithms.ring.client import RingClient
 from algorithms.ring.commands import FileFound, chunk_key
-from playground.checks.calls import client_of
-from playground.io.escaping import visible
-from playground.systems.ring.language.files import returned
-from playground.systems.ring.language.spool import spool_of
-from playground.systems.ring.language.verbs import GetFile, PutFile
+from playground.checks import client_of
+from playground.io import visible
+from playground.systems.ring import GetFile, PutFile, returned, spool_of
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix
 from tui.drawing.words import size_words

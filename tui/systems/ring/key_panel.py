@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.io.escaping import visible
+from playground.io import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip

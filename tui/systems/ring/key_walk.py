@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from playground.io.escaping import visible
+from playground.io import visible
 from tui.drawing.dots import Dots
 from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip

@@ -5,8 +5,8 @@ from __future__ import annotations
 from math import ceil
 
 from algorithms.machine import counted
-from playground.io.escaping import visible
-from playground.systems.ring.movement import divisor
+from playground.io import visible
+from playground.systems.ring import divisor
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.systems.ring.narration.event_log import Written
+from playground.systems.ring import Written
 from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
 from tui.systems.ring.move import log_of

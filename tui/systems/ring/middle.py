@@ -9,8 +9,7 @@ from itertools import product
 from rich.cells import cell_len
 
 from algorithms.machine import counted
-from playground.systems.ring.movement import copies_of
-from playground.systems.ring.narration.member_change import MembershipChange
+from playground.systems.ring import MembershipChange, copies_of
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene

@@ -6,12 +6,10 @@ from collections.abc import Iterator
 from itertools import islice, takewhile
 from typing import NamedTuple
 
-from playground.cluster.session import Session
-from playground.health.servers import CUT_OFF
-from playground.narration.captions.commands import is_operation
-from playground.systems.ring.narration.event_log import RingLog
-from playground.systems.ring.narration.eviction import Countdown
-from playground.systems.ring.state import RingState
+from playground.cluster import Session
+from playground.health import CUT_OFF
+from playground.narration import is_operation
+from playground.systems.ring import Countdown, RingLog, RingState
 from tui.frame.scene import Scene
 from tui.systems.ring.spread import Spread, belonging
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from playground.systems.ring.narration.member_change import MembershipChange
+from playground.systems.ring import MembershipChange
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.wrapping import first_fit, wrap

@@ -15,11 +15,9 @@ from algorithms.ring.load import COUNTERS
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, first_ring, placement, position_of
-from playground.health.timeline import Timeline
-from playground.model.spec import ServiceSpec
-from playground.systems.ring.lookup import deleted_keys, store_of
-from playground.systems.ring.movement import Change
-from playground.systems.ring.narration.member_change import NAMED, MembershipChange
+from playground.health import Timeline
+from playground.model import ServiceSpec
+from playground.systems.ring import NAMED, Change, MembershipChange, deleted_keys, store_of
 from tui.frame.moment import Moment
 from tui.systems.ring.key_on_disks import HINT_CELL, Cells
 from tui.systems.ring.values import Circle

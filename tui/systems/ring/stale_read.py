@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.checks.harm import StaleRead
-from playground.io.escaping import visible
+from playground.checks import StaleRead
+from playground.io import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene

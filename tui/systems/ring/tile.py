@@ -18,8 +18,8 @@ Sizes are in terminal cells, which are about twice as tall as wide, so a ring ne
 from __future__ import annotations
 
 from algorithms.machine import counted
-from playground.io.escaping import visible
-from playground.text.phrases import they
+from playground.io import visible
+from playground.text import they
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Flight, Scene

@@ -7,7 +7,7 @@ from itertools import product
 from math import remainder
 from typing import NamedTuple
 
-from playground.health.servers import CUT_OFF
+from playground.health import CUT_OFF
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Point
 from tui.drawing.paper import clip

@@ -17,7 +17,7 @@ from algorithms.ring.commands import (
     Write,
 )
 from algorithms.ring.versions import Chunk, Manifest, Value, Versions
-from playground.systems.ring.workload import unpadded
+from playground.systems.ring import unpadded
 from tui.drawing.words import size_words
 
 LONGEST = 24

@@ -5,8 +5,8 @@ from __future__ import annotations
 from algorithms.synod.commands import Propose
 from algorithms.synod.messages import AcceptorState
 from algorithms.synod.view import SynodClientView, SynodView
-from playground.io.escaping import visible
-from playground.systems.synod.state import SynodState
+from playground.io import visible
+from playground.systems.synod import SynodState
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
 from tui.tiles.graph import Graph, Spoke

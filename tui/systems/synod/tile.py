@@ -9,10 +9,9 @@ from algorithms.machine import counted
 from algorithms.synod import rules
 from algorithms.synod.messages import AcceptorState
 from algorithms.synod.view import SynodView
-from playground.io.escaping import visible
-from playground.systems.synod.state import SynodState
-from playground.systems.synod.story import SynodLog
-from playground.text.phrases import listed
+from playground.io import visible
+from playground.systems.synod import SynodLog, SynodState
+from playground.text import listed
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip

@@ -13,7 +13,7 @@ from functools import lru_cache
 from itertools import combinations, product
 from typing import NamedTuple
 
-from playground.cluster.commands.topology import Side, Topology
+from playground.cluster import Side, Topology
 from tui.drawing.dots import Point
 from tui.tiles.parting import CLIENT_ROWS
 

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
-from playground.debugger.replicas import KeyState
+from playground.debugger import KeyState
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Point, dotted
 from tui.drawing.paper import clip

@@ -7,9 +7,9 @@ from itertools import accumulate, pairwise
 
 from rich.cells import cell_len
 
-from playground.cluster.commands.topology import Side
-from playground.debugger.replicas import LATEST, KeyState
-from playground.system_api.replicas import Fact
+from playground.cluster import Side
+from playground.debugger import LATEST, KeyState
+from playground.system_api import Fact
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix

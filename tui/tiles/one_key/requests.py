@@ -7,8 +7,8 @@ from itertools import groupby
 
 from rich.cells import cell_len
 
-from playground.debugger.replicas import KeyState
-from playground.system_api.replicas import Fact, Request
+from playground.debugger import KeyState
+from playground.system_api import Fact, Request
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.wrapping import first_fit

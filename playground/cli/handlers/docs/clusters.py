@@ -6,14 +6,10 @@ from collections.abc import Iterator, Sequence
 from functools import cache
 
 from algorithms.machine import Record
-from playground.config.default_cluster import CLUSTERS, named_cluster
-from playground.config.settings_in_force import real_default, written_value
-from playground.config.variation import varied
+from playground.config import CLUSTERS, named_cluster, real_default, varied, written_value
+from playground.model import Spec
 from playground.model.catalogue import IMITATIONS
-from playground.model.spec import Spec
-from playground.system_api.faults import write_list
-from playground.system_api.registry import system_of
-from playground.system_api.spelling import CLIENT
+from playground.system_api import CLIENT, system_of, write_list
 
 COLUMNS = ("setting", *(f"`{name}`" for name in CLUSTERS), "the real system")
 LONGEST_VALUE = 24

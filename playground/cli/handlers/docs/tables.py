@@ -30,25 +30,19 @@ import msgspec
 
 from algorithms.machine import Microseconds, Record
 from playground import PROVISIONAL, STABLE, SUPPORTING
-from playground.checks.invariants import GUARANTEE, INVARIANTS
+from playground.checks import GUARANTEE, INVARIANTS
 from playground.cli.handlers.docs import clusters
 from playground.cli.handlers.docs.api import describe_exports
 from playground.cli.handlers.docs.command_line import command_line
 from playground.cli.handlers.docs.limits import limits
-from playground.config.default_cluster import PRODUCTION
-from playground.config.production import parts_of
-from playground.io.errors import BadInput, nearest
-from playground.io.ranges import COUNT, TIME, Ranges, range_of
-from playground.io.terminal import say
-from playground.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
-from playground.language.keywords import RESERVED
+from playground.config import PRODUCTION, parts_of
+from playground.io import COUNT, TIME, BadInput, Ranges, nearest, range_of, say, write_duration
+from playground.language import COMMANDS, QUESTIONS, RESERVED, SELECTORS, STEPS
+from playground.model import BY_QUESTION, Form, Question, service_of
 from playground.model.catalogue import BUILT_IN, PROGRAM, module_of
-from playground.model.metrics import BY_QUESTION
-from playground.model.spec import service_of
-from playground.nemesis.fault_kinds import KINDS, LISTED
-from playground.nemesis.profiles import PROFILES
-from playground.system_api.registry import system_of
-from playground.teaching.lessons.glossary import general_terms
+from playground.nemesis import KINDS, LISTED, PROFILES
+from playground.system_api import system_of
+from playground.teaching.lessons import general_terms
 
 BLOCK = re.compile(r"(<!-- generated: (.+?) -->\n).*?(<!-- end -->)", re.DOTALL)
 """The pattern of a generated block. Its groups are the opening comment, the table's name and the closing comment."""

@@ -16,9 +16,7 @@ from algorithms.balancer.worker import WORK
 from algorithms.machine import CancelTimer, Received, Save, Send, SetTimer, Started, TimerFired, counted
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult, Findings, never
 from playground.systems.balancer.checks import guarantees
 
 ANSWERED_ONCE = "answered-once"

@@ -16,11 +16,7 @@ from algorithms.balancer.worker import Worker
 from algorithms.machine import Answer, Failed, Ok, Received, Save, Send, SetTimer, Started, TimerFired, counted
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.amnesia import Amnesia
-from playground.checks.calls import call_in, client_of
-from playground.checks.findings import Findings
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult
+from playground.checks import Amnesia, CheckResult, Findings, call_in, client_of, never
 
 TRUE_ANSWERS = "answers-are-true"
 POOL_HOLDS = "pool-holds"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.model.forms import NUMBER, TRUTH, Form, Forms, Question
+from playground.model import NUMBER, TRUTH, Form, Forms, Question
 
 FORMS = Forms(
     answers="playground.systems.balancer.language.questions",

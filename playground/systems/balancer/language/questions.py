@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from functools import partial
 
 from algorithms.balancer.view import BalancerView, WorkerView
-from playground.scripts.conditions.inquiry import Answer, Inquiry
+from playground.scripts.conditions import Answer, Inquiry
 from playground.systems.balancer.report import BalancerLedger, views
 
 

@@ -19,7 +19,7 @@ from algorithms.broker.topics import write_partition
 from algorithms.machine import Append
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import source_of
+from playground.checks import source_of
 from playground.systems.broker.checks.metadata_changes import Broken
 from playground.systems.broker.lookup import client_of
 

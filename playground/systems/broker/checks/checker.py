@@ -19,10 +19,7 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Received
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks import log_anomalies
-from playground.checks.findings import Findings
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult, with_guarantees
+from playground.checks import CheckResult, Findings, log_anomalies, never, with_guarantees
 from playground.systems.broker.checks import groups, isr_joins, processing, record_names, replication, stalled_readers
 from playground.systems.broker.checks.client_history import Collector
 from playground.systems.broker.checks.final_read import LastReader, with_cleaned

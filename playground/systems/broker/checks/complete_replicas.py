@@ -18,7 +18,7 @@ from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition, write_partition
 from nodes.observation import Turn
-from playground.checks.invariants import sent
+from playground.checks import sent
 from playground.systems.broker.checks.metadata_changes import Broken
 
 REPEATS = 4

@@ -13,7 +13,7 @@ from algorithms.broker.without_tcp import StateWithoutTcp
 from algorithms.machine import Append, Received, Send, TimerFired
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult
 from playground.systems.broker import lookup
 from playground.systems.broker.checks import group_invariants, transaction_invariants
 from playground.systems.broker.checks.client_invariants import ClientInvariants

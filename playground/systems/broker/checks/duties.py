@@ -15,7 +15,7 @@ from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
 from algorithms.broker.topics import write_partition
-from playground.checks.invariants import Derived
+from playground.checks import Derived
 
 
 def roles(state: State) -> Iterator[Derived]:

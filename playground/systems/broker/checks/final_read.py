@@ -16,7 +16,7 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from nodes.world import World
-from playground.checks.findings import Excuse
+from playground.checks import Excuse
 from playground.checks.log_anomalies import FOREVER, LogFacts, Operation, Send, topic_of
 from playground.systems.broker.checks.client_history import Collector
 from playground.systems.broker.checks.lost_decisions import lost_decision, lost_epoch, transactions_in

@@ -31,7 +31,7 @@ from algorithms.lives import Life
 from algorithms.machine import Append, Received, Send
 from algorithms.raft.machine import RaftMachine
 from nodes.observation import Turn
-from playground.checks.invariants import Derived, Held
+from playground.checks import Derived, Held
 from playground.systems.broker.checks import duties, metadata_changes
 
 # ---------------------------------------------------------------- acknowledgements

@@ -65,7 +65,7 @@ from playground.systems.broker.checks.coordinator_logs import (
 )
 from playground.systems.broker.checks.late_copies import spare_of
 from playground.systems.broker.checks.transaction_invariants import IN_DOUBT
-from playground.text.values import difference
+from playground.text import difference
 
 ANSWERS = (
     ConsumerGroupHeartbeatResponse,

@@ -46,7 +46,7 @@ from algorithms.machine import Answer, Asked, Invoke, Received, Record, Send
 from algorithms.units import SECOND
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.broker import lookup
 from playground.systems.broker.checks.replication import Replication
 from playground.systems.broker.checks.retained import Log

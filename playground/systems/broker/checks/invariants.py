@@ -29,7 +29,7 @@ from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Append
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.invariants import Derived, ProtocolInvariants, sent
+from playground.checks import Derived, ProtocolInvariants, sent
 from playground.systems.broker.checks import duties, general
 from playground.systems.broker.checks.appends import Appends
 from playground.systems.broker.checks.complete_replicas import CompleteReplicas

@@ -15,7 +15,7 @@ from algorithms.machine import Received, Send
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.broker.checks.retained import Log, log_of
 from playground.systems.broker.lookup import brokers
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.transactions.transaction import ONGOING, TransactionState
-from playground.checks.findings import Excuse
+from playground.checks import Excuse
 from playground.systems.broker.checks.power_losses import LostBatch, PowerLosses
 from playground.systems.broker.lookup import Log
 

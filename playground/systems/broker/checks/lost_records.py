@@ -13,7 +13,7 @@ from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.machine import Answer, Asked, Invoke, Note, Record
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.harm import Harm
+from playground.checks import Harm
 from playground.systems.broker.lookup import brokers
 
 KEPT = 2_000

@@ -36,7 +36,7 @@ from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Send, TimerFired
 from algorithms.replicated.messages import Carried
 from nodes.observation import Turn
-from playground.checks.invariants import Held
+from playground.checks import Held
 
 
 class BrokenInTopic(Protocol):

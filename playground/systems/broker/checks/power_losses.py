@@ -13,8 +13,7 @@ from typing import NamedTuple
 
 from algorithms.broker.records import RecordBatch, Value
 from algorithms.units import SECOND
-from playground.checks.findings import Excuse
-from playground.checks.verdict import Lead
+from playground.checks import Excuse, Lead
 from playground.systems.broker.lookup import Log
 
 UNSYNCED = "unsynced records"

@@ -16,9 +16,8 @@ from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Answer, Asked, Failed, Invoke, Received, Send, Started
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import CheckResult, Findings
 from playground.checks.log_anomalies import LogFacts
-from playground.checks.verdict import CheckResult
 from playground.systems.broker.checks.retained import Log
 
 PROCESSED_ONCE = "processed-once"

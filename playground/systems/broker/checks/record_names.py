@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from playground.checks import log_anomalies
-from playground.checks.findings import Excuse, Findings
+from playground.checks import Excuse, Findings, log_anomalies
 from playground.checks.log_anomalies import Log, LogFacts, Operation, Partition, Send, topic_of
 
 

@@ -16,7 +16,7 @@ from algorithms.broker.state import State
 from nodes.faults import PowerLoss
 from nodes.observation import Booted, Injected, Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.broker.checks import retained
 from playground.systems.broker.checks.retained import BatchIndex, Log, RetainedLogs, cause, log_of, words
 from playground.systems.broker.lookup import brokers, cleanup_policies

@@ -23,11 +23,11 @@ from algorithms.broker.storage import LOG, retained_bytes
 from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Append, Note, Received, Started, TimerFired, Trim
 from nodes.observation import Turn
-from playground.checks.findings import Findings
-from playground.cluster.event_log.sentences import note_clause
+from playground.checks import Findings
+from playground.cluster.event_log import note_clause
 from playground.systems.broker.checks.power_losses import PowerLosses
 from playground.systems.broker.lookup import Log as Log
-from playground.text.values import format_value
+from playground.text import format_value
 
 COMMITTED_STAYS = "committed-stays"
 GUARANTEES = {COMMITTED_STAYS: "no log dropped or changed a committed record, except by intentional deletion"}

@@ -13,7 +13,7 @@ from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.units import SECOND
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.broker.checks.real_consumers import RealConsumers
 from playground.systems.broker.lookup import clients, leading_replica, newest_image
 

@@ -20,13 +20,13 @@ from algorithms.broker.commands import (
 )
 from algorithms.broker.topics import write_partition
 from algorithms.machine import Failed, Ok, Record, Unknown
-from playground.checks.histories import history
+from playground import checks
 
 
-class BrokerTranslator(history.OperationTranslator):
+class BrokerTranslator(checks.OperationTranslator):
     """Implements `history.Reading`. Records are listed as `topic/partition@offset`."""
 
-    def call(self, command: Record) -> tuple[str, history.Key, history.Argument] | None:
+    def call(self, command: Record) -> tuple[str, checks.Key, checks.Argument] | None:
         """The operation's name, key and argument. The key is a topic, a partition or a group."""
         match command:
             case ProduceRecord(topic, _, value):
@@ -44,7 +44,7 @@ class BrokerTranslator(history.OperationTranslator):
             case _:
                 return None
 
-    def outcome(self, command: Record, result: Record) -> tuple[str, history.Value]:
+    def outcome(self, command: Record, result: Record) -> tuple[str, checks.Value]:
         match result:
             case Produced(partition, offset):
                 return "ok", f"{partition}@{offset}"
@@ -59,9 +59,9 @@ class BrokerTranslator(history.OperationTranslator):
             case Ok():
                 return "ok", None
             case _:
-                return history.without_result(result), None
+                return checks.without_result(result), None
 
-    def details(self, command: Record, result: Record, message: Record) -> history.Details:
+    def details(self, command: Record, result: Record, message: Record) -> checks.Details:
         """Polls and commits of a group belong to one of its generations."""
         match result:
             case Polled(generation=generation) | OffsetsCommitted(generation=generation) if generation:
@@ -81,8 +81,8 @@ def _end(end: Produced | Failed | Unknown) -> str:
     return f"{end.partition}@{end.offset}" if isinstance(end, Produced) else end.reason
 
 
-def _listed(texts: tuple[str, ...]) -> history.Compound:
-    return history.Compound(msgspec.json.encode(texts).decode())
+def _listed(texts: tuple[str, ...]) -> checks.Compound:
+    return checks.Compound(msgspec.json.encode(texts).decode())
 
 
 def answer(outcome: Record) -> kv.Value:

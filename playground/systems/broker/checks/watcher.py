@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
-from playground.checks.harm import Harm
+from playground.checks import Findings, Harm
 from playground.systems.broker.checks import groups, isr_joins, replication, stalled_readers
 from playground.systems.broker.checks.groups import GroupRules
 from playground.systems.broker.checks.isr_joins import Joiners

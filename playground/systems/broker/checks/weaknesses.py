@@ -16,10 +16,9 @@ from algorithms.broker.commands import AlterTopic, CreateTopic, ElectLeader
 from algorithms.broker.declared_topics import read_topics
 from algorithms.broker.topics import OFFSETS_TOPIC
 from algorithms.machine import Record
-from playground.checks.invariants import INVARIANTS
-from playground.model.spec import ServiceSpec
-from playground.model.values import Ask, Command
-from playground.system_api.checking import Checker, Weakness, erases_disks
+from playground.checks import INVARIANTS
+from playground.model import Ask, Command, ServiceSpec
+from playground.system_api import Checker, Weakness, erases_disks
 from playground.systems.broker.checks.checker import NAMES, BrokerChecker
 from playground.systems.broker.checks.power_losses import UNSYNCED
 from playground.systems.broker.workload import BrokerWorkload, read_producers

@@ -7,18 +7,17 @@ from typing import TYPE_CHECKING
 from algorithms.broker.commands import ElectLeader
 from algorithms.broker.topics import INTERNAL
 from algorithms.machine import Record
+from playground.model import Ask, Named, OnNodes, StepAction, StepActions
 from playground.model.catalogue import HOSTS
-from playground.model.steps import StepAction, StepActions
-from playground.model.values import Ask, Named, OnNodes
 from playground.systems.broker import lookup
 from playground.systems.broker.faults.kinds import brokers_in
 from playground.systems.broker.language.verbs import Reassign
-from playground.systems.servers.language.verbs import ShutDown
+from playground.systems.servers import ShutDown
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
-    from playground.model.spec import Spec
-    from playground.system_api.faults import FaultDraws
+    from playground.cluster import Session
+    from playground.model import Spec
+    from playground.system_api import FaultDraws
 
 
 class LiveBrokerFaults:

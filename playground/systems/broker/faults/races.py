@@ -29,19 +29,26 @@ from algorithms.machine import Received, Record, Send
 from algorithms.units import MS
 from nodes.observation import Turn
 from nodes.world import World
-from playground.model.line import Line
-from playground.model.values import Ask, Named, OnLinks
-from playground.nemesis.injector import ECHO, Lines, Outcome
-from playground.nemesis.races import general_races
-from playground.nemesis.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
-from playground.nemesis.steps import Awaited
+from playground.model import Ask, Line, Named, OnLinks
+from playground.nemesis import (
+    ECHO,
+    GLANCE,
+    ROUND_TRIP,
+    STEP_TIMEOUT,
+    Awaited,
+    Lines,
+    Outcome,
+    Race,
+    Stage,
+    general_races,
+)
 from playground.systems.broker import lookup
 from playground.systems.broker.faults.sequences import plain_producers
 from playground.systems.broker.language.verbs import Reassign
 from playground.systems.broker.workload import BrokerWorkload
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 LOOK = 4 * MS
 """The time between two looks at the cluster."""

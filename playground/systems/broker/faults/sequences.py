@@ -18,8 +18,7 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import TopicConfig, TopicPartition
 from algorithms.machine import Record
 from algorithms.units import MS
-from playground.model.steps import StepAction, StepActions
-from playground.model.values import Ask, Command, Named, OnLinks, OnNodes
+from playground.model import Ask, Command, Named, OnLinks, OnNodes, StepAction, StepActions
 from playground.systems.broker import lookup
 from playground.systems.broker.faults.kinds import BrokerFaults, brokers_in
 from playground.systems.broker.language.verbs import Reassign
@@ -27,8 +26,8 @@ from playground.systems.broker.workload import BrokerWorkload
 
 if TYPE_CHECKING:
     from nodes.world import World
-    from playground.cluster.session import Session
-    from playground.system_api.faults import FaultDraws
+    from playground.cluster import Session
+    from playground.system_api import FaultDraws
 
 Names = tuple[str, ...]
 

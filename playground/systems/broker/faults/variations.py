@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.system_api.faults import write_list
+from playground.system_api import write_list
 from playground.systems.broker.workload import BrokerWorkload
 
 RARE = (("initial_producer_epoch=32760",),)

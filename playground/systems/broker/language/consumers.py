@@ -9,15 +9,14 @@ from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Consume, StopConsuming
 from algorithms.machine import counted
 from nodes.world import World
-from playground.checks.calls import queued_commands
-from playground.health.timeline import Timeline
-from playground.io.errors import BadInput
-from playground.io.ranges import CLIENTS
-from playground.system_api.inspection import Consumer
+from playground.checks import queued_commands
+from playground.health import Timeline
+from playground.io import CLIENTS, BadInput
+from playground.system_api import Consumer
 from playground.systems.broker import lookup
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 USUAL_GROUP = "readers"
 """The group of the first consumer, if no setting names one."""

@@ -5,7 +5,7 @@ They are used for grammar, help and completion, and import no algorithm.
 
 from __future__ import annotations
 
-from playground.model.forms import ANYTHING, NODE, NUMBER, TRUTH, Flags, Form, Forms, Gives, Question
+from playground.model import ANYTHING, NODE, NUMBER, TRUTH, Flags, Form, Forms, Gives, Question
 
 RULES = r"""
 !transaction_end: "begin" | "commit" | "abort"

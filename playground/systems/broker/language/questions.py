@@ -17,8 +17,8 @@ from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.view import BrokerClientView
 from algorithms.units import MS
-from playground.io.amounts import read_duration
-from playground.scripts.conditions.inquiry import Answer, Inquiry, Nodes, Value
+from playground.io import read_duration
+from playground.scripts.conditions import Answer, Inquiry, Nodes, Value
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.state.service import BrokerState

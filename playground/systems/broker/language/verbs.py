@@ -11,14 +11,21 @@ from algorithms import kv
 from algorithms.broker import commands
 from algorithms.broker.topics import TopicConfig, TopicPartition, write_partition
 from algorithms.machine import Record, counted
-from playground.io.amounts import whole_in, write_duration, write_size
-from playground.io.escaping import brief
-from playground.io.ranges import CLIENTS, COUNT, NODES, SIZE, TIME_OR_NONE, Range, range_of
-from playground.language.quoting import quote, write_key, write_place
-from playground.language.words import GrammarError, Words, only_flags
-from playground.language.write import write_group
-from playground.model.requests import Received, Request
-from playground.model.values import Ask, Group, Several
+from playground.io import (
+    CLIENTS,
+    COUNT,
+    NODES,
+    SIZE,
+    TIME_OR_NONE,
+    Range,
+    brief,
+    range_of,
+    whole_in,
+    write_duration,
+    write_size,
+)
+from playground.language import GrammarError, Words, only_flags, quote, write_group, write_key, write_place
+from playground.model import Ask, Group, Received, Request, Several
 from playground.systems.broker.language import consumers
 from playground.systems.broker.settings import PARTITIONS, RANGES
 

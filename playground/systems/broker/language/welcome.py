@@ -18,13 +18,13 @@ from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import counted
 from algorithms.zoning import Zoning, zone_in
 from nodes.world import World
-from playground.checks.calls import queued_commands
-from playground.language.write import write
-from playground.model.values import Ask, Named
-from playground.system_api.inspection import Farewell, Welcome
+from playground.checks import queued_commands
+from playground.language import write_command
+from playground.model import Ask, Named
+from playground.system_api import Farewell, Welcome
 from playground.systems.broker import lookup
 from playground.systems.broker.language.verbs import Reassign
-from playground.text.phrases import they
+from playground.text import they
 
 WAIT = 5_000_000
 """How long a reassignment waits for the new broker to register (us)."""
@@ -150,4 +150,4 @@ def _as_controller(world: World, service: str, node: str, removed: Collection[st
 def _commands(service: str, plan: Mapping[TopicPartition, tuple[str, ...]]) -> tuple[str, ...]:
     """Write the plan as commands. Like Kafka's tool, they set no throttle, which would also slow the user's moves."""
     moves = (Reassign(partition, tuple(map(Named, replicas)), wait=WAIT) for partition, replicas in plan.items())
-    return tuple(write(Ask(move, None, service)) for move in moves)
+    return tuple(write_command(Ask(move, None, service)) for move in moves)

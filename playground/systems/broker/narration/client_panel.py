@@ -13,10 +13,9 @@ from algorithms.broker.errors import Error
 from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
 from algorithms.machine import Failed, Record
 from nodes.world import World
-from playground.language.quoting import quote, write_key
-from playground.model.spec import ServiceSpec
-from playground.model.values import Ask
-from playground.system_api.client_panel import Acks, Operation, PanelColumn, Placement, Replica
+from playground.language import quote, write_key
+from playground.model import Ask, ServiceSpec
+from playground.system_api import Acks, Operation, PanelColumn, Placement, Replica
 from playground.systems.broker import lookup
 from playground.systems.broker.topic_settings import TopicSettings
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 from dataclasses import dataclass, field
 
-from playground.health.group_history import MOST_ENTRIES, CommitStall
+from playground.health import MOST_ENTRIES, CommitStall
 
 SHORTEST_STALL = 1_000_000
 """Commits must be pending or keep failing for this long. One that a rebalance rejects is not a stall."""

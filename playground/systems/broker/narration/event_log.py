@@ -19,11 +19,10 @@ from algorithms.broker.messages.consumer_group import partitions_of
 from algorithms.broker.topics import TopicPartition
 from algorithms.raft import rules as raft
 from nodes.observation import Turn
-from playground.cluster.event_log.common_sentences import GATEWAYS
-from playground.model.chapter import Chapter, rules_in
-from playground.model.log_line import Sort
-from playground.system_api.service_log import EarlierNote, Reversal, ServiceNotes
-from playground.systems.replicated.narration.raft_chapter import raft_chapter
+from playground.cluster.event_log import GATEWAYS
+from playground.model import Chapter, Sort, rules_in
+from playground.system_api import EarlierNote, Reversal, ServiceNotes
+from playground.systems.replicated import raft_chapter
 
 MAX_ENTRIES = 2_000
 """How many clients, and pairs of client and partition, are remembered."""

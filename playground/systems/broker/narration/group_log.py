@@ -15,8 +15,8 @@ from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Note, TimerFired
 from nodes.observation import Turn
-from playground.health.backlog import LONG_UNREAD
-from playground.health.group_history import (
+from playground.health import (
+    LONG_UNREAD,
     MOST_ENTRIES,
     Change,
     Coordinator,

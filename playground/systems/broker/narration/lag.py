@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-from playground.health.cause_words import in_words, state_label
-from playground.health.causes import Cause
-from playground.health.faults import so, together
-from playground.health.servers import LinkGap, UnavailableNodes
-from playground.health.unavailability import Unavailability
+from playground.health import Cause, LinkGap, Unavailability, UnavailableNodes, in_words, so, state_label, together
 from playground.systems.broker.state.lag_causes import LagCause, LagReason
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 CLAUSES = {
     LagReason.NO_MEMBER: "the group has no members",

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.topics import TopicPartition
-from playground.health.group_history import LaneState, Stretch, pauses_in
+from playground.health import LaneState, Stretch, pauses_in
 
 Place = tuple[str, TopicPartition]
 """A group's name and a partition."""

@@ -31,8 +31,8 @@ from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.machine import Answer, Asked, Invoke, Note, Record
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
-from playground.health.group_history import GroupHistory
-from playground.io.packed_list import PackedList
+from playground.health import GroupHistory
+from playground.io import PackedList
 from playground.systems.broker.checks.lost_records import acknowledged_by
 from playground.systems.broker.lookup import cleanup_policies, client_of, leading_replicas, newest_image
 from playground.systems.broker.narration.group_log import GroupLog

@@ -12,7 +12,7 @@ from algorithms.broker.commands import Consume, Consumed, ProduceRecord, StopCon
 from algorithms.broker.topics import write_partition
 from algorithms.machine import Asked, counted
 from nodes.observation import Turn
-from playground.model.requests import Received
+from playground.model import Received
 from playground.systems.broker.state.batches import polled_in
 
 MOST_LISTED = 10

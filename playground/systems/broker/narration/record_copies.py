@@ -10,9 +10,9 @@ from algorithms.broker.replica import Replica
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.machine import Append, Started
 from nodes.observation import Turn
-from playground.system_api.following import Trail, shown
+from playground.system_api import Trail, shown
 from playground.systems.broker.lookup import saved_batches
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 ALL = -1
 NOT_KEPT = "it is not on its disk"

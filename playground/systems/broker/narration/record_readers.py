@@ -14,7 +14,7 @@ from algorithms.broker.messages import OffsetCommitRequest, OffsetCommitResponse
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer, Received, Record
 from nodes.observation import Turn
-from playground.system_api.following import Trail, sends, shown
+from playground.system_api import Trail, sends, shown
 from playground.systems.broker.lookup import leading_replica
 from playground.systems.broker.narration.record_copies import format_partition
 from playground.systems.broker.state.brokers import Brokers

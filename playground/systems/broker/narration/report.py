@@ -18,9 +18,9 @@ from algorithms.machine import Note, Record, counted
 from algorithms.units import MS, SECOND
 from nodes.observation import Turn
 from nodes.world import World
-from playground.health.timeline import Timeline
-from playground.io.amounts import write_bytes, write_duration
-from playground.system_api.system import Section
+from playground.health import Timeline
+from playground.io import write_bytes, write_duration
+from playground.system_api import Section
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.state.service import BrokerState

@@ -33,14 +33,13 @@ from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import Answer, Asked, Received, Record, counted
 from nodes.observation import Turn
 from nodes.world import World
-from playground.cluster.event_log.sentences import reason_for_all_attempts
-from playground.system_api.followed import Remark, Tone
-from playground.system_api.following import ONLY_SENT, Following, Reaction, Tracer, Trail, sends, shown
+from playground.cluster.event_log import reason_for_all_attempts
+from playground.system_api import ONLY_SENT, Following, Reaction, Remark, Tone, Tracer, Trail, sends, shown
 from playground.systems.broker.lookup import leading_replica, record_of
 from playground.systems.broker.narration.fault_walkthrough.walk import BrokerReaction
 from playground.systems.broker.narration.record_copies import ALL, Copies, format_partition
 from playground.systems.broker.narration.record_readers import Readers
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 SAMPLE_KEY = "x"
 """The key of the records that the dashboard's sample requests write and read."""

@@ -7,11 +7,10 @@ from itertools import chain
 
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.machine import counted
-from playground.health.response import Response, Stage, degraded, done, response_of, stuck, working
-from playground.health.values import Health, Status
+from playground.health import Health, Response, Stage, Status, degraded, done, response_of, stuck, working
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.service import BrokerState
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 
 def broker_response(state: BrokerState, status: Status) -> Response:

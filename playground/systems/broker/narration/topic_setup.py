@@ -7,12 +7,11 @@ from math import inf
 
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import counted
-from playground.model.load import senders, usual_rate
-from playground.model.spec import ServiceSpec, Spec
+from playground.model import ServiceSpec, Spec, senders, usual_rate
 from playground.systems.broker.language.consumers import client_settings
 from playground.systems.broker.topic_settings import TopicSettings
 from playground.systems.broker.workload import BrokerWorkload, read_producers
-from playground.text.phrases import listed
+from playground.text import listed
 
 
 def describe_topics(service: ServiceSpec, spec: Spec) -> Iterator[str]:

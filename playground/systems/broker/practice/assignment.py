@@ -14,9 +14,7 @@ from algorithms.broker.groups.assignors import TopicCount, assign
 from algorithms.broker.messages.group import JoinedMember, Subscription
 from algorithms.machine import counted
 from algorithms.wording import join_with_and
-from playground.teaching.practice.answers import NONE, name_meant, no_answer, words_in
-from playground.teaching.practice.case import Case, Kind, Table
-from playground.teaching.practice.draws import Draws
+from playground.teaching.practice import NONE, Case, Draws, Kind, Table, name_meant, no_answer, words_in
 
 CONSUMERS = ("c1", "c2", "c3", "c4", "c5")
 TOPICS = ("A", "B")

@@ -12,9 +12,7 @@ from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
-from playground.teaching.practice.bench import MachineHarness, Packet
-from playground.teaching.practice.case import LogPicture, LogRow
-from playground.teaching.practice.draws import Draws
+from playground.teaching.practice import Draws, LogPicture, LogRow, MachineHarness, Packet
 
 TOPIC = "orders"
 PRODUCE_TIMEOUT = 30_000_000

@@ -10,9 +10,7 @@ from algorithms.broker.errors import Error
 from algorithms.broker.replication.produce import ALL
 from algorithms.wording import join_with_and
 from playground.systems.broker.practice.partition import Partition
-from playground.teaching.practice.answers import NONE, REJECT, Number, no_answer, words_in, yes_or_no
-from playground.teaching.practice.case import Case, Kind
-from playground.teaching.practice.draws import Draws
+from playground.teaching.practice import NONE, REJECT, Case, Draws, Kind, Number, no_answer, words_in, yes_or_no
 
 SOURCE = "Kafka docs, Replication"
 LESSONS = ("losing-data-on-purpose",)

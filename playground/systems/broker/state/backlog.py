@@ -26,12 +26,7 @@ from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Answer, Asked
 from nodes.observation import Turn
-from playground.health.backlog import LONG_UNREAD, Unread
-from playground.health.causes import Cause
-from playground.health.lag_history import LagHistory, LagRecorder
-from playground.health.phases import Phases
-from playground.health.slow_threshold import LONG
-from playground.health.state import Past
+from playground.health import LONG, LONG_UNREAD, Cause, LagHistory, LagRecorder, Past, Phases, Unread
 from playground.systems.broker.lookup import client_of, leading_replica
 from playground.systems.broker.state.batches import Batch, polled_in
 from playground.systems.broker.state.held_back import HeldBack

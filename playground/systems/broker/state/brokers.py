@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from algorithms.broker.machine import BrokerMachine
-from playground.health.causes import NO_SPACE
-from playground.health.servers import CUT_OFF, Servers
+from playground.health import CUT_OFF, NO_SPACE, Servers
 
 
 class Brokers(Servers):

@@ -9,8 +9,7 @@ from msgspec.structs import replace
 from algorithms.broker.errors import Error
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import write_partition
-from playground.health.causes import FENCED, OUT_OF_SYNC, RESTARTED, Cause, Missing, Reason, missing_among
-from playground.health.state import WHOLE
+from playground.health import FENCED, OUT_OF_SYNC, RESTARTED, WHOLE, Cause, Missing, Reason, missing_among
 from playground.systems.broker.state.partitions import PartitionState
 
 

@@ -21,14 +21,14 @@ from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition, write_partitio
 from algorithms.broker.view import ConsumedPartition
 from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unknown
 from nodes.observation import Observation, Turn, Watch
-from playground.health.backlog import BEFORE_START, NEVER_READ, READ_TWICE, REPLAYED, DeliveryAnomaly, Misread
-from playground.io.amounts import write_bytes
+from playground.health import BEFORE_START, NEVER_READ, READ_TWICE, REPLAYED, DeliveryAnomaly, Misread
+from playground.io import write_bytes
 from playground.systems.broker.lookup import brokers, client_of, leading_replica
 from playground.systems.broker.narration.ledger import AcknowledgedRecord, BrokerLedger
-from playground.text.phrases import lasting
+from playground.text import lasting
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
 NOTED = frozenset((rules.EXPIRED_OFFSETS.id, rules.RETENTION.id, rules.DELETE_RECORDS.id))
 WRITTEN_TWICE = "a producer retry wrote them twice"

@@ -20,12 +20,11 @@ from algorithms.broker.messages.consumer_group import ConsumerMember
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
-from playground.health.state import Past
-from playground.health.values import DETECTING, Health, Status
+from playground.health import DETECTING, Health, Past, Status
 from playground.systems.broker.language.consumers import subscribed_topics
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.brokers import Brokers
-from playground.text.phrases import listed
+from playground.text import listed
 
 FALL_BEHIND_AGE = 1_500_000
 """A group falls behind if it has not read what was readable this long ago (us)."""

@@ -18,10 +18,7 @@ from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Answer, Asked
 from nodes.observation import Turn
-from playground.health.backlog import LONG_UNREAD, Unread
-from playground.health.phases import Phase
-from playground.health.state import Past
-from playground.health.unavailability import Unavailability
+from playground.health import LONG_UNREAD, Past, Phase, Unavailability, Unread
 from playground.systems.broker.lookup import client_of, leading_replica
 from playground.systems.broker.state.unavailability import AllPartitions
 from playground.systems.broker.topic_settings import TopicSettings

@@ -10,10 +10,7 @@ from algorithms.broker.replica import NEVER, LeaderState
 from algorithms.broker.replication.throttling import rates_of
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition, write_partition
-from playground.health.bottlenecks import Bottleneck
-from playground.health.causes import NEW_REPLICA, Cause, Missing, Reason
-from playground.health.slow_threshold import HOPS, VERY_LONG
-from playground.health.state import WHOLE, Past
+from playground.health import HOPS, NEW_REPLICA, VERY_LONG, WHOLE, Bottleneck, Cause, Missing, Past, Reason
 from playground.systems.broker.lookup import client_of
 
 

@@ -10,12 +10,12 @@ from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import TopicPartition, write_partition
 from nodes.observation import Turn
-from playground.health.holdings import Held, Holders, Holding
+from playground.health import Held, Holders, Holding
 from playground.systems.broker.lookup import client_of, has_restarted
 from playground.systems.broker.state.partitions import PartitionState
 
 if TYPE_CHECKING:
-    from playground.cluster.session import Session
+    from playground.cluster import Session
 
 Records = Mapping[str, PartitionRecord]
 

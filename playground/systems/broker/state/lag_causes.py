@@ -12,11 +12,18 @@ from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.groups.group import REBALANCING
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition, write_partition
-from playground.health.causes import Cause, Missing, Reason
-from playground.health.phases import LEAST_SHARE
-from playground.health.servers import CUT_OFF, LinkGap, UnavailableNodes
-from playground.health.state import WHOLE
-from playground.health.unavailability import Unavailability, Work
+from playground.health import (
+    CUT_OFF,
+    LEAST_SHARE,
+    WHOLE,
+    Cause,
+    LinkGap,
+    Missing,
+    Reason,
+    Unavailability,
+    UnavailableNodes,
+    Work,
+)
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.state.unavailability import AllPartitions

@@ -16,7 +16,7 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.state import State
 from algorithms.broker.topics import INTERNAL, OFFSETS_TOPIC, TopicPartition, write_partition
-from playground.health.state import Heading, Leader, Member, Past, ServiceState
+from playground.health import Heading, Leader, Member, Past, ServiceState
 from playground.systems.broker.lookup import (
     brokers,
     client_of,
@@ -30,7 +30,7 @@ from playground.systems.broker.state.brokers import Brokers
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.settling import unrest
 from playground.systems.broker.topic_settings import TopicSettings
-from playground.text.phrases import listed
+from playground.text import listed
 
 LONGEST_LIST = 25
 """Characters. A sentence has no room for more names of partitions."""

@@ -36,19 +36,14 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import write_partition
 from algorithms.machine import Record, counted
-from playground.health.bottlenecks import Bottleneck
-from playground.health.causes import Cause
-from playground.health.member_changes import Caveat
-from playground.health.state import WHOLE, Past
-from playground.health.unavailability import Unavailability
-from playground.health.values import Health, Status
+from playground.health import WHOLE, Bottleneck, Cause, Caveat, Health, Past, Status, Unavailability
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.causes import down_partitions
 from playground.systems.broker.state.hold_ups import awaited_fetches, held_up_partitions
 from playground.systems.broker.state.partitions import PartitionState
 from playground.systems.broker.state.shards import partitions_of
 from playground.systems.broker.state.unavailability import AllPartitions
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 
 class BrokerState(PartitionState):

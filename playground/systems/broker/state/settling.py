@@ -14,15 +14,15 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
 from algorithms.broker.transactions.transaction import ONGOING, Transaction
 from nodes.world import World
-from playground.model.load import load_of
+from playground.model import load_of
 from playground.systems.broker import lookup
 from playground.systems.broker.checks.groups import without_owner
 from playground.systems.broker.faults.variations import PROCESSORS
 from playground.systems.broker.state.throttles import ThrottleLifter
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
-    from playground.system_api.running import Running
+    from playground.model import ServiceSpec
+    from playground.system_api import Running
 
 
 LOOK = 100_000

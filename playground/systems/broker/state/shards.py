@@ -9,7 +9,7 @@ from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.commands import ProduceRecord, ProduceRecords, ReadPartition, Transact
 from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Record
-from playground.health.state import Past
+from playground.health import Past
 from playground.systems.broker.lookup import client_of
 
 

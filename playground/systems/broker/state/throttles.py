@@ -12,13 +12,13 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replication.throttling import UNTHROTTLED, rates_of
 from algorithms.broker.topics import TopicPartition
 from algorithms.units import SECOND
-from playground.language.write import write
-from playground.model.values import Ask, Named
+from playground.language import write_command
+from playground.model import Ask, Named
 from playground.systems.broker import lookup
 from playground.systems.broker.language.verbs import Reassign
 
 if TYPE_CHECKING:
-    from playground.system_api.running import Running
+    from playground.system_api import Running
 
 RETRY_INTERVAL = 10 * SECOND
 """A request can fail while the cluster is still recovering, so it is repeated after this time."""
@@ -48,4 +48,4 @@ class ThrottleLifter:
     def _repeat(self, record: PartitionRecord) -> None:
         target = tuple(Named(name) for name in record.replicas if name not in record.removing)
         request = Reassign(record.partition, target, UNTHROTTLED)
-        self._session.do(write(Ask(request, None, self._service)), "the settle phase")
+        self._session.do(write_command(Ask(request, None, self._service)), "the settle phase")

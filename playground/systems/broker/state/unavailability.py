@@ -12,9 +12,7 @@ from algorithms.broker.discovery import GROUP, TRANSACTION, partition_of
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import INTERNAL, TopicPartition, write_partition
 from algorithms.machine import counted
-from playground.health.cause_words import in_words
-from playground.health.causes import Reason, common_cause
-from playground.health.unavailability import MissingResource, Unavailability, Work
+from playground.health import MissingResource, Reason, Unavailability, Work, common_cause, in_words
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.causes import why_down, why_no_broker
 from playground.systems.broker.state.partitions import PartitionState

@@ -15,7 +15,7 @@ from algorithms.keeper.tree.acl import Credentials, address_of, digest_of
 from algorithms.keeper.tree.paths import parent_of
 from algorithms.keeper.txns import CreateTxn, DeleteTxn, MultiTxn, SetDataTxn
 from algorithms.machine import Record
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.keeper.checks.names import ACCESS
 from playground.systems.keeper.checks.sequence import Sequence, ZnodeVersion
 from playground.systems.keeper.checks.sessions import single_reads

@@ -26,9 +26,7 @@ from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Received, Record, Started, counted
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult, with_guarantees
+from playground.checks import CheckResult, Findings, never, with_guarantees
 from playground.systems.keeper.checks import bookkeeping, names
 from playground.systems.keeper.checks.access import AccessRules
 from playground.systems.keeper.checks.client_logs import Tapes

@@ -31,10 +31,10 @@ from algorithms.keeper.tree.paths import child_of, parent_of
 from algorithms.keeper.txns import CloseSessionTxn, CreateSessionTxn, ErrorTxn, Txn
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Failed, Ok, Record
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.keeper.checks.names import FAILURES, FIFO, ONCE, SYNCS
 from playground.systems.keeper.checks.sequence import Sequence
-from playground.text.values import format_value
+from playground.text import format_value
 
 ERRORS = "ZooKeeper programmer's guide, error handling"
 AtMostOnce = Operation | EnqueueRecipe | DequeueRecipe

@@ -24,7 +24,7 @@ from algorithms.keeper.zab.state import EPOCHS, LOG, SNAPSHOT
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Received
 from nodes.observation import Turn
-from playground.checks.invariants import Derived, Held
+from playground.checks import Derived, Held
 
 # ---------------------------------------------------------------- acknowledgements
 

@@ -31,9 +31,9 @@ from algorithms.keeper.zxid import ZERO, Zxid, zxid_of
 from algorithms.machine import Append, Effect, Save, Trim
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import Derived, ProtocolInvariants, sent, source_of
+from playground.checks import Derived, ProtocolInvariants, sent, source_of
 from playground.systems.keeper.checks import bookkeeping, general
-from playground.text.values import difference
+from playground.text import difference
 
 LOOK = 100_000
 """The minimum virtual time between two looks at the servers' memory (us)."""

@@ -24,12 +24,11 @@ from algorithms.keeper.zxid import Zxid, zxid_of
 from algorithms.machine import Ok, Received, Record, Save, Saved, Send, Started
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
-from playground.checks.invariants import sent
+from playground.checks import Findings, sent
 from playground.systems.keeper.checks.names import ELECTIONS, FENCING, GUARDED, LOCKS
 from playground.systems.keeper.checks.sequence import Sequence
 from playground.systems.keeper.lookup import client_of
-from playground.text.values import format_value
+from playground.text import format_value
 
 CONTENDER = re.compile(r"(?:(__rlock__|__READ__)|__lock__|__WRIT__|lock-)(\d{10})$")
 """The end of a znode's name in the locks of kazoo and Curator: whether it only wants to read, and its number."""

@@ -20,7 +20,7 @@ from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Append, Received, Record, Save, Trim
 from nodes.faults import LyingDisk, WipeDisk
 from nodes.observation import Booted, Injected, Observation, Turn
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.keeper.checks.names import KEPT
 from playground.systems.keeper.checks.sequence import Sequence
 

@@ -7,7 +7,7 @@ from functools import partial
 
 from algorithms.keeper.zxid import zxid_of
 from nodes.world import World
-from playground.checks.verdict import Lead
+from playground.checks import Lead
 
 KEPT = 2_000
 """How many deliveries of each server are remembered."""

@@ -39,9 +39,8 @@ from algorithms.keeper.settings import KeeperSettings
 from algorithms.keeper.tree.paths import name_of, number_of
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Answer, Effect, Event, Machine, Ok, Received, Record, Send, SetTimer, Started, TimerFired
-from playground.experiments.model_checking.fingerprint import fingerprint
-from playground.experiments.model_checking.model import Directions, Model, Situation
-from playground.model.spec import Spec, service_of
+from playground.experiments.model_checking import Directions, Model, Situation, fingerprint_of
+from playground.model import Spec, service_of
 
 SERVER = "n1"
 LOCK = "/lock"
@@ -235,7 +234,7 @@ def lock(title: str, count: int, fencing: bool = True, guid: bool = True, **own:
         ordered=True,
         may_fire=lambda node, timer: node == SERVER,
         may_crash=False,
-        fingerprint=partial(fingerprint, without=IGNORED),
+        fingerprint=partial(fingerprint_of, without=IGNORED),
         spec=partial(Spec, (SERVER,), clients, (keeper,)),
         commands=("wait 1s", f"create {LOCK}", "wait 50ms"),
         directions=Directions(partial(steps, guid), harm),

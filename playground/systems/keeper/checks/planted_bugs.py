@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.keeper import rules
-from playground.system_api.planted_bugs.mutation import Collection, Mutation
+from playground.system_api import Collection, Mutation
 
 SYNCHRONISATION = "algorithms.keeper.zab.synchronisation"
 DISCOVERY = "algorithms.keeper.zab.discovery"

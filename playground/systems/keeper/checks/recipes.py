@@ -20,12 +20,12 @@ from algorithms.keeper.txns import CreateSessionTxn, DeleteTxn, MultiTxn, Txn
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Failed, Ok, Record
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.keeper.checks.contact import Contacts
 from playground.systems.keeper.checks.names import BARRIERS, MOVES_ON, QUEUES
 from playground.systems.keeper.checks.sequence import Sequence
 from playground.systems.keeper.lookup import client_of
-from playground.text.values import format_value
+from playground.text import format_value
 
 PROGRESS_TIMEOUT = 1_000_000
 """How long a client that is in contact with its server may fail to proceed (virtual us)."""

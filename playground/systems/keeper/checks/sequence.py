@@ -29,7 +29,7 @@ from algorithms.keeper.txns import (
     Txn,
 )
 from algorithms.keeper.zxid import zxid_of
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.keeper.checks.names import FIFO, PRIMARY_ORDER
 
 KEPT = 5_000

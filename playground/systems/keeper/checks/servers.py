@@ -17,13 +17,13 @@ from nodes.disk import Disk
 from nodes.faults import WipeDisk
 from nodes.observation import Booted, Injected, Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.keeper.checks.logs import LogRules
 from playground.systems.keeper.checks.missing_events import EventOrigins
 from playground.systems.keeper.checks.names import DURABLE, EPHEMERALS, EQUAL, LEADERS, TOTAL_ORDER, ZXIDS
 from playground.systems.keeper.checks.sequence import KEPT, Sequence
 from playground.systems.keeper.lookup import furthest, servers
-from playground.text.values import format_value
+from playground.text import format_value
 
 MANY = 4_096
 """The number of digests that are kept."""

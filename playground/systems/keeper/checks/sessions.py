@@ -55,11 +55,11 @@ from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Asked, Invoke, Ok, Record, Send, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.keeper.checks.names import ACKNOWLEDGED, FIFO, LINEARIZABLE, MONOTONE, READ_ONLY, READS
 from playground.systems.keeper.checks.sequence import Sequence, ZnodeVersion, name_hash
 from playground.systems.keeper.lookup import client_of
-from playground.text.values import format_value
+from playground.text import format_value
 
 WRITES = Create | Delete | SetData | SetAcl | Multi
 READING = GetData | Exists | GetStat | GetChildren | GetAcl | GetAllChildrenNumber

@@ -24,7 +24,7 @@ from algorithms.keeper.tree.paths import child_of, name_of, parent_of
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Ok, Record
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.keeper.checks.names import BARRIERS, ELECTIONS, FENCING, GROUPS, LOCKS, MOVES_ON
 from playground.systems.keeper.checks.sequence import Sequence
 from playground.systems.keeper.lookup import client_of

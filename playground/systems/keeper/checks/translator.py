@@ -6,7 +6,7 @@ from algorithms.keeper import commands
 from algorithms.keeper.client.replies import outcome_of
 from algorithms.keeper.messages import DataIs, Reply, StatIs
 from algorithms.machine import Ok, Record
-from playground.checks.histories import history
+from playground.checks import Argument, Details, Key, OperationTranslator, Value, without_result
 from playground.systems.keeper.language.verbs import REQUESTS
 from playground.systems.keeper.lookup import carried
 
@@ -14,10 +14,10 @@ QUIET = (commands.AddAuth, commands.Reconnect, commands.CloseSession)
 """Commands that are not in histories, because they operate on no znode."""
 
 
-class KeeperTranslator(history.OperationTranslator):
+class KeeperTranslator(OperationTranslator):
     """Implements `history.Reading`. A key is a path or the name of a resource."""
 
-    def call(self, command: Record) -> tuple[str, history.Key, history.Argument] | None:
+    def call(self, command: Record) -> tuple[str, Key, Argument] | None:
         if type(command) not in REQUESTS or type(command) in QUIET:
             return None
         f = REQUESTS[type(command)].verb.removesuffix(" PATH")
@@ -35,14 +35,14 @@ class KeeperTranslator(history.OperationTranslator):
             case _:
                 return f, command.path, None  # type: ignore[attr-defined]
 
-    def outcome(self, command: Record, result: Record) -> tuple[str, history.Value]:
+    def outcome(self, command: Record, result: Record) -> tuple[str, Value]:
         match result:
             case Ok(value):
                 return "ok", value
             case _:
-                return history.without_result(result), None
+                return without_result(result), None
 
-    def details(self, command: Record, result: Record, message: Record) -> history.Details:
+    def details(self, command: Record, result: Record, message: Record) -> Details:
         """The zxid of a write, or up to which a read is, and the znode's version.
 
         A channel may deliver earlier replies together with a late one, so the reply must give this very result.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from nodes.observation import Observation
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.keeper.checks.names import OF_SERVERS
 from playground.systems.keeper.checks.servers import ServerRules
 

@@ -26,8 +26,7 @@ from algorithms.keeper.messages import EventType, Reply, WatchEvent
 from algorithms.keeper.tree.paths import is_below
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Record
-from playground.checks.findings import Findings
-from playground.checks.verdict import Lead
+from playground.checks import Findings, Lead
 from playground.systems.keeper.checks.access import AccessRules, event_words
 from playground.systems.keeper.checks.names import WATCHES
 from playground.systems.keeper.checks.sequence import Changes, Sequence

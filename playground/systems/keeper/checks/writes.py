@@ -12,11 +12,11 @@ from algorithms.keeper.errors import Error
 from algorithms.keeper.tree.acl import Credentials
 from algorithms.keeper.txns import CloseSessionTxn, CreateSessionTxn, DeleteTxn, ErrorTxn, Txn
 from algorithms.keeper.zxid import zxid_of
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.keeper.checks.names import WRITES
 from playground.systems.keeper.checks.sequence import Sequence, ZnodeVersion
 from playground.systems.keeper.checks.specification import Draft, is_unused
-from playground.text.values import difference, format_value
+from playground.text import difference, format_value
 
 NOT_ABOUT_THE_TREE = (Error.SESSIONMOVED, Error.BADARGUMENTS, Error.INVALIDACL)
 """The refusals that do not depend on the state of the tree."""

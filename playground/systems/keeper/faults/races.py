@@ -18,17 +18,14 @@ from algorithms.keeper.zab.state import State
 from algorithms.machine import Received, Record
 from algorithms.units import MS
 from nodes.observation import Turn
-from playground.model.line import Line
-from playground.model.values import Ask
-from playground.nemesis.injector import ECHO, Lines
-from playground.nemesis.picker import Names, minority_of
-from playground.nemesis.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
+from playground.model import Ask, Line
+from playground.nemesis import ECHO, GLANCE, ROUND_TRIP, STEP_TIMEOUT, Lines, Names, Race, Stage, minority_of
 from playground.systems.keeper import lookup
 from playground.systems.keeper.lookup import carried
 from playground.systems.keeper.workload import KeeperWorkload
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 LINKS = "the links between the voters"
 """The name under which the injector knows the cuts and holds of a race."""

@@ -5,7 +5,7 @@ They are used for grammar, help and completion, and import no algorithm.
 
 from __future__ import annotations
 
-from playground.model.forms import NODE, NUMBER, TRUTH, Flags, Form, Forms, Gives, Question
+from playground.model import NODE, NUMBER, TRUTH, Flags, Form, Forms, Gives, Question
 
 RULES = r"""
 ?change_znode: "create" ZNODE [znode_data] keeper_flags -> create

@@ -13,9 +13,8 @@ from algorithms.keeper.state import State
 from algorithms.keeper.tree.paths import why_not
 from algorithms.keeper.tree.znode import Znode
 from algorithms.keeper.view import KeeperClientView
-from playground.io.amounts import whole_in
-from playground.io.errors import BadInput
-from playground.scripts.conditions.inquiry import Answer, Inquiry, Nodes, Value
+from playground.io import BadInput, whole_in
+from playground.scripts.conditions import Answer, Inquiry, Nodes, Value
 from playground.systems.keeper import lookup
 from playground.systems.keeper.narration.report import KeeperLedger
 from playground.systems.keeper.validation import placed_client

@@ -16,10 +16,9 @@ from algorithms.keeper import commands
 from algorithms.keeper.commands import LONGEST_TTL, OPEN_ACL, Acl, Mode, WatchMode
 from algorithms.keeper.tree.paths import why_not
 from algorithms.machine import Record
-from playground.io.amounts import write_duration
-from playground.language.quoting import quote, write_key
-from playground.language.words import GrammarError, Words, only_flags
-from playground.model.requests import Request
+from playground.io import write_duration
+from playground.language import GrammarError, Words, only_flags, quote, write_key
+from playground.model import Request
 
 Flags = dict[str, tuple[Token, Any]]
 PERMS = "cdrwa"

@@ -6,9 +6,9 @@ from algorithms.keeper.commands import Create, GetData, SetData
 from algorithms.keeper.errors import Error
 from algorithms.keeper.tree.paths import why_not
 from algorithms.machine import Failed, Record
-from playground.language.quoting import write_key, write_place
-from playground.model.values import Ask
-from playground.system_api.client_panel import Acks, Operation, PanelColumn, Replica
+from playground.language import write_key, write_place
+from playground.model import Ask
+from playground.system_api import Acks, Operation, PanelColumn, Replica
 from playground.systems.keeper.lookup import servers
 
 

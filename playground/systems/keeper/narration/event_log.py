@@ -5,10 +5,9 @@ from __future__ import annotations
 from typing import ClassVar
 
 from algorithms.keeper import rules
-from playground.cluster.event_log.common_sentences import GATEWAYS
-from playground.model.chapter import Chapter, rules_in
-from playground.model.log_line import Sort
-from playground.system_api.service_log import ServiceNotes
+from playground.cluster.event_log import GATEWAYS
+from playground.model import Chapter, Sort, rules_in
+from playground.system_api import ServiceNotes
 
 KEEPER = Chapter(
     "keeper",

@@ -13,11 +13,11 @@ from algorithms.keeper.client.state import Client
 from algorithms.keeper.recipes.lock import LockRecipe
 from algorithms.machine import counted
 from nodes.world import World
-from playground.health.summary_rows import SummaryValue
-from playground.io.escaping import visible
-from playground.record.words.outages import instant
+from playground.health import SummaryValue
+from playground.io import visible
+from playground.record import instant
 from playground.systems.keeper.lookup import client_of
-from playground.text.phrases import lasting
+from playground.text import lasting
 
 LABEL = "locks"
 MAX_TEXT = 24

@@ -11,10 +11,10 @@ from algorithms.keeper.status import Status, StatusRequest
 from algorithms.keeper.zab import messages as zab
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Record, counted
-from playground.system_api.speech import Saying, Sayings, few, literal, shown
+from playground.system_api import Saying, Sayings, few, literal, shortened_name
 from playground.systems.keeper.lookup import zxid_words
 from playground.systems.keeper.narration.abbreviations import session_words, short_name, short_path, txn_words
-from playground.systems.servers.speech import CONNECTIONS
+from playground.systems.servers import CONNECTIONS
 
 # ---------------------------------------------------------------- Zab
 
@@ -194,8 +194,8 @@ SAYINGS: Sayings = {
     StatusRequest: Saying("Do you serve clients?", asks=True),
     Status: Saying(lambda it: f"I serve, as {it.mode}." if it.mode else "I do not serve now.", answers=True),
     keeper.WriteResource: Saying(
-        lambda it: f"Set {shown(it.name)} to {literal(it.value)}, with {_token(it.token)}.", asks=True
+        lambda it: f"Set {shortened_name(it.name)} to {literal(it.value)}, with {_token(it.token)}.", asks=True
     ),
-    keeper.ReadResource: Saying(lambda it: f"What is in {shown(it.name)}?", asks=True),
+    keeper.ReadResource: Saying(lambda it: f"What is in {shortened_name(it.name)}?", asks=True),
     keeper.ResourceResponse: Saying(_resource, answers=True),
 }

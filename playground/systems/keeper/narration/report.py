@@ -16,9 +16,9 @@ from algorithms.machine import Received, Record, Save, Send, counted
 from algorithms.units import MS
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.health.timeline import Timeline
-from playground.io.amounts import write_duration
-from playground.system_api.system import Section
+from playground.health import Timeline
+from playground.io import write_duration
+from playground.system_api import Section
 from playground.systems.keeper import lookup
 from playground.systems.keeper.narration.locks import LockHistory
 

@@ -18,11 +18,10 @@ from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Ok, Received, Record, Send
 from nodes.observation import Turn
 from nodes.world import World
-from playground.system_api.followed import Remark, Tone
-from playground.system_api.following import Following, Reaction, Tracer, Trail, shown
+from playground.system_api import Following, Reaction, Remark, Tone, Tracer, Trail, shown
 from playground.systems.keeper.lookup import carried, zxid_words
 from playground.systems.keeper.narration.fault_walkthrough.walk import KeeperReaction
-from playground.systems.replicated.narration.quorum_write import Logs, QuorumWrite
+from playground.systems.replicated import Logs, QuorumWrite
 
 Write = Create | SetData | Delete | SetAcl | Multi
 Read = GetData | Exists | GetChildren

@@ -8,10 +8,7 @@ from algorithms.keeper import rules
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.zab import messages as zab
 from nodes.observation import Turn
-from playground.health.election_story import ElectionNarrator
-from playground.health.elections import ElectionState
-from playground.health.story import cites
-from playground.health.values import Health, LineKind
+from playground.health import ElectionNarrator, ElectionState, Health, LineKind, cites
 from playground.systems.keeper.state import KeeperState
 
 

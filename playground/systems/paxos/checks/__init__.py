@@ -5,12 +5,12 @@ argument, and so fails earlier. A check never reads the service's state or story
 bug.
 """
 
+from playground.systems import replicated
 from playground.systems.paxos.checks import rules
 from playground.systems.paxos.checks.checker import PaxosChecker
 from playground.systems.paxos.checks.rules import NAMES, PaxosRules
-from playground.systems.replicated.checks import checker as log_checks
 
 __all__ = ["GUARANTEES", "NAMES", "PaxosChecker", "PaxosRules"]
 
-GUARANTEES = {**rules.GUARANTEES, **log_checks.GUARANTEES}
+GUARANTEES = {**rules.GUARANTEES, **replicated.GUARANTEES}
 """What each check guarantees, including those of the store."""

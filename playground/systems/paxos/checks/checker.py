@@ -6,8 +6,7 @@ from collections.abc import Callable
 
 from nodes.observation import Observer
 from nodes.world import World
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult, never
 from playground.systems.paxos.checks.rules import GUARANTEES, NAMES, PaxosRules
 
 

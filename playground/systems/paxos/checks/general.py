@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from algorithms.paxos.messages import Accepted, AcceptorState, Chosen, Configuration, Promise, Proposal
 from algorithms.paxos.state import State
 from nodes.observation import Turn
-from playground.checks.invariants import Derived, Held
-from playground.systems.replicated.checks.replay import replayed
+from playground.checks import Derived, Held
+from playground.systems.replicated import replayed
 
 
 def _promises(turn: Turn, state: State, disk: Held, promise: Promise) -> str | None:

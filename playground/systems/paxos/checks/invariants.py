@@ -22,10 +22,9 @@ from algorithms.paxos.messages import (
 from algorithms.paxos.state import LeaderState, State
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import Derived, sent, source_of
+from playground.checks import Derived, sent, source_of
 from playground.systems.paxos.checks import general
-from playground.systems.replicated.checks.invariants import HEARTBEAT, TIMED_OUT, ReadInvariants
-from playground.systems.replicated.checks.tenure import Electorates
+from playground.systems.replicated import HEARTBEAT, TIMED_OUT, Electorates, ReadInvariants
 
 PAPER = "Paxos Made Simple"
 

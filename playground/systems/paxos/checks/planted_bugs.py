@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.paxos import rules
 from algorithms.replicated import rules as shared
-from playground.system_api.planted_bugs.mutation import Collection, Mutation
+from playground.system_api import Collection, Mutation
 
 STATE = "algorithms.paxos.state"
 LEARNER = "algorithms.paxos.learner"

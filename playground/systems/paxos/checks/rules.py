@@ -18,7 +18,7 @@ from algorithms.paxos.state import State
 from algorithms.replicated.messages import Carried, ClientCommand, ClientRequest, ClientResponse, NoOp
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.paxos.checks.disks import Disks, promised_on
 
 AGREEMENT = "one-value-a-slot"

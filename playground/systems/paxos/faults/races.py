@@ -15,14 +15,9 @@ from algorithms.paxos.settings import PaxosSettings
 from algorithms.paxos.state import State
 from algorithms.replicated.messages import ClientCommand
 from algorithms.units import MS
-from playground.model.line import Line
-from playground.model.spec import ServiceSpec
-from playground.model.values import Ask, Named
-from playground.nemesis.injector import Lines
-from playground.nemesis.picker import Names, minority_of
-from playground.nemesis.stage import GLANCE, MOMENT, ROUND_TRIP, STEP_TIMEOUT, Race, Sides, Stage
-from playground.systems.replicated.language.verbs import Members
-from playground.systems.replicated.lookup import log_state
+from playground.model import Ask, Line, Named, ServiceSpec
+from playground.nemesis import GLANCE, MOMENT, ROUND_TRIP, STEP_TIMEOUT, Lines, Names, Race, Sides, Stage, minority_of
+from playground.systems.replicated import Members, log_state
 
 Writes = Sequence[kv.Put]
 Found = Generator[Line, None, str]

@@ -5,7 +5,7 @@ They are used for grammar, help and completion, and import no algorithm.
 
 from __future__ import annotations
 
-from playground.model.forms import NUMBER, Forms, Question
+from playground.model import NUMBER, Forms, Question
 
 FORMS = Forms(
     answers="playground.systems.paxos.language.questions",

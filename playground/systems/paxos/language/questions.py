@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.scripts.conditions.inquiry import Answer, Inquiry
+from playground.scripts.conditions import Answer, Inquiry
 from playground.systems.paxos.narration.report import PaxosLedger
 
 

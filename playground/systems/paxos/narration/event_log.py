@@ -5,9 +5,8 @@ from __future__ import annotations
 from typing import ClassVar
 
 from algorithms.paxos import rules
-from playground.model.chapter import Chapter, rules_in
-from playground.model.log_line import Sort
-from playground.systems.replicated.narration.event_log import ReplicatedLog
+from playground.model import Chapter, Sort, rules_in
+from playground.systems.replicated import ReplicatedLog
 
 PAXOS = Chapter(
     "paxos",

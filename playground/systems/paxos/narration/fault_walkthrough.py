@@ -24,10 +24,9 @@ from algorithms.paxos.messages import (
 from algorithms.paxos.state import State
 from algorithms.replicated import rules as shared
 from nodes.observation import Turn
-from playground.system_api.followed import Remark
-from playground.system_api.following import Trail, notes, sends, values
-from playground.systems.replicated.narration.fault_walkthrough import QuorumReaction, why_no_leader
-from playground.text.phrases import listed, they
+from playground.system_api import Remark, Trail, notes, sends, values
+from playground.systems.replicated import QuorumReaction, why_no_leader
+from playground.text import listed, they
 
 REFUSALS = (rules.ANSWER_PRE_PREPARE, rules.P1A, rules.STICKINESS, rules.WIPED)
 TOLD_AS_NOTED = (

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from algorithms.machine import counted
 from algorithms.paxos import messages as paxos
-from playground.system_api.speech import Saying, Sayings, numbered
-from playground.systems.replicated.narration.messages import REPLICATED
+from playground.system_api import Saying, Sayings, numbered
+from playground.systems.replicated import REPLICATED
 
 
 def _prepare(request: paxos.Prepare) -> str:

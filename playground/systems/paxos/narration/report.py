@@ -10,10 +10,9 @@ from algorithms.replicated.messages import NoOp
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.health.timeline import Timeline
-from playground.system_api.system import Section
-from playground.systems.replicated.lookup import log_views
-from playground.systems.replicated.narration.report import vacancy_section
+from playground.health import Timeline
+from playground.system_api import Section
+from playground.systems.replicated import log_views, vacancy_section
 
 TELLING = frozenset((Accept, Prepare))
 """The types of messages that give information."""

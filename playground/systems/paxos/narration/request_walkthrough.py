@@ -8,9 +8,9 @@ from algorithms.machine import Record
 from algorithms.paxos.machine import PaxosMachine
 from algorithms.paxos.messages import Accept, Accepted, Chosen, Heartbeat, HeartbeatReply, Promise
 from algorithms.paxos.state import State
-from playground.system_api.following import Reaction, Trail
+from playground.system_api import Reaction, Trail
 from playground.systems.paxos.narration.fault_walkthrough import PaxosReaction
-from playground.systems.replicated.narration.request_walkthrough import LogFollowing, StoreLogs
+from playground.systems.replicated import LogFollowing, StoreLogs
 
 
 class PaxosLogs(StoreLogs):

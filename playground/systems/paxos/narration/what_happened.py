@@ -6,7 +6,7 @@ from typing import ClassVar
 
 from algorithms.paxos import rules
 from algorithms.paxos.messages import Prepare, PrePrepare, PrePromise, Promise, TakeOver
-from playground.health.election_story import ElectionNarrator
+from playground.health import ElectionNarrator
 
 
 class PaxosNarrator(ElectionNarrator):

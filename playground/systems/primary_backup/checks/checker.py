@@ -18,11 +18,8 @@ from algorithms.replicated.client_view import words
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
-from playground.checks.harm import Harm
-from playground.checks.search import never
-from playground.checks.verdict import LINEARIZABLE, CheckResult
-from playground.systems.replicated.checks import checker as log_checks
+from playground.checks import LINEARIZABLE, CheckResult, Findings, Harm, never
+from playground.systems import replicated
 
 ONE_PRIMARY = "one-primary"
 LOST_WRITE = "lost-write"
@@ -31,7 +28,7 @@ NAMES = (ONE_PRIMARY, LOST_WRITE)
 GUARANTEES = {
     ONE_PRIMARY: "no two servers acknowledge requests as primaries at one time [Budhiraja et al. 1993, Pb1]",
     LOST_WRITE: "some server still has every write that was acknowledged",
-    LINEARIZABLE: log_checks.GUARANTEES[LINEARIZABLE],
+    LINEARIZABLE: replicated.GUARANTEES[LINEARIZABLE],
 }
 """What each check guarantees, in the order of a report. Linearizability is checked as for a replicated log."""
 

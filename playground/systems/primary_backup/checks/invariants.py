@@ -11,7 +11,7 @@ from algorithms.primary_backup.messages import Acknowledgement, StateUpdate
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import Derived, Held, ProtocolInvariants, sent, source_of
+from playground.checks import Derived, Held, ProtocolInvariants, sent, source_of
 from playground.systems.primary_backup.checks.checker import Place
 
 SOURCE = "Alsberg and Day 1976"

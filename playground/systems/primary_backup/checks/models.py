@@ -13,9 +13,8 @@ from algorithms.primary_backup.machine import PrimaryBackupMachine
 from algorithms.primary_backup.settings import PrimaryBackupSettings
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse
-from playground.experiments.model_checking.fingerprint import fingerprint
-from playground.experiments.model_checking.model import Envelope, Model, Situation
-from playground.model.spec import ClientSpec, Spec, service_of
+from playground.experiments.model_checking import Envelope, Model, Situation, fingerprint_of
+from playground.model import ClientSpec, Spec, service_of
 
 SERVERS = ("n1", "n2")
 CLIENTS = {"c1": "n1", "c2": "n2"}
@@ -54,7 +53,7 @@ def within(machine: Machine) -> bool:
 
 def state_of(machine: Machine) -> Hashable:
     """All that its rules read."""
-    return fingerprint(machine, ("settings",))
+    return fingerprint_of(machine, ("settings",))
 
 
 def models() -> dict[str, Model]:

@@ -6,7 +6,7 @@ Correct, this system survives no cut link. So its random faults cut none, and ea
 from __future__ import annotations
 
 from algorithms.primary_backup import rules
-from playground.system_api.planted_bugs.mutation import Collection, Mutation
+from playground.system_api import Collection, Mutation
 
 MACHINE = "algorithms.primary_backup.machine:PrimaryBackupMachine"
 

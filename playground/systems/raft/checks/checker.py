@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from nodes.observation import Observer
 from nodes.world import World
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult
 from playground.systems.raft.checks.results import GUARANTEES, Rule, invariant_results, rule_name
 from playground.systems.raft.checks.safety import RaftInvariants
 

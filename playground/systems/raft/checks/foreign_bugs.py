@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from algorithms.raft import rules
 from algorithms.replicated import rules as shared
-from playground.system_api.planted_bugs.mutation import Mutation
+from playground.system_api import Mutation
 
 FOUND_ELSEWHERE = (
     Mutation(

@@ -19,8 +19,8 @@ from algorithms.raft.messages import (
 )
 from algorithms.raft.state import State
 from nodes.observation import Turn
-from playground.checks.invariants import Derived, Held
-from playground.systems.replicated.checks.replay import replayed
+from playground.checks import Derived, Held
+from playground.systems.replicated import replayed
 
 # ---------------------------------------------------------------- acknowledgements
 

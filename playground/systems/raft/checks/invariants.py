@@ -26,10 +26,9 @@ from algorithms.raft.messages import (
 from algorithms.raft.state import State
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import Derived, sent, source_of
+from playground.checks import Derived, sent, source_of
 from playground.systems.raft.checks import general
-from playground.systems.replicated.checks.invariants import HEARTBEAT, TIMED_OUT, ReadInvariants
-from playground.systems.replicated.checks.tenure import Electorates
+from playground.systems.replicated import HEARTBEAT, TIMED_OUT, Electorates, ReadInvariants
 
 
 class _WithTerm(Protocol):

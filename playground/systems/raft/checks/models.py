@@ -23,9 +23,8 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ChangeConfiguration, NoOp
 from algorithms.replicated.server import NEVER
-from playground.experiments.model_checking.fingerprint import fingerprint
-from playground.experiments.model_checking.model import Envelope, Model, Situation
-from playground.model.spec import ClientSpec, PresetSpec, Spec, service_of
+from playground.experiments.model_checking import Envelope, Model, Situation, fingerprint_of
+from playground.model import ClientSpec, PresetSpec, Spec, service_of
 
 SERVERS = ("n1", "n2", "n3")
 
@@ -60,7 +59,7 @@ def state_of(machine: Machine) -> Hashable:
     """
     assert isinstance(machine, RaftMachine)
     unread = () if machine.state.settings.leader_stickiness else ("heard_at",)
-    return fingerprint(machine, (*unread, "unheard", "last_batch", "settings", "tries"))
+    return fingerprint_of(machine, (*unread, "unheard", "last_batch", "settings", "tries"))
 
 
 def age(machine: Machine, tick: int) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.raft import rules
 from algorithms.replicated import rules as shared
-from playground.system_api.planted_bugs.mutation import Collection, Mutation
+from playground.system_api import Collection, Mutation
 from playground.systems.raft.checks.foreign_bugs import FOUND_ELSEWHERE
 
 ELECTION = "algorithms.raft.election"

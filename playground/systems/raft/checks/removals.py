@@ -9,7 +9,7 @@ from __future__ import annotations
 from algorithms.replicated.client import LogClient
 from algorithms.replicated.messages import ChangeConfiguration
 from nodes.world import World
-from playground.checks.calls import client_of
+from playground.checks import client_of
 
 
 def is_being_removed(world: World, service: str, server: str) -> bool:

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from enum import Enum
 
 from algorithms.machine import Record
-from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding, in_total
-from playground.systems.replicated.checks import checker as log_checks
+from playground.checks import MAX_FINDINGS, CheckResult, Finding, in_total
+from playground.systems import replicated
 
 
 class Rule(Enum):
@@ -64,7 +64,7 @@ def rule_name(rule: Rule) -> str:
     return rule.name.lower().replace("_", "-")
 
 
-GUARANTEES = {**{rule_name(rule): guarantee for rule, guarantee in SOURCES.items()}, **log_checks.GUARANTEES}
+GUARANTEES = {**{rule_name(rule): guarantee for rule, guarantee in SOURCES.items()}, **replicated.GUARANTEES}
 """What each check guarantees, by name, in the order of a report. The store's checks come last."""
 
 

@@ -34,7 +34,7 @@ from nodes.world import World
 from playground.systems.raft.checks.durability import holders, lacking, votes_for
 from playground.systems.raft.checks.removals import is_being_removed
 from playground.systems.raft.checks.results import Rule, Violation
-from playground.text.values import format_value
+from playground.text import format_value
 
 MOST_VIOLATIONS = 100
 """The maximum number of recorded violations, because one violation causes many others."""

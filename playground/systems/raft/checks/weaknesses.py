@@ -5,11 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from playground.checks.invariants import INVARIANTS
-from playground.checks.verdict import LINEARIZABLE
-from playground.model.spec import ServiceSpec
-from playground.model.values import Command
-from playground.system_api.checking import Weakness, erases_disks
+from playground.checks import INVARIANTS, LINEARIZABLE
+from playground.model import Command, ServiceSpec
+from playground.system_api import Weakness, erases_disks
 from playground.systems.raft.checks.checker import CHECKS
 
 

@@ -13,13 +13,10 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.raft.state import State
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ClientCommand
-from playground.model.spec import ServiceSpec
-from playground.model.values import Named
-from playground.nemesis.injector import Lines, Outcome
-from playground.nemesis.picker import Names, minority_of
-from playground.nemesis.stage import MOMENT, ROUND_TRIP, Race, Sides, Stage
+from playground.model import Named, ServiceSpec
+from playground.nemesis import MOMENT, ROUND_TRIP, Lines, Names, Outcome, Race, Sides, Stage, minority_of
 from playground.systems.raft.faults.staging import RIVALS, RaftStage
-from playground.systems.replicated.language.verbs import Transfer
+from playground.systems.replicated import Transfer
 
 # Names under which the injector knows faults of links.
 LOST = "lost messages"

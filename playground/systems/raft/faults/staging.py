@@ -10,12 +10,9 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.raft.state import State
 from algorithms.replicated.client_view import LogClientView
 from nodes.observation import Turn
-from playground.model.values import Ask, Named
-from playground.nemesis.injector import Lines, Outcome
-from playground.nemesis.picker import Names, minority_of
-from playground.nemesis.stage import ROUND_TRIP, Sides, Stage
-from playground.systems.replicated.language.verbs import Members
-from playground.systems.replicated.lookup import log_state
+from playground.model import Ask, Named
+from playground.nemesis import ROUND_TRIP, Lines, Names, Outcome, Sides, Stage, minority_of
+from playground.systems.replicated import Members, log_state
 
 RIVALS = "the rivals' requests for votes"
 """The name under which the injector knows the fault that lets only one server campaign."""

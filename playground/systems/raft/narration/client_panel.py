@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from algorithms.machine import Record
 from algorithms.raft.state import State
 from algorithms.replicated.server import Server
-from playground.systems.replicated.narration.client_panel import LogColumn
+from playground.systems.replicated import LogColumn
 
 
 class RaftColumn(LogColumn):

@@ -8,10 +8,9 @@ from algorithms.machine import Record
 from algorithms.raft import rules
 from algorithms.raft.messages import RequestVote
 from nodes.observation import Turn
-from playground.health.story import cites
-from playground.model.log_line import Sort
-from playground.systems.replicated.narration.event_log import ReplicatedLog
-from playground.systems.replicated.narration.raft_chapter import raft_chapter
+from playground.health import cites
+from playground.model import Sort
+from playground.systems.replicated import ReplicatedLog, raft_chapter
 
 
 class RaftLog(ReplicatedLog):

@@ -9,10 +9,10 @@ from algorithms.raft.publishing import Published
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
 from algorithms.replicated.client_view import words
 from algorithms.replicated.messages import ClientCommand, NoOp, Publish
-from playground.io.escaping import brief
-from playground.system_api.speech import Saying, Sayings, numbered
-from playground.systems.replicated.narration.messages import REPLICATED
-from playground.systems.servers.speech import CONNECTIONS
+from playground.io import brief
+from playground.system_api import Saying, Sayings, numbered
+from playground.systems.replicated import REPLICATED
+from playground.systems.servers import CONNECTIONS
 
 LONGEST_ENTRY = 12
 """Characters of an entry in a lesson's picture."""

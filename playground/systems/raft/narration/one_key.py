@@ -10,8 +10,8 @@ from algorithms.raft.messages import AppendEntries
 from algorithms.raft.state import State
 from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.system_api.replicas import Fact, KeyObserver, unquoted_value
-from playground.systems.replicated.lookup import log_state, log_states
+from playground.system_api import Fact, KeyObserver, unquoted_value
+from playground.systems.replicated import log_state, log_states
 
 
 class RaftKey(KeyObserver):

@@ -9,9 +9,9 @@ from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse
 from algorithms.raft.state import State
 from algorithms.replicated.messages import ChangeConfiguration, TransferLeadership
-from playground.system_api.following import Reaction, Tracer, Trail
+from playground.system_api import Reaction, Tracer, Trail
 from playground.systems.raft.narration.fault_walkthrough.walk import RaftReaction
-from playground.systems.replicated.narration.request_walkthrough import LogFollowing, StoreLogs
+from playground.systems.replicated import LogFollowing, StoreLogs
 
 
 class RaftLogs(StoreLogs):

@@ -9,9 +9,7 @@ from algorithms.raft import rules
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import RequestVote, RequestVoteResponse, TimeoutNow
 from nodes.observation import Turn
-from playground.health.election_story import ElectionNarrator
-from playground.health.story import cites
-from playground.health.values import Health
+from playground.health import ElectionNarrator, Health, cites
 
 
 class RaftNarrator(ElectionNarrator):

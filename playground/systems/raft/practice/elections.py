@@ -9,10 +9,7 @@ from algorithms.raft.messages import RequestVote, RequestVoteResponse
 from algorithms.raft.state import State
 from algorithms.wording import join_with_and
 from playground.systems.raft.practice.history import MAJORITY, PLAIN_RAFT, SERVERS, History
-from playground.teaching.practice.answers import REJECT, SomeOf, yes_or_no
-from playground.teaching.practice.bench import Packet
-from playground.teaching.practice.case import Case, Kind
-from playground.teaching.practice.draws import Draws
+from playground.teaching.practice import REJECT, Case, Draws, Kind, Packet, SomeOf, yes_or_no
 
 LESSONS = ("raft-election", "raft-log-replication")
 

@@ -10,9 +10,7 @@ from algorithms.raft.messages import Configuration, RequestVote, RequestVoteResp
 from algorithms.raft.settings import RaftSettings
 from algorithms.raft.state import State
 from algorithms.replicated.messages import ClientCommand, ClientRequest
-from playground.teaching.practice.bench import MachineHarness, Packet, among
-from playground.teaching.practice.case import LogPicture, LogRow
-from playground.teaching.practice.draws import Draws
+from playground.teaching.practice import Draws, LogPicture, LogRow, MachineHarness, Packet, among
 
 SERVERS = ("n1", "n2", "n3", "n4", "n5")
 MAJORITY = 3

@@ -9,10 +9,7 @@ from algorithms.raft.messages import AppendEntries
 from algorithms.raft.state import State
 from algorithms.wording import join_with_and
 from playground.systems.raft.practice.history import MAJORITY, PLAIN_RAFT, SERVERS, History
-from playground.teaching.practice.answers import Digits, Number
-from playground.teaching.practice.bench import Packet, among
-from playground.teaching.practice.case import Case, Kind
-from playground.teaching.practice.draws import Draws
+from playground.teaching.practice import Case, Digits, Draws, Kind, Number, Packet, among
 
 # ---------------------------------------------------------------- AppendEntries
 

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from algorithms import kv
 from nodes.world import World
-from playground.checks.findings import Findings
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult, Findings
 from playground.systems.replicated.lookup import log_states
-from playground.text.values import disagreement
+from playground.text import disagreement
 
 SAME_STORE = "same-store"
 

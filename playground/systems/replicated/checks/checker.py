@@ -6,11 +6,11 @@ from collections.abc import Callable
 
 from nodes.observation import Observer
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
-from playground.checks.verdict import (
+from playground.checks import (
     LINEARIZABILITY_GUARANTEE,
     LINEARIZABLE,
     CheckResult,
+    HistoryRecorder,
     linearizability_result,
     with_guarantees,
 )

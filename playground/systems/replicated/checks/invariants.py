@@ -11,7 +11,7 @@ from algorithms.replicated.messages import ChangeConfiguration, ClientRequest, C
 from algorithms.replicated.server import NEVER, Server
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import ProtocolInvariants
+from playground.checks import ProtocolInvariants
 from playground.systems.replicated.checks.tenure import Electorates, Tenure
 
 TIMED_OUT = TimerFired("election")

@@ -8,7 +8,7 @@ from algorithms.machine import Record
 from algorithms.replicated.messages import ClientCommand
 from algorithms.replicated.server import Server
 from algorithms.replicated.state_machine import Contents, StateMachine
-from playground.checks.invariants import Derived
+from playground.checks import Derived
 
 
 def replayed(state: Server, snapshot: Contents | None, applied: Iterable[tuple[int, Record]]) -> Iterator[Derived]:

@@ -5,7 +5,7 @@ They are used for grammar, help and completion, and import no algorithm.
 
 from __future__ import annotations
 
-from playground.model.forms import NUMBER, TRUTH, Flags, Form, Forms, Question
+from playground.model import NUMBER, TRUTH, Flags, Form, Forms, Question
 
 RULES = r"""
 FORCE_FLAG.5: /--force(?=\s*($|#|(on|then|after|refused)\b))/

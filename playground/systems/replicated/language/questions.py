@@ -8,7 +8,7 @@ from functools import partial
 from algorithms.replicated.requests import has_lease
 from algorithms.replicated.server import LogMachine
 from algorithms.replicated.view import LogView
-from playground.scripts.conditions.inquiry import Answer, Inquiry
+from playground.scripts.conditions import Answer, Inquiry
 from playground.systems.replicated.lookup import log_views
 
 

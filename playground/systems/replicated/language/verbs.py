@@ -5,11 +5,8 @@ from __future__ import annotations
 from lark import Token
 
 from algorithms.machine import Ok, Record
-from playground.language.resolve import Resolution
-from playground.language.words import Words
-from playground.language.write import write_group, write_who
-from playground.model.requests import Request
-from playground.model.values import Group, Who
+from playground.language import Resolution, Words, write_group, write_who
+from playground.model import Group, Request, Who
 
 
 class Transfer(Record, frozen=True):

@@ -8,7 +8,7 @@ from algorithms import kv
 from algorithms.machine import Record
 from algorithms.replicated.messages import ClientCommand
 from algorithms.replicated.server import Server
-from playground.system_api.client_panel import Operation, PanelColumn, Replica
+from playground.system_api import Operation, PanelColumn, Replica
 from playground.systems.replicated.lookup import log_states
 
 

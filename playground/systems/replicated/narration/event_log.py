@@ -7,9 +7,9 @@ from typing import ClassVar
 from algorithms.machine import Rule
 from algorithms.replicated import rules
 from algorithms.replicated.messages import ClientRequest, ClientResponse
-from playground.cluster.event_log.common_sentences import GATEWAYS
-from playground.model.chapter import Chapter, rules_in
-from playground.system_api.service_log import ServiceNotes
+from playground.cluster.event_log import GATEWAYS
+from playground.model import Chapter, rules_in
+from playground.system_api import ServiceNotes
 
 REPLICATED = Chapter(
     "replicated logs (raft, paxos and primary_backup)",

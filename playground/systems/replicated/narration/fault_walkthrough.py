@@ -6,9 +6,8 @@ from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
 
 from algorithms.machine import Note, Send
 from nodes.observation import Turn
-from playground.system_api.followed import Tone
-from playground.system_api.following import WRITES, Reaction, Trail, said
-from playground.text.phrases import are_needed
+from playground.system_api import WRITES, Reaction, Tone, Trail, said
+from playground.text import are_needed
 
 
 class QuorumReaction(Reaction):

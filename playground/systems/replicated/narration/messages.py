@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from algorithms.replicated import messages as log
-from playground.system_api.speech import Saying, Sayings, few
-from playground.systems.store.speech import LISTING, command_phrase, result_phrase
+from playground.system_api import Saying, Sayings, few
+from playground.systems.store import LISTING, command_phrase, result_phrase
 
 
 def _response(response: log.ClientResponse) -> str:

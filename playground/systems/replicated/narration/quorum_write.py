@@ -11,9 +11,8 @@ from collections.abc import Sequence
 
 from algorithms.machine import Append, Record, Saved, Send, Started, Trim
 from nodes.observation import Turn
-from playground.system_api.followed import Remark, Tone
-from playground.system_api.following import Trail
-from playground.text.phrases import listed, they
+from playground.system_api import Remark, Tone, Trail
+from playground.text import listed, they
 
 
 class Logs(ABC):

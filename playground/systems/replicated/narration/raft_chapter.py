@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from types import ModuleType
 
-from playground.model.chapter import Chapter, rules_in
+from playground.model import Chapter, rules_in
 
 
 def raft_chapter(rules: ModuleType) -> Chapter:

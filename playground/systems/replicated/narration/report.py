@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from algorithms.units import SECOND
 from nodes.world import World
-from playground.health.timeline import Timeline
-from playground.system_api.system import Section
+from playground.health import Timeline
+from playground.system_api import Section
 
 LONG = 1_000_000
 """Longer periods without a leader are reported (us). An election takes less."""

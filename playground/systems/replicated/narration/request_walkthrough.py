@@ -12,11 +12,10 @@ from algorithms.replicated import rules
 from algorithms.replicated.client_request import Identity
 from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.health.story import cites
-from playground.system_api.followed import Remark, Tone
-from playground.system_api.following import Following, Tracer, Trail, sends, shown
+from playground.health import cites
+from playground.system_api import Following, Remark, Tone, Tracer, Trail, sends, shown
 from playground.systems.replicated.narration.quorum_write import Logs, QuorumWrite
-from playground.text.phrases import lasting
+from playground.text import lasting
 
 
 def label_of(command: kv.Command) -> str:

@@ -14,8 +14,7 @@ from algorithms.machine import counted
 from algorithms.ring.versions import Versions
 from algorithms.units import SECOND
 from algorithms.wording import join_with_and
-from playground.checks.findings import Excuse
-from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding
+from playground.checks import MAX_FINDINGS, CheckResult, Excuse, Finding
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Written

@@ -38,8 +38,7 @@ from algorithms.ring.versions import Versions
 from nodes.faults import Calm, Fault, Kill, PowerLoss, Restart, StopService, WipeDisk, lifts_capacity
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult, Lead, with_guarantees
+from playground.checks import CheckResult, Lead, never, with_guarantees
 from playground.systems.ring.checks.acknowledged import ACKNOWLEDGED_WRITES, acknowledged_writes, watch_for_drops
 from playground.systems.ring.checks.durable import DURABLE_COPIES, DurableCopies
 from playground.systems.ring.checks.evidence import Evidence

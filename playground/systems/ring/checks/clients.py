@@ -9,8 +9,7 @@ from algorithms.ring.commands import Found, GetFile, PutFile
 from algorithms.ring.messages import ChangeRequest, ReadRequest, RingResponse, WriteRequest
 from algorithms.ring.versions import Dot, VectorClock, Version
 from nodes.observation import Turn
-from playground.checks.calls import call_in
-from playground.checks.invariants import source_of
+from playground.checks import call_in, source_of
 from playground.systems.ring.checks.dots import knows, within
 from playground.systems.ring.checks.part import Part
 

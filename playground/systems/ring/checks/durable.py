@@ -14,8 +14,7 @@ from collections.abc import Iterable
 from algorithms.machine import Erase, Save, counted
 from algorithms.ring.versions import Dot, Versions
 from nodes.disk import Disk
-from playground.checks.findings import Findings
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult, Findings
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.holdings import key_of, versions_in

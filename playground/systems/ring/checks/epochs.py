@@ -22,7 +22,7 @@ from algorithms.ring.state import State
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Dot
 from nodes.observation import Turn
-from playground.checks.invariants import sent, source_of
+from playground.checks import sent, source_of
 from playground.systems.ring.checks.dots import knows, within
 from playground.systems.ring.checks.part import Part
 

@@ -10,8 +10,7 @@ from collections.abc import Iterable
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import Version, Versions
 from nodes.world import World
-from playground.checks.amnesia import Amnesia
-from playground.checks.harm import Harm
+from playground.checks import Amnesia, Harm
 from playground.systems.ring.checks.dots import together
 from playground.systems.ring.checks.holdings import Holdings
 from playground.systems.ring.checks.ledger import Ledger, Written

@@ -11,9 +11,7 @@ from algorithms.ring.messages import ChangeRequest, RingResponse, WriteRequest
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Dot, Versions
 from nodes.observation import Turn
-from playground.checks.calls import call_in
-from playground.checks.findings import Findings
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult, Findings, call_in
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Written

@@ -6,7 +6,7 @@ from algorithms.ring.messages import MayForget, StillKept
 from algorithms.ring.state import State
 from algorithms.ring.versions import Versions
 from nodes.observation import Turn
-from playground.checks.invariants import sent, source_of
+from playground.checks import sent, source_of
 from playground.systems.ring.checks.part import Part
 
 SOURCE = "Cassandra, gc_grace_seconds"

@@ -28,7 +28,7 @@ from algorithms.ring.storage import digest_of
 from algorithms.ring.table import names_of
 from algorithms.ring.versions import NOTHING, Versions, is_deleted, weight
 from nodes.observation import Turn
-from playground.checks.invariants import Derived, Held, source_of
+from playground.checks import Derived, Held, source_of
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.holdings import HINT, KEY, versions_in
 

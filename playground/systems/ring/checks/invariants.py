@@ -19,9 +19,7 @@ from algorithms.ring.table import Ring
 from algorithms.ring.versions import Versions
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.amnesia import Amnesia
-from playground.checks.calls import client_of
-from playground.checks.invariants import Derived, ProtocolInvariants
+from playground.checks import Amnesia, Derived, ProtocolInvariants, client_of
 from playground.systems.ring.checks import coordination, general, progress
 from playground.systems.ring.checks.clients import Clients
 from playground.systems.ring.checks.copies import Copies

@@ -14,7 +14,7 @@ from algorithms.ring.messages import ReadRequest, RingResponse, WriteRequest
 from algorithms.ring.preload import LOADER
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import Dot, VectorClock, Version
-from playground.checks.verdict import Lead
+from playground.checks import Lead
 from playground.systems.ring.checks.dots import knows, plus
 from playground.systems.ring.checks.holdings import Holdings
 

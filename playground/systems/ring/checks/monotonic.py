@@ -11,8 +11,7 @@ from __future__ import annotations
 from algorithms.machine import Record, counted
 from algorithms.ring.messages import RingResponse
 from algorithms.ring.versions import Version, Versions
-from playground.checks.findings import Findings
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult, Findings
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import PendingRequest, Written, overlap

@@ -18,7 +18,7 @@ from algorithms.ring.table import Ring, placement
 from algorithms.ring.versions import NOTHING, Dot, Version, Versions
 from algorithms.ring.view import RingView
 from algorithms.units import SECOND
-from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding
+from playground.checks import MAX_FINDINGS, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows, together, value_bytes
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.sentences import more

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from playground.checks.amnesia import Amnesia
+from playground.checks import Amnesia
 
 
 class Part:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.ring import rules
-from playground.system_api.planted_bugs.mutation import Collection, Mutation
+from playground.system_api import Collection, Mutation
 
 COLLECTION = Collection(
     "ring-random-chaos",

@@ -10,8 +10,7 @@ from __future__ import annotations
 from algorithms.machine import Event, Received, TimerFired, counted
 from algorithms.ring.messages import Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
 from nodes.observation import Turn
-from playground.checks.findings import Findings
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult, Findings
 from playground.systems.ring.checks.evidence import Evidence
 
 DISTINCT_REPLICAS = "distinct-replicas"

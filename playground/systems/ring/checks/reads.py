@@ -23,9 +23,7 @@ from algorithms.ring.commands import FILES, file_name, manifest_key
 from algorithms.ring.messages import RingResponse
 from algorithms.ring.preload import LOADER
 from algorithms.ring.versions import Version, Versions
-from playground.checks.findings import Findings
-from playground.checks.harm import StaleRead
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult, Findings, StaleRead
 from playground.systems.ring.checks import sentences
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence

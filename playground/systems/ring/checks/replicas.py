@@ -14,7 +14,7 @@ from algorithms.ring.connections import USER_TIMEOUT
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import VectorClock, Version, Versions
 from algorithms.units import SECOND
-from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding
+from playground.checks import MAX_FINDINGS, CheckResult, Finding
 from playground.systems.ring.checks.dots import within
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.sentences import found, moment, more, names

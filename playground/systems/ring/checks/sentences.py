@@ -9,7 +9,7 @@ from algorithms.ring.table import Ring
 from algorithms.ring.versions import Chunk, Manifest, Value, Version
 from algorithms.units import SECOND
 from algorithms.wording import join_with_and
-from playground.checks.model import value_text
+from playground.checks import value_text
 
 LONGEST = 40
 """The maximum length of a value in a sentence."""

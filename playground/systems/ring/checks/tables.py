@@ -10,7 +10,7 @@ from algorithms.machine import counted
 from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, placement
-from playground.checks.verdict import CheckResult, Finding
+from playground.checks import CheckResult, Finding
 from playground.systems.ring.checks.sentences import moment, more, table
 
 ONE_OWNER = "one-owner"

@@ -12,7 +12,7 @@ from algorithms.ring.strays import EXCHANGE
 from algorithms.ring.table import Span, owners_at
 from algorithms.ring.versions import Versions
 from nodes.observation import Turn
-from playground.checks.invariants import sent, source_of
+from playground.checks import sent, source_of
 from playground.systems.ring.checks.copies import Copies
 from playground.systems.ring.checks.holdings import KEY
 from playground.systems.ring.checks.part import Part

@@ -12,13 +12,13 @@ from algorithms.machine import Ok, Record
 from algorithms.ring.commands import Delete, FileFound, Found, GetFile, PutFile, Read, Write
 from algorithms.ring.messages import RingResponse
 from algorithms.ring.versions import Chunk, Manifest, Value, Version
-from playground.checks.histories import history
+from playground import checks
 
 
-class RingTranslator(history.OperationTranslator):
+class RingTranslator(checks.OperationTranslator):
     """The result of a get is the list of the siblings' values, which is empty if nothing was found."""
 
-    def call(self, command: Record) -> tuple[str, history.Key, history.Argument] | None:
+    def call(self, command: Record) -> tuple[str, checks.Key, checks.Argument] | None:
         match command:
             case Read(key):
                 return "get", key, None
@@ -33,23 +33,23 @@ class RingTranslator(history.OperationTranslator):
             case _:
                 return None
 
-    def outcome(self, command: Record, result: Record) -> tuple[str, history.Value]:
+    def outcome(self, command: Record, result: Record) -> tuple[str, checks.Value]:
         match result:
             case Ok():
                 return "ok", None
             case Found(values):
-                return "ok", history.Compound(msgspec.json.encode([plain(value) for value in values]).decode())
+                return "ok", checks.Compound(msgspec.json.encode([plain(value) for value in values]).decode())
             case FileFound():
                 return "ok", result.whole
             case _:
-                return history.without_result(result), None
+                return checks.without_result(result), None
 
-    def details(self, command: Record, result: Record, message: Record) -> history.Details:
+    def details(self, command: Record, result: Record, message: Record) -> checks.Details:
         """The names of the versions that a get found, tombstones included."""
         if not isinstance(message, RingResponse) or not isinstance(command, Read):
             return ()
         names = [f"{version.dot.actor}/{version.dot.counter}" for version in message.versions.siblings]
-        return (("versions", history.Compound(msgspec.json.encode(names).decode())),)
+        return (("versions", checks.Compound(msgspec.json.encode(names).decode())),)
 
 
 def answer(outcome: Record) -> kv.Value:

@@ -10,8 +10,7 @@ from collections.abc import Iterable, Mapping
 
 from algorithms.ring.versions import NOTHING, Versions
 from algorithms.wording import join_with_and
-from playground.checks.findings import Excuse
-from playground.checks.verdict import Lead
+from playground.checks import Excuse, Lead
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.holdings import key_of

@@ -10,8 +10,8 @@ from algorithms.ring.client import RingClient
 from algorithms.ring.machine import RingMachine
 from nodes.observation import Observation
 from nodes.world import World
-from playground.checks.harm import Harm
-from playground.model.workload import Workload
+from playground.checks import Harm
+from playground.model import Workload
 from playground.systems.ring.checks.checker import RingChecker
 
 

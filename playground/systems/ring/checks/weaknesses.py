@@ -10,9 +10,8 @@ from typing import Any
 
 from algorithms.ring.settings import RingSettings
 from algorithms.units import SECOND
-from playground.model.spec import ServiceSpec
-from playground.model.values import Ask, Command
-from playground.system_api.checking import Checker, Weakness, erases_disks, injects
+from playground.model import Ask, Command, ServiceSpec
+from playground.system_api import Checker, Weakness, erases_disks, injects
 from playground.systems.ring.checks.acknowledged import (
     ACKNOWLEDGED_WRITES,
     SMALL_QUORUM,

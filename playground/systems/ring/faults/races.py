@@ -16,15 +16,14 @@ from algorithms.ring import tombstones
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import with_member, zone_of
 from algorithms.units import SECOND
-from playground.model.values import Named, Reach
-from playground.nemesis.injector import ECHO, Lines
-from playground.nemesis.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
+from playground.model import Named, Reach
+from playground.nemesis import ECHO, GLANCE, ROUND_TRIP, STEP_TIMEOUT, Lines, Race, Stage
 from playground.systems.ring.faults.kinds import NEWCOMERS, WEIGHTS
 from playground.systems.ring.faults.staging import RingStage
 from playground.systems.ring.language.verbs import AddNode, Delete, SetWeight
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 SHORT_GRACE = SECOND
 """The longest `tombstone_grace` that a race waits for."""

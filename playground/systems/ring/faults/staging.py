@@ -11,12 +11,8 @@ from algorithms.placement.ring import Member
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, placement
-from playground.model.line import Line
-from playground.model.steps import At, StepAction
-from playground.model.values import Ask, Named, Reach
-from playground.nemesis.injector import Lines, Outcome
-from playground.nemesis.picker import Names
-from playground.nemesis.stage import GLANCE, MOMENT, STEP_TIMEOUT, Stage
+from playground.model import Ask, At, Line, Named, Reach, StepAction
+from playground.nemesis import GLANCE, MOMENT, STEP_TIMEOUT, Lines, Names, Outcome, Stage
 from playground.systems.ring import lookup
 from playground.systems.ring.language.verbs import AddNode, RemoveNode
 

@@ -15,13 +15,11 @@ from typing import TYPE_CHECKING
 from algorithms.machine import Failed, Record, Unknown
 from algorithms.ring.commands import FileFound
 from algorithms.ring.versions import Manifest
-from playground.io.amounts import write_bytes
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
+from playground.io import BadInput, visible, write_bytes
 from playground.systems.ring.language.spool import Spool, spool_of
 
 if TYPE_CHECKING:
-    from playground.system_api.running import Running
+    from playground.system_api import Running
 
 MADE = "input"
 """The name of the generated file."""

@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterable
 from functools import partial
 
 from algorithms.ring.state import State
-from playground.experiments.placement.share import moved
-from playground.scripts.conditions.inquiry import Answer, Inquiry, Nodes
+from playground.experiments.placement import moved
+from playground.scripts.conditions import Answer, Inquiry, Nodes
 from playground.systems.ring.language.files import returned
 from playground.systems.ring.language.verbs import GetFile
 from playground.systems.ring.lookup import (

@@ -15,11 +15,10 @@ from typing import TYPE_CHECKING, BinaryIO, cast
 
 from algorithms.machine import Record
 from algorithms.ring.versions import Chunk, Manifest
-from playground.io.amounts import write_bytes
-from playground.io.errors import BadInput
+from playground.io import BadInput, write_bytes
 
 if TYPE_CHECKING:
-    from playground.system_api.running import Running
+    from playground.system_api import Running
 
 MOST_BYTES = 1 << 30
 """The maximum size of a file."""

@@ -7,18 +7,13 @@ from typing import TYPE_CHECKING
 from lark import Token
 
 from algorithms.machine import Record
-from playground.io.errors import BadInput
-from playground.io.ranges import NODES, Range
-from playground.language.quoting import quote, write_key, write_number
-from playground.language.resolve import Resolution
-from playground.language.words import GrammarError, Words
-from playground.language.write import write_group, write_who
-from playground.model.requests import Request
-from playground.model.values import Choice, Group, Named, Reach, Several, Some, Who
-from playground.systems.store.language.verbs import Flags, read_reach
+from playground.io import NODES, BadInput, Range
+from playground.language import GrammarError, Resolution, Words, quote, write_group, write_key, write_number, write_who
+from playground.model import Choice, Group, Named, Reach, Request, Several, Some, Who
+from playground.systems.store import Flags, read_reach
 
 if TYPE_CHECKING:
-    from playground.system_api.running import Running
+    from playground.system_api import Running
 
 INPUT = "input"
 """This word, unless quoted, means the run's input file."""

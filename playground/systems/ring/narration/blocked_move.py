@@ -10,9 +10,8 @@ from algorithms.ring.ranges import gains
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, names_of
-from playground.health.servers import Servers
-from playground.health.values import SENTENCE
-from playground.text.phrases import listed
+from playground.health import SENTENCE, Servers
+from playground.text import listed
 
 ROOM = SENTENCE - 4
 """The most characters in the sentence. Wrapping wastes a few, and a command must not lose its end."""

@@ -8,7 +8,7 @@ from algorithms.ring.commands import Found
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import placement
 from algorithms.ring.versions import Versions, live_values
-from playground.system_api.client_panel import Operation, PanelColumn, Placement, Replica
+from playground.system_api import Operation, PanelColumn, Placement, Replica
 from playground.systems.ring.checks.translator import plain
 from playground.systems.ring.lookup import servers, table
 

@@ -25,10 +25,9 @@ from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Versions
 from nodes.observation import Turn
-from playground.cluster.event_log.common_sentences import GATEWAYS
-from playground.model.chapter import Chapter, rules_in
-from playground.model.log_line import Sort
-from playground.system_api.service_log import ServiceNotes
+from playground.cluster.event_log import GATEWAYS
+from playground.model import Chapter, Sort, rules_in
+from playground.system_api import ServiceNotes
 
 RING = Chapter(
     "ring",

@@ -10,7 +10,7 @@ from algorithms.ring.eviction import TIMER, Obstacle, obstacle
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring
 from nodes.world import World
-from playground.text.phrases import they
+from playground.text import they
 
 
 class Countdown(NamedTuple):

@@ -7,9 +7,9 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from algorithms.placement.ring import HashRing
 from algorithms.ring.settings import RingSettings
-from playground.io.escaping import visible
+from playground.io import visible
 from playground.systems.ring.movement import Movement
-from playground.text.phrases import listed
+from playground.text import listed
 
 NAMED = 12
 """The keys of so small a store are told by their names."""

@@ -9,9 +9,9 @@ from algorithms.ring import messages as ring
 from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
 from algorithms.ring.table import Ring, names_of
 from algorithms.ring.versions import Chunk, Manifest, Version, Versions
-from playground.system_api.speech import Saying, Sayings, few, literal, shown
-from playground.systems.servers.speech import CONNECTIONS
-from playground.systems.store.speech import LISTING, NO_VALUE
+from playground.system_api import Saying, Sayings, few, literal, shortened_name
+from playground.systems.servers import CONNECTIONS
+from playground.systems.store import LISTING, NO_VALUE
 
 # ---------------------------------------------------------------- reads and writes
 
@@ -33,7 +33,7 @@ def _values(versions: Versions) -> str:
 
 
 def _write(request: ring.WriteRequest) -> str:
-    key = shown(request.key)
+    key = shortened_name(request.key)
     return f"Delete {key}." if request.version.deleted else f"Set {key} to {_value(request.version)}."
 
 
@@ -48,8 +48,8 @@ def _response(response: ring.RingResponse) -> str:
 
 def _store(request: ring.Store) -> str:
     if request.hint_for:
-        return f"Keep {shown(request.key)} as a hint for {request.hint_for}."
-    return f"Store {_values(request.versions)} in {shown(request.key)}."
+        return f"Keep {shortened_name(request.key)} as a hint for {request.hint_for}."
+    return f"Store {_values(request.versions)} in {shortened_name(request.key)}."
 
 
 # ---------------------------------------------------------------- comparing and moving keys
@@ -137,7 +137,7 @@ def _relayed_ack(ack: ring.Ack, sender: str) -> str:
 SAYINGS: Sayings = {
     **CONNECTIONS,
     **LISTING,
-    ring.ReadRequest: Saying(lambda it: f"What is {shown(it.key)}?", asks=True),
+    ring.ReadRequest: Saying(lambda it: f"What is {shortened_name(it.key)}?", asks=True),
     ring.WriteRequest: Saying(_write, asks=True),
     ring.ChangeRequest: Saying(_change, asks=True),
     ring.RepairRequest: Saying(lambda it: f"Repair {few(it.nodes, 'node')}.", asks=True),
@@ -145,9 +145,9 @@ SAYINGS: Sayings = {
     ring.ClientPing: Saying("Are you alive?", asks=True, routine=True),
     ring.ClientAck: Saying("I am alive.", answers=True, routine=True),
     ring.Store: Saying(_store, asks=True),
-    ring.Stored: Saying(lambda it: f"I have stored {shown(it.key)}.", answers=True),
-    ring.Fetch: Saying(lambda it: f"What do you have in {shown(it.key)}?", asks=True),
-    ring.Fetched: Saying(lambda it: f"I have {_values(it.versions)} in {shown(it.key)}.", answers=True),
+    ring.Stored: Saying(lambda it: f"I have stored {shortened_name(it.key)}.", answers=True),
+    ring.Fetch: Saying(lambda it: f"What do you have in {shortened_name(it.key)}?", asks=True),
+    ring.Fetched: Saying(lambda it: f"I have {_values(it.versions)} in {shortened_name(it.key)}.", answers=True),
     ring.StartRepair: Saying("Compare your keys with the others."),
     ring.Compare: Saying(
         lambda it: "Do our hashes of this range match?" if it.span else "Do the hashes of our keys match?",

@@ -13,7 +13,7 @@ from algorithms.ring.messages import RingResponse, WriteRequest
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import NOTHING, Dot, Version, Versions, covers, join
 from nodes.observation import Turn
-from playground.system_api.replicas import DELETED, Fact, KeyObserver, time_of_day, unquoted_value
+from playground.system_api import DELETED, Fact, KeyObserver, time_of_day, unquoted_value
 from playground.systems.ring.checks.translator import plain
 from playground.systems.ring.lookup import newest, store_of
 

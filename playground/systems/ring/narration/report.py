@@ -18,10 +18,9 @@ from algorithms.ring.versions import size_of
 from algorithms.ring.view import HotKey, RingView
 from nodes.observation import Turn
 from nodes.world import World
-from playground.health.holdings import gains
-from playground.io.amounts import write_bytes
-from playground.system_api.inspection import Removed
-from playground.system_api.system import Holdings, Section
+from playground.health import gains
+from playground.io import write_bytes
+from playground.system_api import Holdings, Removed, Section
 from playground.systems.ring.lookup import alive, newest, servers, store_of, table
 from playground.systems.ring.movement import gains_by_modulo
 

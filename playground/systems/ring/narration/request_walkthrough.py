@@ -45,13 +45,12 @@ from algorithms.ring.state import State
 from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.versions import Version, Versions, covers, join, live_values
 from nodes.observation import Turn
-from playground.health.story import cites
-from playground.system_api.followed import Remark, Tone
-from playground.system_api.following import Following, Reaction, Tracer, Trail, sends, shown
+from playground.health import cites
+from playground.system_api import Following, Reaction, Remark, Tone, Tracer, Trail, sends, shown
 from playground.systems.ring.lookup import newest
 from playground.systems.ring.narration.fault_walkthrough.walk import RingReaction
 from playground.systems.ring.workload import unpadded
-from playground.text.phrases import lasting, listed, they
+from playground.text import lasting, listed, they
 
 _MOST_LISTED = 5
 """The number of nodes that a sentence names before it abbreviates the list."""

@@ -10,12 +10,11 @@ from typing import NamedTuple
 
 from algorithms.machine import Save, counted
 from algorithms.ring.storage import PREFIX
-from playground.health.response import Response, Stage, degraded, stuck, working
-from playground.health.values import Health, Status
+from playground.health import Health, Response, Stage, Status, degraded, stuck, working
 from playground.systems.ring.lookup import live_keys, store_of
 from playground.systems.ring.movement import copies_of
 from playground.systems.ring.state import MOST_COPIES, RingState
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 
 class KeysByReplicaCount(NamedTuple):

@@ -40,18 +40,15 @@ from algorithms.ring.table import Ring
 from algorithms.ring.versions import VectorClock, covers
 from nodes.agenda import Arrival
 from nodes.observation import Turn
-from playground.health.response import Response
-from playground.health.story import Narrator, cites
-from playground.health.timeline import Timeline
-from playground.health.values import Health, Line, LineKind, Status
-from playground.io.escaping import visible
+from playground.health import Health, Line, LineKind, Narrator, Response, Status, Timeline, cites
+from playground.io import visible
 from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import Change, copies_of, divisor
 from playground.systems.ring.narration.event_log import MAX_KEYS
 from playground.systems.ring.narration.eviction import Countdown, HeldBack
 from playground.systems.ring.narration.tile_line import ring_line
 from playground.systems.ring.state import RingState
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 _MOST_LISTED = 5
 """How many nodes the line about a healed partition names."""

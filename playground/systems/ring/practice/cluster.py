@@ -9,8 +9,7 @@ from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import WriteRequest
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import Dot, VectorClock, Version
-from playground.teaching.practice.bench import MachineHarness
-from playground.teaching.practice.draws import Draws
+from playground.teaching.practice import Draws, MachineHarness
 
 Cluster = MachineHarness[RingMachine]
 

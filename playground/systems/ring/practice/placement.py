@@ -15,9 +15,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import position_of
 from algorithms.wording import join_with_and
 from playground.systems.ring.practice.cluster import Cluster, holders, node_names, started, write_of
-from playground.teaching.practice.answers import SomeOf
-from playground.teaching.practice.case import POSITIONS, Case, CirclePicture, Kind, Point
-from playground.teaching.practice.draws import Draws
+from playground.teaching.practice import POSITIONS, Case, CirclePicture, Draws, Kind, Point, SomeOf
 
 KEYS = tuple(Point(position_of(RingSettings())(key) * POSITIONS // TOP, key) for key in "ABCDEFGHJKLMPSTUVXYZ")
 """Letters that look like no digit, and do not mean N, R, W or "quit"."""

@@ -13,9 +13,7 @@ from algorithms.ring.commands import Quorum
 from algorithms.ring.messages import Fetched, ReadRequest, RingResponse, Store
 from algorithms.ring.settings import RingSettings
 from playground.systems.ring.practice.cluster import Cluster, holders, node_names, started, write_of
-from playground.teaching.practice.answers import yes_or_no
-from playground.teaching.practice.case import Case, Kind, Table
-from playground.teaching.practice.draws import Draws
+from playground.teaching.practice import Case, Draws, Kind, Table, yes_or_no
 
 KEY = "x"
 NODES = node_names(6)

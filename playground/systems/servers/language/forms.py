@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.model.forms import Form, Forms
+from playground.model import Form, Forms
 
 FORMS = Forms(
     verbs="playground.systems.servers.language.verbs",

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 from algorithms.machine import Record, Terminate
-from playground.language.words import Words
-from playground.language.write import write_who
-from playground.model.requests import Request
-from playground.model.values import Who
-from playground.system_api.system import AtServer
+from playground.language import Words, write_who
+from playground.model import Request, Who
+from playground.system_api import AtServer
 
 
 class ShutDown(Record, frozen=True):

@@ -5,7 +5,7 @@ They are used for grammar, help and completion, and import no algorithm.
 
 from __future__ import annotations
 
-from playground.model.forms import Flags, Form, Forms, Question
+from playground.model import Flags, Form, Forms, Question
 
 RULES = r"""
 reach: (REACH_FLAG INTEGER)*

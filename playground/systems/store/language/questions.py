@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms import kv
-from playground.scripts.conditions.inquiry import Answer, Inquiry
+from playground.scripts.conditions import Answer, Inquiry
 
 
 def _value(inquiry: Inquiry, key: str, where: str = "") -> kv.Value:

@@ -7,14 +7,12 @@ import json
 from lark import Token
 
 from algorithms import kv
-from playground.io.ranges import SOME
-from playground.language.quoting import quote, write_key, write_value
-from playground.language.words import GrammarError, Words
-from playground.model import values
-from playground.model.requests import Request, its_value
+from playground.io import SOME
+from playground.language import GrammarError, Words, quote, write_key, write_value
+from playground.model import Reach, Request, its_value
 
 Flags = tuple[tuple[Token, Token], ...]
-Reaching = tuple[kv.Command, values.Reach]
+Reaching = tuple[kv.Command, Reach]
 
 
 class Verbs(Words):
@@ -36,7 +34,7 @@ class Verbs(Words):
         return kv.Append(key, value if isinstance(value, str) else json.dumps(value))
 
 
-def read_reach(flags: Flags, verb: str, known: str) -> values.Reach:
+def read_reach(flags: Flags, verb: str, known: str) -> Reach:
     """Read the numbers of quorum flags. Each flag may appear once, and only if the verb supports it."""
     found: dict[str, int] = {}
     for flag, number in flags:
@@ -50,7 +48,7 @@ def read_reach(flags: Flags, verb: str, known: str) -> values.Reach:
         if int(number) not in SOME:
             raise GrammarError(number, f"{flag} must be at least 1, not {number}")
         found[letter] = int(number)
-    return values.Reach(**found)
+    return Reach(**found)
 
 
 REQUESTS = {

@@ -10,8 +10,7 @@ from collections.abc import Callable
 from algorithms.ballots import Quorums
 from nodes.observation import Observation
 from nodes.world import World
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult
+from playground.checks import CheckResult, never
 from playground.systems.synod.checks.rules import GUARANTEES, NAMES, SynodRules
 
 

@@ -10,7 +10,7 @@ from algorithms.synod.machine import CELL, SynodMachine
 from algorithms.synod.messages import Accept, Accepted, AcceptorState, LastRound, Prepare, Promise
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import Held, ProtocolInvariants, sent
+from playground.checks import Held, ProtocolInvariants, sent
 
 PAPER = "Paxos Made Simple"
 

@@ -13,9 +13,8 @@ from algorithms.machine import Machine
 from algorithms.synod.machine import SynodMachine
 from algorithms.synod.messages import Accepted, ProposeRequest
 from algorithms.synod.settings import SynodSettings
-from playground.experiments.model_checking.fingerprint import fingerprint
-from playground.experiments.model_checking.model import Envelope, Model, Situation
-from playground.model.spec import Spec, service_of
+from playground.experiments.model_checking import Envelope, Model, Situation, fingerprint_of
+from playground.model import Spec, service_of
 from playground.systems.synod.checks.stateright import REGISTER
 
 ACCEPTORS = ("n1", "n2", "n3")
@@ -51,7 +50,7 @@ def learned(machine: Machine) -> str | None:
 def state_of(machine: Machine) -> Hashable:
     """The promises matter until phase 2 begins. Refusals and waiting clients change nothing that follows."""
     past = () if isinstance(machine, SynodMachine) and machine.proposer.phase == "prepare" else ("promises",)
-    return fingerprint(machine, ("refusals", "accepts", "_waiting", "_asks", *past))
+    return fingerprint_of(machine, ("refusals", "accepts", "_waiting", "_asks", *past))
 
 
 def may_arrive(learner: str, envelope: Envelope) -> bool:

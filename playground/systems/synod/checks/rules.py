@@ -13,9 +13,9 @@ from algorithms.synod.messages import Accept, Accepted, AcceptorState, Prepare, 
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
+from playground.checks import Findings
 from playground.systems.synod.checks.evidence import Choice, Evidence
-from playground.text.values import join_with_and
+from playground.text import join_with_and
 
 AGREEMENT = "agreement"
 VALIDITY = "validity"

@@ -10,7 +10,7 @@ from functools import partial
 from typing import NamedTuple
 
 from algorithms.machine import Effect, Event, Received, Record, Send, Started
-from playground.experiments.model_checking.model import Envelope, Model, Situation
+from playground.experiments.model_checking import Envelope, Model, Situation
 
 SERVERS = ("0", "1", "2")
 CLIENTS = ("3", "4")

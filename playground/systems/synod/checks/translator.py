@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from algorithms.machine import Ok, Record
 from algorithms.synod.commands import Learn, Propose
-from playground.checks.histories import history
+from playground.checks import Argument, Key, OperationTranslator, Value, without_result
 
 DECREE = "decree"
 """The only key."""
 
 
-class SynodTranslator(history.OperationTranslator):
+class SynodTranslator(OperationTranslator):
     """Reads requests. Both operations return the chosen value."""
 
-    def call(self, command: Record) -> tuple[str, history.Key, history.Argument] | None:
+    def call(self, command: Record) -> tuple[str, Key, Argument] | None:
         match command:
             case Propose(value):
                 return "propose", DECREE, value
@@ -22,7 +22,7 @@ class SynodTranslator(history.OperationTranslator):
             case _:
                 return None
 
-    def outcome(self, command: Record, result: Record) -> tuple[str, history.Value]:
+    def outcome(self, command: Record, result: Record) -> tuple[str, Value]:
         if isinstance(result, Ok):
             return "ok", result.value
-        return history.without_result(result), None
+        return without_result(result), None

@@ -13,11 +13,8 @@ from algorithms.synod.commands import Learn, Propose
 from algorithms.synod.settings import SynodSettings
 from algorithms.synod.view import SynodView
 from nodes.observation import Turn
-from playground.model.spec import ServiceSpec
-from playground.model.values import Ask
-from playground.nemesis.injector import Lines
-from playground.nemesis.picker import Names, minority_of
-from playground.nemesis.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
+from playground.model import Ask, ServiceSpec
+from playground.nemesis import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Lines, Names, Race, Stage, minority_of
 from playground.systems.synod.lookup import views
 
 

@@ -5,7 +5,7 @@ They are used for grammar, help and completion, and import no algorithm.
 
 from __future__ import annotations
 
-from playground.model.forms import NODE, NUMBER, Form, Forms, Gives, Question
+from playground.model import NODE, NUMBER, Form, Forms, Gives, Question
 
 FORMS = Forms(
     verbs="playground.systems.synod.language.verbs",

@@ -11,7 +11,7 @@ from functools import partial
 
 from algorithms.ballots import Ballot
 from algorithms.synod.view import SynodView
-from playground.scripts.conditions.inquiry import Answer, Inquiry, Nodes, Value
+from playground.scripts.conditions import Answer, Inquiry, Nodes, Value
 from playground.systems.synod import lookup
 from playground.systems.synod.report import SynodLedger
 

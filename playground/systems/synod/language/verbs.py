@@ -6,9 +6,8 @@ from lark import Token
 
 from algorithms import kv
 from algorithms.synod.commands import Learn, Propose
-from playground.language.quoting import quote
-from playground.language.words import Words
-from playground.model.requests import Request, its_value
+from playground.language import Words, quote
+from playground.model import Request, its_value
 
 
 class Verbs(Words):

@@ -12,11 +12,8 @@ from algorithms.machine import Asked
 from algorithms.maelstrom.protocol import encode
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.evidence import Evidence, leaders
-from playground.checks.findings import Findings
-from playground.checks.histories.history import Operation
-from playground.checks.verdict import CheckResult, Finding, Lead, with_guarantees
-from playground.io.escaping import brief
+from playground.checks import CheckResult, Evidence, Finding, Findings, Lead, Operation, leaders, with_guarantees
+from playground.io import brief
 from playground.usercode.hosts.maelstrom.client import WindDown
 from playground.usercode.hosts.maelstrom.consistency import CONSISTENCY, consistency
 from playground.usercode.hosts.maelstrom.evidence import has_succeeded, of_elections, of_peers, of_requests, of_servers
@@ -25,7 +22,7 @@ from playground.usercode.hosts.maelstrom.report import Ledger, lives, overload, 
 from playground.usercode.hosts.maelstrom.rules.declared import ASSERTIONS
 from playground.usercode.hosts.maelstrom.rules.results import results_of
 from playground.usercode.hosts.maelstrom.server import NO_CRASH, NOT_RECORDED, PROTOCOL, Offence, Server
-from playground.usercode.hosts.program.failures import which_exception
+from playground.usercode.hosts.program import which_exception
 
 ONE_LEADER = "one-leader"
 SAME_STORE = "same-store"

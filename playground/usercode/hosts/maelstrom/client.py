@@ -27,9 +27,8 @@ from algorithms.machine import (
 )
 from algorithms.maelstrom.protocol import DEFINITE, MALFORMED, OWN, WORKLOADS, Body, ErrorCode, Message, Rpc, encode
 from nodes.random_streams import RandomStream
-from playground.checks.histories.history import Compound
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
+from playground.checks import Compound
+from playground.io import BadInput, brief, nearest
 from playground.usercode.hosts.maelstrom.delivery import Delivery
 from playground.usercode.hosts.maelstrom.keys import ActiveKeys
 from playground.usercode.hosts.maelstrom.retrying import ERROR_START

@@ -13,16 +13,25 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.maelstrom.protocol import CONVERGENT, OWN
-from playground.checks.drawing import Proof, these
-from playground.checks.evidence import Evidence, Remark, Seen
-from playground.checks.findings import Findings
-from playground.checks.histories.history import Operation
-from playground.checks.histories.lines import write_lines
-from playground.checks.holds import WORST_FIRST, as_verdict
-from playground.checks.models import check
-from playground.checks.search import never
-from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding, linearizability_result
-from playground.io.errors import BadInput
+from playground.checks import (
+    MAX_FINDINGS,
+    WORST_FIRST,
+    CheckResult,
+    Evidence,
+    Finding,
+    Findings,
+    Operation,
+    Proof,
+    Remark,
+    Seen,
+    as_verdict,
+    check,
+    linearizability_result,
+    never,
+    these,
+    write_lines,
+)
+from playground.io import BadInput
 from playground.usercode.hosts.maelstrom.rules.declared import declared_in
 from playground.usercode.hosts.maelstrom.rules.requests import checked
 from playground.usercode.hosts.maelstrom.settings import MaelstromSettings

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import Counter
 
 from algorithms.maelstrom.protocol import Message, Numbered
-from playground.io.escaping import brief
+from playground.io import brief
 from playground.usercode.hosts.maelstrom.settings import MaelstromSettings
 
 

@@ -16,8 +16,8 @@ from algorithms.machine import Send
 from algorithms.maelstrom.protocol import INDEPENDENT, SHARED_SERVICES, WORKLOADS, ErrorCode, Message
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn, Watch
-from playground.model.spec import Spec
-from playground.runner.run import Run
+from playground.model import Spec
+from playground.runner import Run
 from playground.usercode.hosts.maelstrom.report import lives
 from playground.usercode.hosts.maelstrom.specs import hosted, settings_of
 

@@ -7,8 +7,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from algorithms.maelstrom.protocol import INDEPENDENT
-from playground.checks.evidence import NO_LEADER, Evidence, Remark, Seen, answered, heard
-from playground.checks.histories.history import Operation
+from playground.checks import NO_LEADER, Evidence, Operation, Remark, Seen, answered, heard
 from playground.usercode.hosts.maelstrom.rules.results import of_rules
 from playground.usercode.hosts.maelstrom.server import Lives
 

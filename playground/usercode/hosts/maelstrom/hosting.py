@@ -15,17 +15,10 @@ from msgspec.structs import replace
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import OWN, WORKLOADS
-from playground.config.own_code import OPTIONS, NodeOptions, node_options
-from playground.config.sandboxing import is_sandboxed, require_sandbox, sandboxed
-from playground.io import consent
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import as_argument, visible, written
-from playground.io.input_file import read_text
-from playground.io.python_syntax import bare_code
-from playground.io.unpacking import room_for
-from playground.model.spec import Spec
-from playground.model.values import PluginRequest
-from playground.scripts.files.scenario import load
+from playground.config import OPTIONS, NodeOptions, is_sandboxed, node_options, require_sandbox, sandboxed
+from playground.io import BadInput, as_argument, bare_code, consent, nearest, read_text, room_for, visible, written
+from playground.model import PluginRequest, Spec
+from playground.scripts.files import load
 from playground.usercode.hosts.maelstrom.client import Call
 from playground.usercode.hosts.maelstrom.dry_run import find_workload
 from playground.usercode.hosts.maelstrom.guests.access import access_to

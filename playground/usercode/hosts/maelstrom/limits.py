@@ -1,14 +1,12 @@
 """The rows of users' own nodes in the table of limits."""
 
+from playground.io import LONG_COMPUTATION, MEMORY, OUTPUT, Limit, size
 from playground.io import sandbox as confinement
-from playground.io.limits import Limit, size
-from playground.io.long_computations import LONG_COMPUTATION
-from playground.io.run_limits import MEMORY, OUTPUT
 from playground.usercode.hosts.maelstrom.guests import program, sandbox, supervision, transcript
 from playground.usercode.hosts.maelstrom.relays import MOST_RELAYS
 from playground.usercode.hosts.maelstrom.search.cluster import MOST_STEPS
 from playground.usercode.hosts.maelstrom.server import FLOOD
-from playground.usercode.hosts.program.flood import ONE_WAY, SURPLUS
+from playground.usercode.hosts.program import ONE_WAY, SURPLUS
 
 ENDS = "The node ends, and the check `no-crash` fails."
 

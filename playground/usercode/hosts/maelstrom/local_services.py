@@ -10,7 +10,7 @@ from msgspec import Meta, Raw, Struct
 from algorithms.machine import Append, CancelTimer, Effect, Erase, Record, Save, Saved, SetTimer, Trim
 from algorithms.maelstrom.protocol import Body
 from algorithms.units import MS
-from playground.io.ranges import CENTURY
+from playground.io import CENTURY
 
 Name = Annotated[str, Meta(pattern=r"^[^(]", max_length=200)]
 """The server's own timers have names in parentheses."""

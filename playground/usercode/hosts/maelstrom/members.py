@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from nodes.world import World
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.usercode.hosts.maelstrom.report import lives
 from playground.usercode.hosts.maelstrom.shared import MembersChanged
 

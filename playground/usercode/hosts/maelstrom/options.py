@@ -13,20 +13,22 @@ from algorithms.maelstrom.protocol import OWN
 from algorithms.units import MS, SECOND
 from nodes.draws import typical
 from nodes.faults import Constant
-from playground.config.set_option import apply_set_options
-from playground.io.amounts import read_latency
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
-from playground.io.ranges import CLIENTS, NODES, TIME, Range
-from playground.language import read_duration, write_duration
-from playground.model.line import Line
-from playground.model.spec import Spec
-from playground.model.steps import Now, StepAction, StepActions, Wait
-from playground.model.values import Named, OnLinks
-from playground.nemesis.fault_kinds import GROUPS
-from playground.nemesis.nemesis import Nemesis
-from playground.nemesis.schedule import UNIFORM, Chaos, kinds_for
-from playground.scripts.files.scenario import Scenario
+from playground.config import apply_set_options
+from playground.io import (
+    CLIENTS,
+    NODES,
+    TIME,
+    BadInput,
+    Range,
+    brief,
+    nearest,
+    read_duration,
+    read_latency,
+    write_duration,
+)
+from playground.model import Line, Named, Now, OnLinks, Spec, StepAction, StepActions, Wait
+from playground.nemesis import GROUPS, UNIFORM, Chaos, Nemesis, kinds_for
+from playground.scripts.files import Scenario
 from playground.usercode.hosts.maelstrom.recognition import class_in
 from playground.usercode.hosts.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, MaelstromSettings
 from playground.usercode.hosts.maelstrom.specs import hosted, with_settings

@@ -13,7 +13,7 @@ from itertools import pairwise
 from typing import Any, NamedTuple
 
 from algorithms.maelstrom.protocol import WORKLOADS
-from playground.io.escaping import visible
+from playground.io import visible
 from playground.usercode.hosts.maelstrom.search.values import Writer, text
 from playground.usercode.hosts.variables import names as raft
 from playground.usercode.hosts.variables.names import NAMES, normal

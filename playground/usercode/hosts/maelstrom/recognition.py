@@ -18,12 +18,11 @@ from typing import Literal
 
 import algorithms
 from algorithms.maelstrom.node import Node
+from playground.io import bare_code, imported_names, parsed, read_text
 from playground.io.fresh.libraries import has_unknown_imports
-from playground.io.input_file import read_text
-from playground.io.python_syntax import bare_code, imported_names, parsed
 from playground.usercode.hosts.maelstrom.guests.python_class import Code
 from playground.usercode.hosts.maelstrom.guests.python_program import PythonProgram, invocation_of
-from playground.usercode.hosts.program.process import Refused
+from playground.usercode.hosts.program import Refused
 
 NodeKind = Literal["class", "machine", "python-program", ""]
 """A `Node` or another class with `on_message`, a class with `handle`, a Maelstrom program in Python, or none."""

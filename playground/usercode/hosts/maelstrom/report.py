@@ -11,19 +11,18 @@ from algorithms.maelstrom.protocol import encode
 from nodes.faults import Pause
 from nodes.observation import Injected, Observation, Turn
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder, Operation
-from playground.io.escaping import visible
-from playground.language import write_duration
-from playground.meters.recorder.statistics import latencies
-from playground.record.measured.latencies import percentile
-from playground.system_api.system import Section
+from playground.checks import HistoryRecorder, Operation
+from playground.io import visible, write_duration
+from playground.meters import latencies
+from playground.record import percentile
+from playground.system_api import Section
 from playground.usercode.hosts.maelstrom.client import ClientLives, WindDown
 from playground.usercode.hosts.maelstrom.evidence import has_succeeded
 from playground.usercode.hosts.maelstrom.local_services import contents
 from playground.usercode.hosts.maelstrom.server import Lives, Server
 from playground.usercode.hosts.maelstrom.settings import MaelstromSettings
 from playground.usercode.hosts.maelstrom.workloads import MaelstromTranslator, json_of
-from playground.usercode.hosts.program.tracebacks import Tracebacks
+from playground.usercode.hosts.program import Tracebacks
 
 SETS = ("broadcast", "g-set")
 LONG_FAILURE = 10

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from algorithms.machine import Failed, Record, Unknown
 from algorithms.maelstrom.protocol import OWN, ErrorCode, encode
 from algorithms.units import MS, SECOND
-from playground.checks.histories.history import Operation
+from playground.checks import Operation
 from playground.usercode.hosts.maelstrom.rules.declared import declared_in
 from playground.usercode.hosts.maelstrom.rules.requests import drawn
 from playground.usercode.hosts.maelstrom.settings import MaelstromSettings

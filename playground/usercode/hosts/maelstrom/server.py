@@ -48,10 +48,8 @@ from algorithms.maelstrom.protocol import (
     encode,
 )
 from algorithms.units import MS, SECOND
-from playground.checks.evidence import MOST_REMARKS, Remark
-from playground.io.deadline import check_time
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief, visible, visible_lines
+from playground.checks import MOST_REMARKS, Remark
+from playground.io import BadInput, brief, check_time, nearest, visible, visible_lines
 from playground.usercode.hosts.maelstrom.delivery import Delivery
 from playground.usercode.hosts.maelstrom.guests.guest import (
     ADMITTED,
@@ -68,7 +66,7 @@ from playground.usercode.hosts.maelstrom.rules.declared import ASSERTIONS, Viola
 from playground.usercode.hosts.maelstrom.setting_up import next_look
 from playground.usercode.hosts.maelstrom.settings import REPEATABLE, Setup
 from playground.usercode.hosts.maelstrom.shared import MembersChanged, Shared
-from playground.usercode.hosts.variables.copies import value_of
+from playground.usercode.hosts.variables import value_of
 
 NOT_RECORDED = "cannot go on: the recording ends here, and a recording never starts any code"
 """How a server ends if it is played from a transcript, and gets an input that the saved run did not have."""

@@ -8,10 +8,8 @@ import msgspec
 
 from algorithms.machine import Microseconds, Record
 from algorithms.maelstrom.protocol import MALFORMED
-from playground.checks.transactions.levels import level_named
-from playground.io.errors import BadInput
-from playground.io.ranges import PERCENT, TIME_OR_NONE, Range, Ranges
-from playground.io.tables import Table
+from playground.checks import level_named
+from playground.io import PERCENT, TIME_OR_NONE, BadInput, Range, Ranges, Table
 
 NAME = "maelstrom"
 SERVICES_NODE = "services"

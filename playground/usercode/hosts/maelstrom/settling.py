@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING
 
 from algorithms.machine import Failed, Record, Unknown
 from algorithms.maelstrom.protocol import CONVERGENT, OWN, encode
-from playground.model.values import Ask, PluginRequest
-from playground.text.values import join_with_and
+from playground.model import Ask, PluginRequest
+from playground.text import join_with_and
 from playground.usercode.hosts.maelstrom.consistency import consistency
 from playground.usercode.hosts.maelstrom.report import Ledger, lives, servers
 from playground.usercode.hosts.maelstrom.retrying import (
@@ -34,8 +34,8 @@ from playground.usercode.hosts.maelstrom.workloads import json_of, positions_aft
 
 if TYPE_CHECKING:
     from nodes.world import World
-    from playground.model.spec import Spec
-    from playground.system_api.running import Running
+    from playground.model import Spec
+    from playground.system_api import Running
 
 # The time between two rounds of requests, in microseconds.
 ROUND = 250_000

@@ -7,8 +7,8 @@ from typing import Any
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.io.errors import BadInput
-from playground.model.spec import ServiceSpec, Spec
+from playground.io import BadInput
+from playground.model import ServiceSpec, Spec
 from playground.usercode.hosts.maelstrom.settings import NAME, MaelstromSettings
 
 

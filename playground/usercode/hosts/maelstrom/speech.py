@@ -7,7 +7,7 @@ from functools import lru_cache
 from typing import Any
 
 from algorithms.maelstrom.protocol import ADDRESSING, Message, Numbered
-from playground.system_api.speech import Saying, Sayings, spelled_out
+from playground.system_api import Saying, Sayings, spelled_out
 
 
 def is_heartbeat(type_name: str, body: Mapping[str, Any]) -> bool:

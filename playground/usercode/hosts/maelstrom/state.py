@@ -14,14 +14,12 @@ from algorithms.maelstrom.protocol import Message
 from nodes.agenda import Arrival
 from nodes.node import Node
 from nodes.observation import Turn
-from playground.health.state import Leader, Member, ServiceState
-from playground.health.story import Narrator
-from playground.health.values import Health, Status
-from playground.io.escaping import brief
-from playground.text.phrases import lasting
+from playground.health import Health, Leader, Member, Narrator, ServiceState, Status
+from playground.io import brief
+from playground.text import lasting
 from playground.usercode.hosts.maelstrom.portrait import REQUESTS, LogTail, Portrait, portrait_of
 from playground.usercode.hosts.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, Server
-from playground.usercode.hosts.variables.copies import value_of
+from playground.usercode.hosts.variables import value_of
 
 ELECTION = "election"
 MOST_CAMPAIGNS = 3

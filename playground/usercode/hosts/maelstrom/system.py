@@ -30,18 +30,12 @@ from algorithms.maelstrom.protocol import CONVERGENT, LOCAL_SERVICES, OPERATOR, 
 from nodes.node import Factory
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.histories.history import Compound, HistoryRecorder, Key
-from playground.config.own_code import OPTIONS, with_node
-from playground.io import consent
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument
-from playground.language.names import no_such
-from playground.model.chapter import Chapter
-from playground.model.log_line import Sort
-from playground.model.requests import nodes_of, verb_of
-from playground.model.values import Ask, PluginRequest, names_in
-from playground.system_api.service_log import ServiceNotes
-from playground.system_api.system import (
+from playground.checks import Compound, HistoryRecorder, Key
+from playground.config import OPTIONS, with_node
+from playground.io import BadInput, as_argument, consent
+from playground.language import no_such
+from playground.model import Ask, Chapter, PluginRequest, Sort, names_in, nodes_of, verb_of
+from playground.system_api import (
     Checker,
     Checking,
     FaultModel,
@@ -49,6 +43,7 @@ from playground.system_api.system import (
     Machines,
     Messaging,
     Requests,
+    ServiceNotes,
     System,
     UserCode,
     Welcome,
@@ -76,11 +71,11 @@ from playground.usercode.hosts.maelstrom.settling import Settling, repair_time
 from playground.usercode.hosts.maelstrom.shared import MembersChanged
 from playground.usercode.hosts.maelstrom.state import MaelstromNarrator, MaelstromState
 from playground.usercode.hosts.maelstrom.workloads import Draws, MaelstromTranslator
-from playground.usercode.hosts.variables.copies import copy_of
+from playground.usercode.hosts.variables import copy_of
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
-    from playground.system_api.running import Running
+    from playground.model import ServiceSpec, Spec
+    from playground.system_api import Running
 
 
 class MaelstromLog(ServiceNotes):

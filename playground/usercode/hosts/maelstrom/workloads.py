@@ -14,17 +14,9 @@ import msgspec
 from algorithms.machine import Failed, Ok, Record, Unknown
 from algorithms.maelstrom.protocol import Body, Message, Rpc
 from nodes.random_streams import RandomStream
-from playground.checks.histories.history import (
-    Argument,
-    Compound,
-    Details,
-    Key,
-    OperationTranslator,
-    Value,
-    without_result,
-)
-from playground.io.ranges import WHOLE
-from playground.model.workload import Operations, WorkloadSpec
+from playground.checks import Argument, Compound, Details, Key, OperationTranslator, Value, without_result
+from playground.io import WHOLE
+from playground.model import Operations, WorkloadSpec
 from playground.usercode.hosts.maelstrom.keys import ActiveKeys
 from playground.usercode.hosts.maelstrom.rules.declared import requests_of
 from playground.usercode.hosts.maelstrom.rules.requests import content_of, drawn

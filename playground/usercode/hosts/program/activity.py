@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 
-from playground.checks.evidence import Remark
+from playground.checks import Remark
 from playground.usercode.hosts.program.calls import (
     ERROR,
     NOTHING,

@@ -8,12 +8,11 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from playground.io.escaping import brief
+from playground.io import Table, brief
 from playground.io.fresh.commands import command_called
 from playground.io.fresh.libraries import HARMLESS, libraries_of, with_later_imports
-from playground.io.tables import Table
-from playground.model.spec import ClientSpec
-from playground.system_api.registry import system_of
+from playground.model import ClientSpec
+from playground.system_api import system_of
 from playground.usercode.hosts.program.calls import NEXT_TERMINAL, Launch
 from playground.usercode.hosts.program.checks.rules import rules_in
 from playground.usercode.hosts.program.env import with_values
@@ -24,11 +23,11 @@ from playground.usercode.hosts.program.settings import (
     programs,
     scripts,
 )
-from playground.usercode.hosts.program.start_line import CURL, start_line
+from playground.usercode.hosts.program.start_line import CURL, parse_start_line
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
-    from playground.system_api.adapter import Adapter
+    from playground.model import ServiceSpec, Spec
+    from playground.system_api import Adapter
 
 ADMIN = "admin"
 CURL_MODULE = "playground.usercode.hosts.program.curl"
@@ -175,7 +174,7 @@ def _variables(node: str, spec: Spec, ports: dict[int, tuple[str, Adapter]]) -> 
 
 def _libraries(service: ServiceSpec) -> tuple[str, ...]:
     """The libraries of all its programs, which then share one warm parent."""
-    lines = [start_line(each).words for each in programs(service)]
+    lines = [parse_start_line(each).words for each in programs(service)]
     modules = [words[1] if words[0] == "-m" else words[0] for words in lines if is_module_or_command(words[0])]
     imported = (name for each in dict.fromkeys(scripts(service)) for name in libraries_of(str(each)))
     ours = [CURL_MODULE] if CURL in modules else []

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from enum import Enum, auto
 from itertools import takewhile
 
-from playground.io.long_computations import are_allowed, long_limit
+from playground.io import are_allowed, long_limit
 from playground.usercode.hosts.program.calls import COMPUTE_LIMIT, Launch
 
 HASTE = 0.05

@@ -10,9 +10,8 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, visible
-from playground.text.values import join_with_and
+from playground.io import BadInput, as_argument, visible
+from playground.text import join_with_and
 
 SHORTEST_MASKED = 8
 """Characters. A shorter value, such as `1` or `billing`, is rarely a secret, and often occurs in unrelated text."""

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from playground.io.python_sources import is_installed, is_ours, is_own
+from playground.io import is_installed, is_ours, is_own
 
 Frame = tuple[str, int]
 """A file and a line."""

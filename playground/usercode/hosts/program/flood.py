@@ -6,8 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from algorithms.units import SECOND
-from playground.io.escaping import brief
-from playground.io.run_limits import TooManyMessages
+from playground.io import TooManyMessages, brief
 from playground.usercode.hosts.program.calls import Accepted, Bytes, Call, Connect, News, Packet
 from playground.usercode.hosts.program.failures import sentence
 

@@ -40,8 +40,8 @@ from algorithms.machine import (
     WallClock,
 )
 from nodes.random_streams import RandomStream
-from playground.cluster.debugging import passed_over
-from playground.io.run_limits import OVER_LIMIT
+from playground.cluster import passed_over
+from playground.io import OVER_LIMIT
 from playground.usercode.hosts.program import calls, pitfalls
 from playground.usercode.hosts.program.activity import Activity
 from playground.usercode.hosts.program.calls import EPOCH, NEXT_TERMINAL, Launch, News, script_of
@@ -54,7 +54,7 @@ from playground.usercode.hosts.program.packets import Datagram, Directory, Segme
 from playground.usercode.hosts.program.process import Process
 from playground.usercode.hosts.program.transport import Transport
 from playground.usercode.hosts.program.views import FUNCTIONS, ClientView, Flush, ProgramView
-from playground.usercode.hosts.variables.reading import VariableSnapshot
+from playground.usercode.hosts.variables import VariableSnapshot
 
 if TYPE_CHECKING:
     from playground.usercode.hosts.program.trio_sockets import Interface

@@ -11,9 +11,9 @@ from collections.abc import Container
 
 from algorithms.machine import Answer, Effect, Note, Record
 from nodes.random_streams import RandomStream
-from playground.checks.evidence import Remark
-from playground.model.sockets import SocketData, SocketEnded, SocketReset
-from playground.serve.gateway import OUTSIDE, HungUp, Written
+from playground.checks import Remark
+from playground.model import SocketData, SocketEnded, SocketReset
+from playground.serve import OUTSIDE, HungUp, Written
 from playground.usercode.hosts.program import pitfalls
 from playground.usercode.hosts.program.activity import Activity
 from playground.usercode.hosts.program.calls import (

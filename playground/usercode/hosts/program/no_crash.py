@@ -8,16 +8,15 @@ from typing import TYPE_CHECKING
 from algorithms.machine import Failed, Ok, Unknown
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.findings import Findings
-from playground.checks.verdict import CheckResult
-from playground.nemesis.program_lives import machine_on
-from playground.system_api.system import AllUp
+from playground.checks import CheckResult, Findings
+from playground.nemesis import machine_on
+from playground.system_api import AllUp
 from playground.usercode.hosts.program.activity import Activity
 from playground.usercode.hosts.program.failures import exception_of, which_exception
 from playground.usercode.hosts.program.views import ProgramView
 
 if TYPE_CHECKING:
-    from playground.system_api.running import Running
+    from playground.system_api import Running
 
 NO_CRASH = "no-crash"
 RETRY = 250_000

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from playground.checks.evidence import Remark
-from playground.io.escaping import brief
-from playground.nemesis.program_lives import Life
-from playground.text.values import join_with_and
+from playground.checks import Remark
+from playground.io import brief
+from playground.nemesis import Life
+from playground.text import join_with_and
 from playground.usercode.hosts.program.activity import Activity
 
 

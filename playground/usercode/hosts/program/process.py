@@ -16,16 +16,24 @@ from time import monotonic
 from typing import Any
 
 from nodes.world import Unsimulable
-from playground.cluster.debugging import DEBUGGING, Debugging
-from playground.io import fresh
-from playground.io.deadline import check_time
-from playground.io.endless_loops import is_in_endless_loop
-from playground.io.environments import borrowed_folders
-from playground.io.errors import BadInput
-from playground.io.long_computations import LONG_COMPUTATIONS, are_allowed, how_to_get_more_time
-from playground.io.notices import inform
-from playground.io.python_sources import is_own, own_sources
-from playground.io.run_limits import EndlessTurn, TooMuchMemory, TooMuchOutput, memory_limit
+from playground.cluster import DEBUGGING, Debugging
+from playground.io import (
+    LONG_COMPUTATIONS,
+    BadInput,
+    EndlessTurn,
+    TooMuchMemory,
+    TooMuchOutput,
+    are_allowed,
+    borrowed_folders,
+    check_time,
+    fresh,
+    how_to_get_more_time,
+    inform,
+    is_in_endless_loop,
+    is_own,
+    memory_limit,
+    own_sources,
+)
 from playground.model.catalogue import BUILT_IN
 from playground.usercode.hosts.program.calls import (
     EPOCH,

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from playground.io.escaping import as_command
-from playground.language.quoting import write_value
+from playground.io import as_command
+from playground.language import write_value
 
 SUBSCRIBES = re.compile(r"(?:\.subscribe\w*|KafkaConsumer)\(([^)]*)", re.IGNORECASE)
 PRODUCES = re.compile(r"\.(?:produce|send|send_and_wait)\(\s*([^,)]*)", re.IGNORECASE)

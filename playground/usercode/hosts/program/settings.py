@@ -14,24 +14,33 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from algorithms.machine import Microseconds, Record
-from playground.config.own_code import ONLY_READING
-from playground.io import consent
-from playground.io.browser import IN_BROWSER
-from playground.io.environments import interpreters_for, use_environment
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief, visible
+from playground.config import ONLY_READING
+from playground.io import (
+    IN_BROWSER,
+    MB,
+    TIME,
+    BadInput,
+    Range,
+    Table,
+    brief,
+    consent,
+    inform,
+    interpreters_for,
+    nearest,
+    own_sources,
+    read_bytes,
+    read_text,
+    use_environment,
+    visible,
+    warn,
+)
 from playground.io.fresh.commands import command_called
-from playground.io.input_file import MB, read_bytes, read_text
-from playground.io.notices import inform, warn
-from playground.io.python_sources import own_sources
-from playground.io.ranges import TIME, Range
-from playground.io.tables import Table
 from playground.usercode.hosts.program.calls import COMPUTE_LIMIT
 from playground.usercode.hosts.program.checks.settings import PromiseSettings, check_promises
-from playground.usercode.hosts.program.start_line import CURL, QUOTE_IT, StartLine, start_line
+from playground.usercode.hosts.program.start_line import CURL, QUOTE_IT, StartLine, parse_start_line
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 GIVE_START_LINES = 'give the line that starts each server, as in "ID=1 python node.py" "ID=2 python node.py"'
 
@@ -78,7 +87,7 @@ class ServerSettings(PromiseSettings, frozen=True):
     def line(self, node: str) -> StartLine:
         """The command line of this node; empty if it runs nothing."""
         own = (each.partition(":")[2] for each in self.on if each.partition(":")[0] == node)
-        return start_line(next(own, self.program))
+        return parse_start_line(next(own, self.program))
 
     def words(self, node: str) -> list[str]:
         return [*self.line(node).words]
@@ -133,7 +142,7 @@ def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
         settings = replace(settings, on=tuple(_exception(table, each, nodes, path) for each in settings.on))
     settings = replace(settings, program=_located(table, "program", settings.program, path))
     lines = (settings.program, *(each.partition(": ")[2] for each in getattr(settings, "on", ())))
-    if table.source and any(is_module_or_command(start_line(line).words[0]) for line in lines if line):
+    if table.source and any(is_module_or_command(parse_start_line(line).words[0]) for line in lines if line):
         settings = replace(settings, path=path)
     return settings
 
@@ -160,7 +169,7 @@ def _located(table: Table, key: str, line: str, path: str) -> str:
     if not (table.source or is_typed) and script.endswith(".py") and not os.path.isfile(script):
         raise table.wrong(key, f'its program "{brief(script, 1000)}" is missing from the working directory')
     with _errors_at(table, key):
-        given = start_line(line)
+        given = parse_start_line(line)
         found = _with_paths(given, folder)
         interpreters = interpreters_for(*_script_and_interpreter(given, folder))
 
@@ -188,7 +197,7 @@ def portable_line(line: str, is_path: bool = False) -> str:
     """A command line or a path, with the script's path relative to the working folder if it was absolute."""
     if is_path or not line:
         return _relative(line)
-    given = start_line(line)
+    given = parse_start_line(line)
     return str(given._replace(words=(_relative(given.words[0]), *given.words[1:]), input=_relative(given.input)))
 
 
@@ -218,7 +227,7 @@ def _with_paths(line: StartLine, folder: Path) -> StartLine:
 def _prepare(table: Table, key: str, text: str, folder: Path) -> None:
     """Validate a command line, and make its libraries importable, which runs its interpreter. Raises BadInput."""
     with _errors_at(table, key):
-        line = start_line(text)
+        line = parse_start_line(text)
         try:
             input_of(_with_paths(line, folder))
         except BadInput as error:
@@ -296,7 +305,7 @@ def scripts(service: ServiceSpec) -> Iterator[Path]:
 
 
 def _scripts_of(line: str, path: str) -> Iterator[Path]:
-    words = start_line(line).words
+    words = parse_start_line(line).words
     if words and is_module_or_command(words[0]):
         names = (each.partition(":")[0] for each in words[1:])
         bases = [Path(path, *name.split(".")) for name in names if MODULE.fullmatch(name)]

@@ -11,13 +11,12 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from playground.io.environments import borrowed_folders
-from playground.io.python_sources import own_sources
+from playground.io import borrowed_folders, own_sources
 from playground.usercode.hosts.program.settings import ClientSettings, ServerSettings, portable_line, programs, scripts
-from playground.usercode.hosts.program.start_line import start_line
+from playground.usercode.hosts.program.start_line import parse_start_line
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 
 def fingerprint(service: ServiceSpec) -> tuple[dict[str, str], dict[str, str]]:
@@ -25,7 +24,7 @@ def fingerprint(service: ServiceSpec) -> tuple[dict[str, str], dict[str, str]]:
     sources = own_sources(scripts(service))
     hashes = {portable_line(source.path.as_posix(), is_path=True): _hash(source.content) for source in sources}
     modules = {name for source in sources for name in source.libraries}
-    modules |= {word for line in programs(service) for word in start_line(line).words[:2]}
+    modules |= {word for line in programs(service) for word in parse_start_line(line).words[:2]}
     by_module = metadata.packages_distributions()
     wanted = [name for module in sorted(modules) for name in by_module.get(module.partition(".")[0], ())]
     return hashes, dict(sorted(_versions(wanted).items()))

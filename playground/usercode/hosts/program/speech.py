@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.machine import counted
-from playground.system_api.speech import Saying, Sayings
+from playground.system_api import Saying, Sayings
 from playground.usercode.hosts.program.packets import Ack, Data, Datagram, Fin, Probe, Reset, Syn
 from playground.usercode.hosts.program.payloads import in_words
 

@@ -7,7 +7,7 @@ import re
 import shlex
 from typing import NamedTuple
 
-from playground.io.environments import split_interpreter
+from playground.io import split_interpreter
 
 CURL = "curl"
 WORD = re.compile(r"""(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^ \t\r\n'"\\])+""", re.DOTALL)
@@ -42,7 +42,7 @@ class StartLine(NamedTuple):
         return f"{'; '.join(facts)}; {QUOTE_IT}" if facts else ""
 
 
-def start_line(line: str) -> StartLine:
+def parse_start_line(line: str) -> StartLine:
     """Redirections of the output are ignored, since the checks read it. Raises ValueError."""
     line = line.replace(" \\\n", " ")
     words = list[str]()

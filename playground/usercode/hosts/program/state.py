@@ -9,13 +9,11 @@ from msgspec.structs import replace
 
 from algorithms.machine import Rule
 from nodes.observation import Turn
-from playground.health.state import Member, ServiceState
-from playground.health.story import Narrator
-from playground.health.values import SENTENCE, Health, Status
-from playground.io.escaping import brief
-from playground.text.phrases import they
+from playground.health import SENTENCE, Health, Member, Narrator, ServiceState, Status
+from playground.io import brief
+from playground.text import they
 from playground.usercode.hosts.program.calls import STDERR, STDOUT, script_of
-from playground.usercode.hosts.variables.reading import VariableSnapshot
+from playground.usercode.hosts.variables import VariableSnapshot
 
 
 class ProgramState(ServiceState):

@@ -21,16 +21,9 @@ from algorithms.machine import Machine, Record, Send
 from nodes.agenda import Arrival
 from nodes.faults import Fault, Kill, PowerLoss, Restart
 from nodes.world import World
-from playground.model.sockets import (
-    SocketClock,
-    SocketData,
-    SocketEnded,
-    SocketListens,
-    SocketOpened,
-    SocketReset,
-)
-from playground.serve.gateway import HungUp, Written
-from playground.system_api.registry import system_of
+from playground.model import SocketClock, SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
+from playground.serve import HungUp, Written
+from playground.system_api import system_of
 from playground.usercode.hosts.program.calls import EPOCH
 from playground.usercode.hosts.program.cluster import addresses, served
 from playground.usercode.hosts.program.disk import JOURNAL, power_loss
@@ -49,8 +42,8 @@ from playground.usercode.hosts.program.time_wait import BusyPorts
 from playground.usercode.hosts.program.transport import Transport
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
-    from playground.system_api.adapter import Adapter
+    from playground.model import ServiceSpec, Spec
+    from playground.system_api import Adapter
 
 ROUND_TRIP = 3_000
 """How long a handshake or a reset takes (us). Without it, a client that is refused would try again in no time."""

@@ -10,12 +10,10 @@ from typing import TYPE_CHECKING
 from algorithms.machine import Record, counted
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
-from playground.checks.verdict import LINEARIZABLE
-from playground.io.escaping import brief
-from playground.model.values import Ask
-from playground.model.workload import KvWorkload
-from playground.system_api.system import (
+from playground.checks import LINEARIZABLE, HistoryRecorder
+from playground.io import brief
+from playground.model import Ask, KvWorkload
+from playground.system_api import (
     Checker,
     Checking,
     Inspection,
@@ -27,8 +25,8 @@ from playground.system_api.system import (
     UserCode,
     Workloads,
 )
-from playground.systems.replicated.checks.checker import OneCopy
-from playground.systems.servers.language.verbs import ShutDown, terminate
+from playground.systems.replicated import OneCopy
+from playground.systems.servers import ShutDown, terminate
 from playground.usercode.hosts.program import checks
 from playground.usercode.hosts.program.calls import Launch
 from playground.usercode.hosts.program.checks.checker import ProgramWatcher, PromiseChecker, checker_of
@@ -47,15 +45,15 @@ from playground.usercode.hosts.program.settings import (
     programs,
 )
 from playground.usercode.hosts.program.sources import fingerprint, portable
-from playground.usercode.hosts.program.start_line import StartLine, start_line
+from playground.usercode.hosts.program.start_line import StartLine, parse_start_line
 from playground.usercode.hosts.program.state import ProgramNarrator, ProgramState
 from playground.usercode.hosts.program.switchboard import connect
 from playground.usercode.hosts.program.views import FUNCTIONS, ProgramView
 
 if TYPE_CHECKING:
     from nodes.host import Host
-    from playground.model.spec import ServiceSpec, Spec
-    from playground.system_api.running import Running
+    from playground.model import ServiceSpec, Spec
+    from playground.system_api import Running
 
 
 MOST_CRASHES = 3
@@ -80,7 +78,7 @@ class ProgramMachines(Machines):
         return partial(ProgramMachine, launch._replace(folder=settings.path))
 
     def client(self, name: str, nodes: tuple[str, ...], settings: ClientSettings) -> Factory:
-        launch = _launch(name, nodes, start_line(settings.program))
+        launch = _launch(name, nodes, parse_start_line(settings.program))
         variables = *settings.env, *launch.variables
         own = launch._replace(timeout=settings.timeout, variables=variables, folder=settings.path, start=settings.start)
         return partial(ProgramMachine, own)

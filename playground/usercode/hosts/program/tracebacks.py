@@ -7,7 +7,7 @@ import re
 import sysconfig
 from collections.abc import Iterable, Iterator
 
-from playground.io.release import PACKAGES
+from playground.io import PACKAGES
 from playground.usercode.hosts.program.failures import Frame, place
 
 BEGINNING = "Traceback (most recent call last):"

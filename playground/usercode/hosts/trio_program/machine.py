@@ -33,9 +33,7 @@ from algorithms.machine import (
     WallClock,
 )
 from nodes.random_streams import RandomStream
-from playground.usercode.hosts.program.packets import Datagram, Segment
-from playground.usercode.hosts.program.trio_sockets import Interface
-from playground.usercode.hosts.program.views import FUNCTIONS, ClientView, Flush, ProgramView
+from playground.usercode.hosts.program import FUNCTIONS, ClientView, Datagram, Flush, Interface, ProgramView, Segment
 from playground.usercode.hosts.trio_program.program import Program
 
 SLEEP = "sleep"

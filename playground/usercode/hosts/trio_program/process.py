@@ -19,7 +19,7 @@ import trio
 from trio import run as run_trio
 
 from nodes.host.clock import MICROSECONDS
-from playground.usercode.hosts.program.trio_sockets import Interface
+from playground.usercode.hosts.program import Interface
 
 WALL_TIME_LIMIT = 120.0
 """Wall seconds for which a program may run without waiting."""

@@ -15,11 +15,8 @@ from msgspec.structs import astuple
 
 from algorithms import kv
 from algorithms.machine import Answer, Effect, Failed, Note, Ok, Record, Saved, Unknown
-from playground.io.escaping import brief
-from playground.usercode.hosts.program.failures import first_of, sentence
-from playground.usercode.hosts.program.settings import compiled
-from playground.usercode.hosts.program.trio_sockets import Interface
-from playground.usercode.hosts.program.views import FUNCTIONS
+from playground.io import brief
+from playground.usercode.hosts.program import FUNCTIONS, Interface, compiled, first_of, sentence
 from playground.usercode.hosts.trio_program.folder import FOLDER, Folder
 from playground.usercode.hosts.trio_program.process import Killed, Process
 from playground.usercode.hosts.trio_program.surroundings import Surroundings

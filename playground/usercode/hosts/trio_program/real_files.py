@@ -15,17 +15,13 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import Cell, Erase, Save, Saved
-from playground.io import fresh
-from playground.io.errors import Recoverable
-from playground.io.python_sources import own_sources
+from playground.io import Recoverable, fresh, own_sources
+from playground.usercode.hosts.program import Process, ProgramMachine, Refused, scripts
 from playground.usercode.hosts.program.calls import Files, Launch, Refuse
-from playground.usercode.hosts.program.machine import ProgramMachine
-from playground.usercode.hosts.program.process import Process, Refused
-from playground.usercode.hosts.program.settings import scripts
 from playground.usercode.hosts.trio_program.folder import FOLDER, Folder
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec
+    from playground.model import ServiceSpec
 
 
 class ProcessWithFolder(Process):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal
 
-from playground.usercode.hosts.program.settings import ClientSettings, ServerSettings
+from playground.usercode.hosts.program import ClientSettings, ServerSettings
 
 
 class ProgramSettings(ServerSettings, frozen=True):

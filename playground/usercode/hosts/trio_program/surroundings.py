@@ -28,8 +28,8 @@ import trio
 from cluster_playground.clashes import PACKAGES, namesakes_in
 from nodes.host.batches import seeded_batches
 from nodes.random_streams import RandomStream
+from playground.usercode.hosts.program import ANY, Interface, Socket
 from playground.usercode.hosts.program.calls import EPOCH
-from playground.usercode.hosts.program.trio_sockets import ANY, Interface, Socket
 from playground.usercode.hosts.trio_program.process import Process
 
 OURS = frozenset((*PACKAGES, "cluster_playground"))

@@ -9,19 +9,14 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.node import Factory
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.io.notices import warn
-from playground.io.tables import Table
-from playground.usercode.hosts.program.cluster import addresses, situated
-from playground.usercode.hosts.program.failures import TESTED_TRIO
-from playground.usercode.hosts.program.system import SYSTEM as PLAIN_PROGRAMS
-from playground.usercode.hosts.program.system import ProgramCode, ProgramMachines
+from playground.io import BadInput, Table, visible, warn
+from playground.usercode.hosts.program import SYSTEM as PLAIN_PROGRAMS
+from playground.usercode.hosts.program import TESTED_TRIO, ProgramCode, ProgramMachines, addresses, situated
 from playground.usercode.hosts.trio_program.real_files import REFUSED, MachineWithFolder, place_of_subprocess
 from playground.usercode.hosts.trio_program.settings import ProgramClientSettings, ProgramSettings
 
 if TYPE_CHECKING:
-    from playground.model.spec import ServiceSpec, Spec
+    from playground.model import ServiceSpec, Spec
 
 
 class TrioMachines(ProgramMachines):

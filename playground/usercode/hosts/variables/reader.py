@@ -16,7 +16,7 @@ from functools import lru_cache
 from types import MemberDescriptorType, ModuleType, SimpleNamespace
 from typing import Any
 
-from playground.io.python_sources import is_own
+from playground.io import is_own
 from playground.usercode.hosts.variables import names
 from playground.usercode.hosts.variables.copies import LEFT_OUT, SCALARS, Copier, Fields
 from playground.usercode.hosts.variables.names import LOG, NAMES, ROLE, ROLES, TERM, Hints, normal, role_called

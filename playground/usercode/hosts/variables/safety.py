@@ -23,7 +23,7 @@ from collections.abc import Iterator
 from itertools import takewhile
 from typing import Any, Literal, NamedTuple
 
-from playground.checks.verdict import Finding, Lead
+from playground.checks import Finding, Lead
 from playground.usercode.hosts.variables.copies import shortened, written
 from playground.usercode.hosts.variables.names import BASE, CANDIDATE, LEADER
 from playground.usercode.hosts.variables.reading import VariableSnapshot, are_same

@@ -14,12 +14,11 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.checks.evidence import Remark
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
+from playground.checks import Remark
+from playground.io import BadInput, brief
 from playground.model.catalogue import names
-from playground.system_api.registry import system_of
-from playground.usercode.hosts.program.failures import is_own_import_mistake
+from playground.system_api import system_of
+from playground.usercode.hosts.program import is_own_import_mistake
 from playground.usercode.testing.plan import Choice, Plan
 from playground.usercode.testing.programs.dry_run import DryRun
 from playground.usercode.testing.programs.observations import ProgramObservations

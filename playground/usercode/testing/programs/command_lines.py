@@ -10,10 +10,9 @@ import os
 import re
 from pathlib import Path
 
-from playground.config.spec_tables import LONGEST_NAME
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.usercode.hosts.program.start_line import start_line
+from playground.config import LONGEST_NAME
+from playground.io import BadInput, brief
+from playground.usercode.hosts.program import parse_start_line
 
 _SUFFIX_LENGTH = 4
 """The number of characters of a node's name that are reserved for a suffix."""
@@ -22,7 +21,7 @@ _SUFFIX_LENGTH = 4
 def words_of(line: str) -> list[str]:
     """Split a command line into its script (or `-m` and a module) and arguments. Raises BadInput if it is invalid."""
     try:
-        words = [*start_line(line).words]
+        words = [*parse_start_line(line).words]
     except ValueError as error:
         raise BadInput(f'invalid command line "{brief(line)}": {str(error).lower()}') from None
     if not words or words == ["-m"]:
@@ -70,7 +69,7 @@ def distinguish_by_arguments(stems: list[str], lines: tuple[str, ...]) -> list[s
 
 def _argument_values(line: str) -> list[str]:
     """Return the values of a command line's environment variables, followed by its arguments."""
-    parsed = start_line(line)
+    parsed = parse_start_line(line)
     variable_values = [assignment.partition("=")[2] for assignment in parsed.variables]
     return [*variable_values, *parsed.words[1:]]
 

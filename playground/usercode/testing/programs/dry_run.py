@@ -12,16 +12,13 @@ from msgspec.structs import replace
 from algorithms.machine import Answer, Received, Send
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn, Watch
-from playground.io.deadline import TimeIsUp
-from playground.language import read_duration
+from playground.io import TimeIsUp, read_duration
+from playground.meters import LOOK
 from playground.model.catalogue import PROGRAM
-from playground.nemesis.program_lives import Life, Lives, machine_on
-from playground.runner.run import LOOK, Run
-from playground.serve.gateway import Gateway
-from playground.usercode.hosts.program.checks.output_files import output_files
-from playground.usercode.hosts.program.checks.variables import Steps
-from playground.usercode.hosts.program.machine import ProgramMachine
-from playground.usercode.hosts.program.process import telling_caught
+from playground.nemesis import Life, Lives, machine_on
+from playground.runner import Run
+from playground.serve import Gateway
+from playground.usercode.hosts.program import ProgramMachine, Steps, output_files, telling_caught
 from playground.usercode.hosts.variables.names import AUTO
 from playground.usercode.testing.programs.elections import Proposal, leader_pattern
 from playground.usercode.testing.programs.observations import SLOWEST, STEADY, NodeIo, ProgramObservations

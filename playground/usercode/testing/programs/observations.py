@@ -6,12 +6,10 @@ import re
 from dataclasses import dataclass, field
 
 from algorithms.units import SECOND
-from playground.checks.histories.history import Operation
-from playground.nemesis.program_lives import Life
-from playground.serve.intake import Intake
-from playground.serve.leases import Leases
-from playground.usercode.hosts.program.checks.output_files import OutputFile
-from playground.usercode.hosts.program.complaints import DEAD_LETTER_TOPIC
+from playground.checks import Operation
+from playground.nemesis import Life
+from playground.serve import Intake, Leases
+from playground.usercode.hosts.program import DEAD_LETTER_TOPIC, OutputFile
 from playground.usercode.hosts.variables.safety import Step
 from playground.usercode.testing.programs.elections import Proposal
 from playground.usercode.testing.programs.setup import CLIENTS, Setup

@@ -10,13 +10,16 @@ import re
 from collections.abc import Iterable
 from glob import escape
 
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief
-from playground.usercode.hosts.program.checks import AT_LEAST_ONCE, DURABLE_OUTPUT
-from playground.usercode.hosts.program.checks.durable_output import input_records_in
-from playground.usercode.hosts.program.checks.output_files import OutputFile, mentions
-from playground.usercode.hosts.program.checks.settings import PromiseSettings
-from playground.usercode.hosts.program.checks.statements import LineReader
+from playground.io import BadInput, as_argument, brief
+from playground.usercode.hosts.program import (
+    AT_LEAST_ONCE,
+    DURABLE_OUTPUT,
+    LineReader,
+    OutputFile,
+    PromiseSettings,
+    input_records_in,
+    mentions,
+)
 from playground.usercode.testing.plan import Choice, Plan
 from playground.usercode.testing.programs.observations import NodeIo, ProgramObservations
 from playground.usercode.testing.programs.setup import BURSTS, Setup

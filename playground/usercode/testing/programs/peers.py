@@ -7,12 +7,10 @@ from itertools import pairwise
 from statistics import median_low
 
 from algorithms.units import MS, SECOND
-from playground.checks.evidence import Remark
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief
-from playground.language import write_duration
-from playground.nemesis.timeouts import LONGEST, MIN_RECOVERY_TIMEOUT, ClientTimeouts
-from playground.text.values import join_with_and
+from playground.checks import Remark
+from playground.io import BadInput, as_argument, brief, write_duration
+from playground.nemesis import LONGEST, MIN_RECOVERY_TIMEOUT, ClientTimeouts
+from playground.text import join_with_and
 from playground.usercode.hosts.program.calls import ERROR
 from playground.usercode.testing.plan import Choice, Plan
 from playground.usercode.testing.programs.observations import STEADY, ProgramObservations

@@ -13,18 +13,13 @@ import re
 from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
-from playground.checks.evidence import Remark
-from playground.io.errors import BadInput
-from playground.io.escaping import as_command, brief
-from playground.io.run_limits import TooManyMessages
-from playground.language import write_duration
-from playground.nemesis.lease_pauses import LONGEST_LEASE, contended_leases
-from playground.runner.run import LOOK
-from playground.system_api.registry import system_of
-from playground.text.values import join_with_and
-from playground.usercode.hosts.program import pitfalls
-from playground.usercode.hosts.program.failures import exception_of
-from playground.usercode.hosts.program.no_crash import NO_CRASH
+from playground.checks import Remark
+from playground.io import BadInput, TooManyMessages, as_command, brief, write_duration
+from playground.meters import LOOK
+from playground.nemesis import LONGEST_LEASE, contended_leases
+from playground.system_api import system_of
+from playground.text import join_with_and
+from playground.usercode.hosts.program import NO_CRASH, exception_of, separate_disks
 from playground.usercode.testing.plan import Choice, Plan
 from playground.usercode.testing.programs.command_lines import words_of
 from playground.usercode.testing.programs.observations import ProgramObservations
@@ -88,7 +83,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
         reason = "the real library does its own I/O"
         what = f"the {library} library is simulated"
         plan = plan.choosing(Choice("stand-in", reason, what, "", is_announced=True))
-    if not seen.talk and (apart := pitfalls.separate_disks(seen.lives)):
+    if not seen.talk and (apart := separate_disks(seen.lives)):
         plan = plan.remarking(apart)
     plan = plan.with_setup(has_consumers=bool(seen.consumers))
     if given.input:
@@ -259,7 +254,7 @@ def _refuse_silent_patterns(setup: Setup, seen: ProgramObservations) -> None:
         is_awaited = setup.is_cluster or (key == "processed" and (setup.input or seen.states(setup, "acknowledged")))
         may_come = is_awaited and not {*seen.programs} <= {*seen.ended}
         longer = "; if the line appears later, add --patience 10min" if may_come else ""
-        if not setup.is_cluster and (apart := pitfalls.separate_disks(seen.lives)):
+        if not setup.is_cluster and (apart := separate_disks(seen.lives)):
             longer = f"; {apart.fact}; {apart.advice}"
         sentence = f'{waited}, no output matched the --{key} pattern "{brief(setup.promises[key])}"'
         raise BadInput(f"{sentence}; {example}{longer}")

@@ -12,11 +12,10 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from algorithms.units import MS
-from playground.io.escaping import brief
-from playground.text.values import join_with_and
+from playground.io import brief
+from playground.text import join_with_and
+from playground.usercode.hosts.program import BEGINNING, DEAD_LETTER_TOPIC, FRAME, alarming_names, complaint_in
 from playground.usercode.hosts.program.calls import CAUGHT, ERROR
-from playground.usercode.hosts.program.complaints import DEAD_LETTER_TOPIC, alarming_names, complaint_in
-from playground.usercode.hosts.program.tracebacks import BEGINNING, FRAME
 from playground.usercode.testing.programs.observations import ProgramObservations
 from playground.usercode.testing.programs.patterns import NAME
 from playground.usercode.testing.programs.setup import BURSTS, Setup, topic_of_record

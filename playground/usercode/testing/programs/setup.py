@@ -32,30 +32,29 @@ from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
 from playground.checks.log_anomalies import consequences_of
-from playground.config.table_conversion import cluster_table
-from playground.config.timings import REAL_SETTLE, REAL_START
-from playground.io import consent
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief, visible
+from playground.config import REAL_SETTLE, REAL_START, cluster_table
+from playground.io import (
+    BadInput,
+    brief,
+    consent,
+    nearest,
+    own_sources,
+    read_duration,
+    read_text,
+    read_toml,
+    visible,
+    warn,
+    write_duration,
+)
 from playground.io.fresh.libraries import has_unknown_imports, libraries_of
-from playground.io.input_file import read_text
-from playground.io.notices import warn
-from playground.io.python_sources import own_sources
-from playground.io.tables import read_toml
-from playground.language import read_duration, write_duration, write_step
-from playground.language.grammar import is_bare
-from playground.language.names import IT
-from playground.language.quoting import write_value
+from playground.language import IT, is_bare, write_step, write_value
 from playground.model.catalogue import PROGRAM, names
-from playground.nemesis.profiles import CONSUMERS, DEPLOYMENTS, LEASES, PEERS, PROFILES, PROGRAMS, RESPONSES, SINKS
-from playground.runner.run import check_names
-from playground.scripts.files.built_in import is_built_in, source_of
-from playground.scripts.files.scenario import Scenario, load, read_scenario
-from playground.serve.cluster import NODES, SETTLE, allowing, for_real_clients, served_scenario
-from playground.system_api.registry import system_of
-from playground.usercode.hosts.program.checks import DURABLE_OUTPUT
-from playground.usercode.hosts.program.keyboard import KEY, VALUE
-from playground.usercode.hosts.program.start_line import CURL, start_line
+from playground.nemesis import CONSUMERS, DEPLOYMENTS, LEASES, PEERS, PROFILES, PROGRAMS, RESPONSES, SINKS
+from playground.runner import check_names
+from playground.scripts.files import Scenario, is_built_in, load, read_scenario, source_of
+from playground.serve import NODES, SETTLE, allowing, for_real_clients, served_scenario
+from playground.system_api import system_of
+from playground.usercode.hosts.program import CURL, DURABLE_OUTPUT, KEY, VALUE, parse_start_line
 from playground.usercode.hosts.variables.safety import OF_LOGS, ONE_VOTE
 from playground.usercode.testing.options import Options
 from playground.usercode.testing.programs.command_lines import (
@@ -233,7 +232,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def has_input(self) -> bool:
         """Whether any command line redirects its standard input with `< FILE`."""
-        return any(start_line(line).input for line in self.lines)
+        return any(parse_start_line(line).input for line in self.lines)
 
     def describe(self) -> str:
         """Describe the programs under test, for a heading."""
@@ -495,7 +494,7 @@ def _writer_tables(setup: Setup, client_lines: dict[str, str]) -> dict[str, dict
     lines = {node: client_lines[node] for node, _ in setup.typed if node in client_lines}
     lines |= {next(free_names): command for command in setup.commands}
 
-    only_curl = all(start_line(line).words[0] == CURL for line in lines.values())
+    only_curl = all(parse_start_line(line).words[0] == CURL for line in lines.values())
     min_timeout = SECOND if only_curl else LEAST_WRITE_TIMEOUT  # curl neither sleeps nor retries.
     timeout = write_duration(max(min_timeout, 2 * setup.pace))
 
@@ -510,7 +509,7 @@ def _writer_tables(setup: Setup, client_lines: dict[str, str]) -> dict[str, dict
 def is_command(template: str) -> bool:
     """Return whether a `--write` template is a shell command, as opposed to a line to type at a prompt."""
     try:
-        line = start_line(template)
+        line = parse_start_line(template)
     except ValueError:
         return template.startswith((f"{CURL} ", "python"))
     if line.interpreter:

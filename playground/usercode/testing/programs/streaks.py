@@ -13,13 +13,11 @@ from dataclasses import dataclass, field
 from algorithms.machine import Answer, Received, Send, SetTimer, TimerFired
 from algorithms.units import MS
 from nodes.observation import Turn
-from playground.checks.evidence import Remark
-from playground.io.escaping import brief
-from playground.model.sockets import SocketData
-from playground.serve.gateway import Written
-from playground.usercode.hosts.program.machine import SLEEP
-from playground.usercode.hosts.program.packets import Data, Datagram, Dial, Dialled, Reset, Syn
-from playground.usercode.hosts.program.payloads import in_words
+from playground.checks import Remark
+from playground.io import brief
+from playground.model import SocketData
+from playground.serve import Written
+from playground.usercode.hosts.program import SLEEP, Data, Datagram, Dial, Dialled, Reset, Syn, in_words
 
 MESSAGE_FLOOD = "flood"
 """The kind of remark."""

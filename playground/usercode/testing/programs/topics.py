@@ -7,8 +7,8 @@ from difflib import get_close_matches
 
 from msgspec.structs import replace
 
-from playground.checks.evidence import Remark
-from playground.text.values import join_with_and
+from playground.checks import Remark
+from playground.text import join_with_and
 from playground.usercode.testing.plan import Choice, Plan
 from playground.usercode.testing.programs.dry_run import DryRun
 from playground.usercode.testing.programs.patterns import NAME

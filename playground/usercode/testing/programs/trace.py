@@ -13,12 +13,9 @@ from typing import Any, NamedTuple
 from algorithms.machine import Received, Send
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.nemesis.program_lives import machine_on
-from playground.usercode.hosts.maelstrom.search.values import Writer, changes
-from playground.usercode.hosts.program.checks.variables import Steps
-from playground.usercode.hosts.program.machine import ProgramMachine
-from playground.usercode.hosts.program.packets import Data, Datagram
-from playground.usercode.hosts.program.payloads import in_words
+from playground.nemesis import machine_on
+from playground.usercode.hosts.maelstrom import Writer, changes
+from playground.usercode.hosts.program import Data, Datagram, ProgramMachine, Steps, in_words
 from playground.usercode.hosts.variables.names import LEADER, PROGRESS_OF_PEERS
 from playground.usercode.hosts.variables.safety import Step
 

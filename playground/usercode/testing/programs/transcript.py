@@ -8,8 +8,8 @@ from typing import NamedTuple
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn, Watch
 from playground.model.catalogue import PROGRAM
+from playground.usercode.hosts.program import Tracebacks
 from playground.usercode.hosts.program.calls import ERROR
-from playground.usercode.hosts.program.tracebacks import Tracebacks
 
 
 class Printed(NamedTuple):

@@ -8,11 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import combinations
 
-from playground.checks.evidence import Remark
-from playground.checks.verdict import Finding
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.text.values import join_with_and
+from playground.checks import Finding, Remark
+from playground.io import BadInput, brief
+from playground.text import join_with_and
 from playground.usercode.hosts.variables.names import APPLIED, AUTO, CANDIDATE, COMMIT, ESSENTIAL, NOWHERE, read_hints
 from playground.usercode.hosts.variables.safety import GUARANTEES, SAME_COMMITS, Counting, Logs, Step
 from playground.usercode.testing.plan import Choice, Plan

@@ -11,14 +11,20 @@ from collections.abc import Collection
 
 from msgspec.structs import replace
 
-from playground.checks.evidence import Evidence, Remark, Seen
-from playground.io.escaping import as_argument, brief
-from playground.record.run_record import EXERCISED
-from playground.text.values import join_with_and
+from playground.checks import Evidence, Remark, Seen
+from playground.io import as_argument, brief
+from playground.record import EXERCISED
+from playground.text import join_with_and
+from playground.usercode.hosts.program import (
+    ALWAYS,
+    AT_LEAST_ONCE,
+    DURABLE_OUTPUT,
+    PROMISE,
+    RECORDS_PROCESSED,
+    complaint_in,
+    mentions,
+)
 from playground.usercode.hosts.program.calls import ERROR, INFO
-from playground.usercode.hosts.program.checks import ALWAYS, AT_LEAST_ONCE, DURABLE_OUTPUT, PROMISE, RECORDS_PROCESSED
-from playground.usercode.hosts.program.checks.output_files import mentions
-from playground.usercode.hosts.program.complaints import complaint_in
 from playground.usercode.testing.plan import Choice, Plan
 from playground.usercode.testing.programs.observations import PATTERNS, NodeIo, ProgramObservations
 from playground.usercode.testing.programs.patterns import FEWEST, NAME, NAMING, Verb, job_verbs, processed_pattern

@@ -10,10 +10,9 @@ import re
 
 from msgspec.structs import replace
 
-from playground.checks.evidence import Remark
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.text.values import join_with_and
+from playground.checks import Remark
+from playground.io import BadInput, brief
+from playground.text import join_with_and
 from playground.usercode.testing.plan import Choice, Plan
 from playground.usercode.testing.programs.observations import ProgramObservations
 from playground.usercode.testing.programs.setup import is_command

@@ -14,13 +14,14 @@ from playground.cluster.session import Session, replay
 from playground.config.default_cluster import named_cluster, showcase
 from playground.config.variation import varied
 from playground.io.errors import BadInput
-from playground.language import complete, parse, parse_step, verb_of, write, write_step
+from playground.language import complete_word, parse, parse_step, write_command, write_step
+from playground.model.requests import verb_of
 from playground.model.values import names_in
-from playground.narration.captions.steps import captions
+from playground.narration.captions.steps import step_captions
 from playground.narration.console import carry_out
 from playground.report.headline import headline
 from playground.scripts.files.chaos_script import read_script
-from playground.scripts.hints.for_the_console import advise
+from playground.scripts.hints.for_the_console import advise_console
 from playground.scripts.hints.situation import Situation
 from playground.scripts.steps.script import Script
 from playground.systems.broker import lookup
@@ -106,13 +107,13 @@ def held_by(session, node):
 
 @pytest.mark.parametrize("line", ["add 1 node", "ring: remove 2 nodes", "add 3 consumers", "add 2 partitions orders"])
 def test_a_count_is_written_as_it_is_read(line):
-    assert write(parse(line)) == line
+    assert write_command(parse(line)) == line
 
 
 @pytest.mark.parametrize("word", ["nodes", "consumers", "partitions"])
 def test_the_new_keywords_stay_names(word):
     assert write_step(parse_step(f"let {word} = n1")) == f"let {word} = n1"
-    assert write(parse(f"kill {word}")) == f"kill {word}"
+    assert write_command(parse(f"kill {word}")) == f"kill {word}"
     assert parse(f"put {word} {word}").request.key == word
 
 
@@ -181,16 +182,16 @@ def test_a_refused_guess_gets_what_it_meant_in_a_script_and_at_the_console(line,
     situation = console(varied(showcase(), ['services=["broker","ring"]']))
     with pytest.raises(BadInput) as refused:
         type_in(situation, line)
-    assert meant in advise(situation, line, refused.value)
+    assert meant in advise_console(situation, line, refused.value)
 
 
 def test_completion_offers_what_can_be_counted():
-    assert {"nodes", "consumers", "partitions"} <= set(complete("add 3 ", 6, showcase()))
+    assert {"nodes", "consumers", "partitions"} <= set(complete_word("add 3 ", 6, showcase()))
 
 
 def test_a_step_of_an_operator_is_told_as_an_instruction():
     steps = [parse_step(line) for line in ("add node", "remove node n2", "add 3 consumers", "add consumer c4")]
-    told = [each.text for each in captions(steps, ["ring", "broker"])]
+    told = [each.text for each in step_captions(steps, ["ring", "broker"])]
     assert told == ["Add a node.", "Remove n2.", "Add 3 consumers.", "c4 joins the group of consumers."]
 
 

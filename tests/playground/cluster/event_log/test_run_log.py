@@ -13,7 +13,7 @@ from nodes.faults import Cut, Partition
 from nodes.observation import Injected, Turn
 from playground.checks.verdict import CheckResult, Finding
 from playground.cluster.event_log.common_sentences import command_words
-from playground.cluster.event_log.explanation import explanation
+from playground.cluster.event_log.explanation import events_before
 from playground.cluster.event_log.faults import directions
 from playground.cluster.event_log.lines import json_lines, text_lines
 from playground.cluster.event_log.log import EventLog
@@ -128,7 +128,7 @@ def test_a_run_that_nobody_logged_is_logged_by_repeating_it() -> None:
 
 def explained(lines: list[LogLine], at: int | None, sentence: str = "lost", limit: int = 20, **more: bool) -> list[int]:
     finding = Finding(sentence, at * SECOND if at is not None else None, **more)
-    return [each.number for each in explanation(lines, finding, "raft", limit)]
+    return [each.number for each in events_before(lines, finding, "raft", limit)]
 
 
 def test_faults_are_shown_however_long_ago_they_were() -> None:

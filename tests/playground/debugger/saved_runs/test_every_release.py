@@ -29,7 +29,8 @@ from helpers.tiers import cases
 from playground.debugger.saved_runs.comparing import Divergence
 from playground.debugger.saved_runs.telling import whole_account
 from playground.debugger.sharing.sharing import read_stored
-from playground.migrations import is_retired, read_pickled_result
+from playground.migrations import is_retired
+from playground.migrations.pickles import read_pickled_result
 from playground.scripts.files.scenario import load
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.player import LessonPlayer

@@ -12,8 +12,9 @@ from playground.narration.captions.answers import answer_words
 from playground.narration.captions.commands import caption
 from playground.narration.captions.naming import Naming
 from playground.narration.captions.progress import captions_so_far
-from playground.narration.captions.steps import captions
-from playground.scripts.files.scenario import built_in, load, read_scenario
+from playground.narration.captions.steps import step_captions
+from playground.scripts.files.built_in import built_in_scenarios
+from playground.scripts.files.scenario import load, read_scenario
 from playground.scripts.steps.script import Script
 from playground.system_api.registry import load_system
 
@@ -59,7 +60,7 @@ STEPS = [parse_step(line) for line in LINES]
 
 
 def test_a_name_is_never_shown_and_expectations_are_left_out():
-    assert [(each.place, each.text) for each in captions(STEPS, ["raft"])] == [
+    assert [(each.place, each.text) for each in step_captions(STEPS, ["raft"])] == [
         (1, "Kill the leader."),
         (2, "Wait until there is a leader and the old leader is down."),
         (5, "Wait 1 s."),
@@ -70,7 +71,7 @@ def test_a_name_is_never_shown_and_expectations_are_left_out():
 
 
 def test_a_caption_names_the_node_as_soon_as_it_is_known():
-    assert [each.text for each in captions(STEPS, ["raft"], {"old": ["n3"], "a": ["n1"]}) if each.acts] == [
+    assert [each.text for each in step_captions(STEPS, ["raft"], {"old": ["n3"], "a": ["n1"]}) if each.acts] == [
         "Kill n3, the leader.",
         "Restart n3, the old leader.",
         "Cut n1 off from the other servers.",
@@ -92,12 +93,12 @@ def test_a_step_that_is_done_names_what_its_selector_chose_and_not_before():
 
 def test_a_delay_is_told_only_if_it_counts_from_the_numbered_step_before():
     steps = [parse_step(line) for line in ("kill n1", "wait 2s", "after 5ms kill n2")]
-    assert captions(steps, ["raft"])[-1].text == "Kill n2."
+    assert step_captions(steps, ["raft"])[-1].text == "Kill n2."
 
 
 def test_a_delay_after_a_request_counts_from_its_sending():
     lines = ["get x", "after 5ms kill n1", "after 1s restart n1"]
-    assert [each.text for each in captions([parse_step(line) for line in lines], ["raft"])][1:] == [
+    assert [each.text for each in step_captions([parse_step(line) for line in lines], ["raft"])][1:] == [
         "5 ms after that request is sent, kill n1.",
         "After 1 s, restart n1.",
     ]
@@ -105,14 +106,14 @@ def test_a_delay_after_a_request_counts_from_its_sending():
 
 @pytest.mark.slow
 def test_no_caption_of_a_built_in_scenario_is_code():
-    for scenario in map(load, built_in()):
-        found = captions([each.step for each in scenario.lines], [each.name for each in scenario.spec.services])
+    for scenario in map(load, built_in_scenarios()):
+        found = step_captions([each.step for each in scenario.lines], [each.name for each in scenario.spec.services])
         assert [each.text for each in found if CODE.search(each.text) and ' sends "' not in each.text] == []
 
 
 def test_a_leader_is_not_old_while_it_may_still_lead():
     steps = [parse_step(each) for each in ("let old = leader(raft)", "mute old", "kill old", "restart old")]
-    texts = [each.text for each in captions(steps, ["raft"], {"old": ["n3"]})]
+    texts = [each.text for each in step_captions(steps, ["raft"], {"old": ["n3"]})]
     assert texts[1:] == ["Kill n3.", "Restart n3, the old leader."]
 
 
@@ -133,7 +134,7 @@ def test_an_answer_says_what_its_value_is(command, outcome, words):
 
 def test_a_step_that_names_two_machines_does_not_stand_for_one_of_them():
     steps = [line.step for line in load("keeper-observer").lines]
-    assert [each.text for each in captions(steps, ("keeper",)) if each.acts][-2:] == [
+    assert [each.text for each in step_captions(steps, ("keeper",)) if each.acts][-2:] == [
         "Kill the leader and a follower.",
         "Restart the node that was a follower before step 6.",
     ]
@@ -149,7 +150,7 @@ def test_a_step_that_could_not_be_carried_out_says_so():
 
 def test_a_role_after_a_list_belongs_to_its_last_node_only():
     steps = [parse_step(each) for each in ("let a = leader(raft)", "kill n1 a")]
-    assert captions(steps, ["raft"], {"a": ["n3"]})[0].text == "Kill n1 and n3 (the leader)."
+    assert step_captions(steps, ["raft"], {"a": ["n3"]})[0].text == "Kill n1 and n3 (the leader)."
 
 
 def test_an_acl_is_either_read_or_set():
@@ -168,15 +169,15 @@ def test_an_acl_is_either_read_or_set():
     ],
 )
 def test_a_condition_is_told_as_what_it_tests(condition, words):
-    assert captions([parse_step(f"wait until {condition} within 1s")], ["raft"])[0].text == f"Wait until {words}."
+    assert step_captions([parse_step(f"wait until {condition} within 1s")], ["raft"])[0].text == f"Wait until {words}."
 
 
 @pytest.mark.parametrize(("step", "end"), [("kill a", "ill n3, the leader."), ("after 1s kill a", "ill n3.")])
 def test_a_node_is_given_its_role_only_at_the_instant_of_its_choice(step, end):
     lines = read_scenario(f'title = "t"\nsteps = """let a = leader(raft)\n{step}"""', "t", "t").lines
-    assert captions([each.step for each in lines], ["raft"], {"a": ["n3"]})[0].text.endswith(end)
+    assert step_captions([each.step for each in lines], ["raft"], {"a": ["n3"]})[0].text.endswith(end)
 
 
 def test_a_node_with_two_names_is_listed_once():
     steps = [parse_step(line) for line in ("let a = leader(raft)", "reassign orders/0 a n1 n2")]
-    assert captions(steps, ["broker"], {"a": ["n1"]})[0].text.count("n1") == 1
+    assert step_captions(steps, ["broker"], {"a": ["n1"]})[0].text.count("n1") == 1

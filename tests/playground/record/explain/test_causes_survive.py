@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from playground.health.causes import Reason
 from playground.runner.run import Run
 from playground.runner.suspects import violations, with_suspects_tested
-from playground.scripts.files.built_in import built_in
+from playground.scripts.files.built_in import built_in_scenarios
 from playground.scripts.files.scenario import Expectations, load
 from playground.scripts.files.what_if import edited
 
@@ -61,7 +61,7 @@ def test_with_the_advised_settings_the_harm_of_a_random_script_is_much_smaller(s
 
 
 def scenarios_that_show_a_weakness():
-    return (name for name in built_in() if load(name).expect.fails and name != "ring-concurrent-writes-lww")
+    return (name for name in built_in_scenarios() if load(name).expect.fails and name != "ring-concurrent-writes-lww")
 
 
 @pytest.mark.parametrize("name", cases(quick=["ring-concurrent-writes-lww"], long=scenarios_that_show_a_weakness()))

@@ -9,7 +9,7 @@ from playground.config.variation import varied
 from playground.language import parse_condition
 from playground.language.table import language
 from playground.runner.run import Run
-from playground.scripts.conditions.impossible import impossible
+from playground.scripts.conditions.impossible import explain_impossible
 from playground.scripts.files.scenario import read_scenario
 
 
@@ -50,19 +50,21 @@ def session() -> Session:
     ],
 )
 def test_a_value_that_cannot_occur_is_named_with_a_suggestion(condition: str, advice: str, session: Session) -> None:
-    assert advice in impossible(parse_condition(condition), session)
+    assert advice in explain_impossible(parse_condition(condition), session)
 
 
 @pytest.mark.parametrize(
     "condition", ["value(x) != Leader", "value(x) > 3", "answer() == red", "role(n1) != looking", "old != n1"]
 )
 def test_a_value_that_can_occur_is_left_alone(condition: str, session: Session) -> None:
-    assert impossible(parse_condition(condition), session, ("old",)) == ""
+    assert explain_impossible(parse_condition(condition), session, ("old",)) == ""
 
 
 def test_no_example_of_a_question_is_a_mistake() -> None:
     session = Session(varied(scenario().spec, ["capacity=100"]), 1)
-    assert [each.name for each in language().questions if impossible(parse_condition(each.example), session)] == []
+    assert [
+        each.name for each in language().questions if explain_impossible(parse_condition(each.example), session)
+    ] == []
 
 
 def failed_lines(steps: str) -> list[int]:

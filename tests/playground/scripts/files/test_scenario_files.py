@@ -12,9 +12,10 @@ from playground.language import write_step
 from playground.model.line import Line
 from playground.model.spec import Spec
 from playground.model.steps import At, Let, Wait
-from playground.nemesis.schedule import Chaos, kinds_for
-from playground.scripts.files.built_in import source_of
-from playground.scripts.files.scenario import Expectations, Scenario, built_in, load, read_scenario
+from playground.nemesis.profiles import Chaos
+from playground.nemesis.subject import kinds_for
+from playground.scripts.files.built_in import built_in_scenarios, source_of
+from playground.scripts.files.scenario import Expectations, Scenario, load, read_scenario
 
 SOURCE = '''
 title = "A story"
@@ -68,11 +69,11 @@ def told(source: str) -> str:
 
 
 def test_the_scenarios_that_everybody_expects_are_there() -> None:
-    assert set(built_in()) >= NEEDED
+    assert set(built_in_scenarios()) >= NEEDED
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", built_in())
+@pytest.mark.parametrize("name", built_in_scenarios())
 def test_a_built_in_scenario_tells_a_story_and_does_something(name: str) -> None:
     scenario = load(name)
     assert scenario.name == name
@@ -85,7 +86,7 @@ def test_a_built_in_scenario_tells_a_story_and_does_something(name: str) -> None
 
 
 def test_the_built_in_scenarios_are_well_printed() -> None:
-    for name in built_in():
+    for name in built_in_scenarios():
         text = source_of(name)
         assert text.endswith("\n"), name
         assert max(len(line) for line in text.splitlines()) <= 120, name

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from algorithms.broker.commands import Consume, CreateTopic
-from playground.language import write
+from playground.language import write_command
 from playground.model.line import Line
 from playground.model.steps import At
 from playground.model.values import Ask, OnNodes
@@ -52,7 +52,7 @@ def test_a_broker_that_shuts_down_is_restarted() -> None:
 def test_only_members_of_the_group_leave_it_and_they_come_back() -> None:
     for line in alone("leave-group"):
         assert isinstance(line.step, At)
-        texts = [write(action.command) for action in line.step.actions]
+        texts = [write_command(action.command) for action in line.step.actions]
         assert texts == ["broker: consume stop on c1", "broker: consume orders --group g on c1"]
 
 

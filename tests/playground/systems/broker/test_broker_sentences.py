@@ -10,7 +10,7 @@ from algorithms.broker import commands
 from algorithms.broker.topics import TopicConfig, TopicPartition
 from algorithms.machine import Record
 from playground.io.errors import BadInput
-from playground.language import parse, write
+from playground.language import parse, write_command
 from playground.model.values import Ask, Named, OnNodes, PlaceSelector
 from playground.systems.broker.language.verbs import LeaveGroup, Reassign
 from playground.systems.servers.language.verbs import ShutDown
@@ -64,7 +64,7 @@ WRITTEN_REQUESTS: st.SearchStrategy[Record] = st.one_of(
 @given(WRITTEN_REQUESTS, st.none() | st.just("c1"), st.none() | st.just("broker"))
 def test_what_is_written_is_read_as_the_same(request: Record, client: str | None, service: str | None) -> None:
     ask = Ask(request, client, service)
-    assert parse(write(ask)) == ask
+    assert parse(write_command(ask)) == ask
 
 
 @pytest.mark.parametrize(
@@ -87,13 +87,13 @@ def test_what_is_written_is_read_as_the_same(request: Record, client: str | None
 )
 def test_sentences_and_what_they_mean(text: str, ask: Ask) -> None:
     assert parse(text) == ask
-    assert parse(write(ask)) == ask
+    assert parse(write_command(ask)) == ask
 
 
 def test_a_partition_stands_unquoted_in_a_selector() -> None:
     command = OnNodes("kill", (PlaceSelector("partition-leader", "orders/0"),))
     assert parse("kill partition-leader(orders/0)") == command
-    assert write(command) == "kill partition-leader(orders/0)"
+    assert write_command(command) == "kill partition-leader(orders/0)"
 
 
 @pytest.mark.parametrize(

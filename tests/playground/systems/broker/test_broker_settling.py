@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from playground.cluster.session import Session
-from playground.system_api.system import Section
+from playground.system_api.inspection import Section
 from playground.systems.broker.lookup import groups
 from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.narration.report import BrokerFacts, section_of

@@ -6,7 +6,7 @@ import pytest
 from helpers.fault_schedules import cluster, drawn, must_be_one_fault_kind, must_be_sentences
 
 from playground.language import write_step
-from playground.nemesis.schedule import kinds_for
+from playground.nemesis.subject import kinds_for
 from playground.systems.keeper.faults.kinds import KeeperFaults
 
 KEEPER = cluster("keeper")

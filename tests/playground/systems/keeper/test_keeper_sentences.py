@@ -13,8 +13,8 @@ from algorithms.keeper import commands
 from algorithms.keeper.commands import OPEN_ACL, Acl, Mode, WatchMode
 from algorithms.machine import Record
 from playground.io.errors import BadInput
-from playground.language import parse, write
-from playground.language.complete import complete
+from playground.language import parse, write_command
+from playground.language.complete import complete_word
 from playground.model.spec import Spec, service_of
 from playground.model.values import Ask, Named, OnNodes, PlaceSelector
 from playground.systems.keeper.language.verbs import REQUESTS
@@ -89,7 +89,7 @@ WRITTEN_REQUESTS: st.SearchStrategy[Record] = st.one_of(
 @given(WRITTEN_REQUESTS, st.none() | st.just("c1"), st.none() | st.just("keeper"))
 def test_what_is_written_is_read_as_the_same(request: Record, client: str | None, service: str | None) -> None:
     ask = Ask(request, client, service)
-    assert parse(write(ask)) == ask
+    assert parse(write_command(ask)) == ask
 
 
 @pytest.mark.parametrize(
@@ -133,13 +133,13 @@ def test_a_path_that_is_not_quoted_is_a_znode(text: str, expected: Record) -> No
 )
 def test_sentences_and_what_they_mean(text: str, ask: Ask) -> None:
     assert parse(text) == ask
-    assert parse(write(ask)) == ask
+    assert parse(write_command(ask)) == ask
 
 
 def test_a_path_stands_unquoted_in_a_selector_and_in_a_condition() -> None:
     command = OnNodes("pause", (PlaceSelector("lock-holder", "/l"), Named("n1")))
     assert parse("pause lock-holder(/l) n1") == command
-    assert write(command) == "pause lock-holder(/l) n1"
+    assert write_command(command) == "pause lock-holder(/l) n1"
 
 
 @pytest.mark.parametrize(
@@ -183,7 +183,7 @@ def test_a_mistake_is_told_in_one_sentence(text: str, sentence: str) -> None:
 
 
 def offered(text: str) -> list[str]:
-    return complete(text, len(text), Spec(clients=("c1", "c2"), services=(service_of("keeper"),)))
+    return complete_word(text, len(text), Spec(clients=("c1", "c2"), services=(service_of("keeper"),)))
 
 
 def test_flags_are_offered_that_mean_something() -> None:

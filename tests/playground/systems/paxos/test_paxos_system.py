@@ -9,7 +9,8 @@ from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
 from playground.language import parse_condition
 from playground.model.spec import Spec, service_of
-from playground.scripts.conditions.evaluation import Nodes, evaluate, look_up
+from playground.scripts.conditions.evaluation import evaluate, look_up
+from playground.scripts.conditions.inquiry import Nodes
 from playground.scripts.files.scenario import Scenario, read_scenario
 from playground.system_api.registry import system_of
 from playground.systems.paxos.narration.report import PaxosFacts, PaxosLedger

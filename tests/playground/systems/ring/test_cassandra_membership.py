@@ -15,7 +15,7 @@ from algorithms.ring.versions import covers
 from algorithms.units import SECOND
 from playground.cluster.commands.step_warnings import WAITED
 from playground.cluster.session import Session
-from playground.debugger.sharing.as_script import as_script
+from playground.debugger.sharing.as_script import script_of_run
 from playground.narration.console import carry_out
 from playground.runner.run import Run
 from playground.scripts.files.scenario import script_scenario
@@ -129,7 +129,7 @@ def test_a_saved_script_repeats_changes_that_did_not_wait_and_expects_their_reje
         session.do(command)
         session.run_until(session.world.now + SECOND // 10)
     recording = session.recording()
-    run = Run(script_scenario(as_script(recording), "saved.chaos", "saved.chaos")).play()
+    run = Run(script_scenario(script_of_run(recording), "saved.chaos", "saved.chaos")).play()
     repeated = run.recording_before_settling.interventions
     assert [(it.at, it.text) for it in repeated] == [(it.at, it.text) for it in recording.interventions]
     assert run.result().verdict == "pass"

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from algorithms.ring import expulsion
 from algorithms.ring.table import placement
 from playground.io.errors import BadInput
-from playground.language import parse, write
+from playground.language import parse, write_command
 
 pytestmark = pytest.mark.slow
 
@@ -20,7 +20,7 @@ TWO_REPLACED = f"{TWO_REMOVED}; ring: add node n6; ring: add node n7; wait 1s"
 
 
 def test_the_flag_is_written_as_it_was_read():
-    assert write(parse("ring: remove node n2 --force")) == "ring: remove node n2 --force"
+    assert write_command(parse("ring: remove node n2 --force")) == "ring: remove node n2 --force"
 
 
 def test_a_move_that_waits_for_a_dead_node_names_it_and_the_ways_out():

@@ -17,7 +17,7 @@ from algorithms.ring.view import RingView
 from nodes.agenda import Question
 from playground.cluster.session import Session, replay
 from playground.io.errors import BadInput
-from playground.language import parse, resolve
+from playground.language import parse, resolve_command
 from playground.model.spec import ServiceSpec, Spec
 
 SECOND = 1_000_000
@@ -229,4 +229,4 @@ def test_two_outsiders_of_one_command_differ(ring: Session) -> None:
 
 def test_raft_has_no_places(stage: Any) -> None:
     with pytest.raises(BadInput, match=r"owner\(\) requires a ring service, but this cluster has none"):
-        resolve(parse("kill owner(x)"), stage.world, stage.spec, Random(1))
+        resolve_command(parse("kill owner(x)"), stage.world, stage.spec, Random(1))

@@ -8,7 +8,7 @@ from algorithms.synod.commands import Learn, Propose
 from algorithms.synod.settings import SynodClientSettings, SynodSettings
 from playground.cluster.session import Session
 from playground.io.errors import BadInput
-from playground.language import complete, parse, write
+from playground.language import complete_word, parse, write_command
 from playground.language.names import Names
 from playground.model.spec import ServiceSpec, Spec
 from playground.model.values import Ask
@@ -29,7 +29,7 @@ SPEC = Spec(("n1", "n2", "n3"), ("c1", "c2"), (SYNOD,))
 )
 def test_a_sentence_is_read_and_written(text: str, value: Ask) -> None:
     assert parse(text) == value
-    assert write(value) == text
+    assert write_command(value) == text
 
 
 def test_numbers_and_truths_are_proposed_as_texts() -> None:
@@ -63,6 +63,6 @@ def test_a_name_that_was_given_can_be_asked() -> None:
 
 def test_nodes_are_offered_behind_at() -> None:
     text = "propose red at "
-    assert complete(text, len(text), SPEC) == ["n1", "n2", "n3"]
-    assert "at" in complete("learn ", 6, SPEC)
-    assert "propose" in complete("pro", 3, SPEC)
+    assert complete_word(text, len(text), SPEC) == ["n1", "n2", "n3"]
+    assert "at" in complete_word("learn ", 6, SPEC)
+    assert "propose" in complete_word("pro", 3, SPEC)

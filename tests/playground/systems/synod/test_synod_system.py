@@ -15,7 +15,8 @@ from playground.model.spec import NetworkSpec, ServiceSpec, Spec, service_of
 from playground.record.run_record import RunRecord
 from playground.runner.evidence import run_scenario as run
 from playground.runner.run import Run
-from playground.scripts.conditions.evaluation import Nodes, look_up
+from playground.scripts.conditions.evaluation import look_up
+from playground.scripts.conditions.inquiry import Nodes
 from playground.scripts.files.scenario import Scenario, read_scenario
 from playground.systems.synod.checks.translator import SynodTranslator
 from playground.systems.synod.report import SynodFacts, SynodLedger

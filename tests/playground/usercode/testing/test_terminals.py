@@ -17,7 +17,7 @@ from playground.cli.main import _main
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario
 from playground.usercode.hosts.program import curl
-from playground.usercode.hosts.program.start_line import StartLine, start_line
+from playground.usercode.hosts.program.start_line import StartLine, parse_start_line
 from playground.usercode.testing.failed_run import failure_of
 from playground.usercode.testing.options import Options
 from playground.usercode.testing.preparation import prepare
@@ -77,8 +77,8 @@ def printed(played, until=990_000):
     ],
 )
 def test_a_start_line_is_read_as_a_shell_would_and_survives_saving(line, expected):
-    assert start_line(line) == expected
-    assert start_line(str(expected)) == expected._replace(interpreter="", ignored=())
+    assert parse_start_line(line) == expected
+    assert parse_start_line(str(expected)) == expected._replace(interpreter="", ignored=())
 
 
 @pytest.mark.slow

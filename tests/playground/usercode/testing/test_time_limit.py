@@ -140,7 +140,7 @@ def test_only_failures_overtake_a_seed_that_does_not_end(clock):
 
 def test_progress_is_shown_without_any_limit(clock):
     ticks = []
-    with deadline.deadline(inf, lambda: ticks.append(clock.now)), deadline.deadline(inf):
+    with deadline.with_deadline(inf, lambda: ticks.append(clock.now)), deadline.with_deadline(inf):
         for _ in range(3):
             deadline.check_time()
             deadline.check_time()

@@ -17,14 +17,13 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Rule, TimerFired, counted
 from algorithms.raft import rules as raft
 from nodes.observation import Turn
-from playground.system_api.following import notes, sends, values
-from playground.system_api.sparing import SparingReaction
+from playground.system_api import SparingReaction, notes, sends, values
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough.replicas import ReplicaSteps
 from playground.systems.broker.narration.fault_walkthrough.waiting import controller_with_majority, overdue
 from playground.systems.broker.narration.fault_walkthrough.wording import several, users_first
 from playground.systems.broker.narration.record_copies import format_partition
-from playground.text.phrases import lasting, listed, they
+from playground.text import lasting, listed, they
 
 ELECTIONS = {
     rules.ELECT: "The controller picks a new leader from the ISR, which has every committed record: {choices}.",

@@ -23,13 +23,11 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Note, Received, Record, Rule
 from nodes.observation import Turn
 from nodes.world import World
-from playground.system_api.followed import Tone
-from playground.system_api.following import notes, rule_of, sends, shown, values
-from playground.system_api.sparing import SparingReaction
+from playground.system_api import SparingReaction, Tone, notes, rule_of, sends, shown, values
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough.wording import several, worded
 from playground.systems.broker.narration.record_copies import format_partition
-from playground.text.phrases import listed
+from playground.text import listed
 
 _EPOCH = ", so coordinator @ raises the epoch of group {group} to {epoch}."
 SENTENCES: dict[Rule | None, str] = {

@@ -10,13 +10,12 @@ from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Note
 from nodes.observation import Turn
-from playground.system_api.following import notes, rule_of, sends, values
-from playground.system_api.sparing import SparingReaction
+from playground.system_api import SparingReaction, notes, rule_of, sends, values
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough.waiting import outside_the_isr
 from playground.systems.broker.narration.fault_walkthrough.wording import several, users_first, worded
 from playground.systems.broker.narration.record_copies import format_partition
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 TRUNCATIONS = {
     rules.TRUNCATE_TO_LEADER.id: "the Fetch response shows that epoch {epoch} ends at offset {offset}",

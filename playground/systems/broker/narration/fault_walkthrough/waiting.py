@@ -10,11 +10,11 @@ from algorithms.broker.image import Image
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.state import State
 from algorithms.broker.topics import OFFSETS_TOPIC
-from playground.system_api.following import Trail, shown
+from playground.system_api import Trail, shown
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough.wording import several
 from playground.systems.broker.narration.record_copies import format_partition
-from playground.text.phrases import are_needed, listed, they
+from playground.text import are_needed, listed, they
 
 
 def controller_with_majority(trail: Trail) -> State | None:

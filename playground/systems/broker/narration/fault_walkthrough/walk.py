@@ -11,10 +11,8 @@ from algorithms.broker.messages import MetadataQuorum
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Record, counted
 from nodes.observation import Turn
-from playground.health.timeline import Timeline
-from playground.system_api.followed import Remark
-from playground.system_api.following import NO_LOST_WRITE, Trail
-from playground.system_api.sparing import SparingReaction
+from playground.health import Timeline
+from playground.system_api import NO_LOST_WRITE, Remark, SparingReaction, Trail
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough import waiting
 from playground.systems.broker.narration.fault_walkthrough.controller import ControllerSteps
@@ -22,7 +20,7 @@ from playground.systems.broker.narration.fault_walkthrough.rebalance import Reba
 from playground.systems.broker.narration.fault_walkthrough.replicas import ReplicaSteps
 from playground.systems.broker.narration.fault_walkthrough.wording import several
 from playground.systems.broker.state.service import BrokerState
-from playground.text.phrases import they
+from playground.text import they
 
 
 class BrokerReaction(SparingReaction):

@@ -8,9 +8,9 @@ from algorithms.broker.errors import Error
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import Note, counted
 from algorithms.wording import filled
-from playground.system_api.following import values
+from playground.system_api import values
 from playground.systems.broker.narration.record_copies import format_partition
-from playground.text.phrases import listed
+from playground.text import listed
 
 MOST_PARTITIONS = 3
 """Of more partitions, a sentence gives only the number."""

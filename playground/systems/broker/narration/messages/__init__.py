@@ -4,7 +4,7 @@
 and connections. Start with `exchange`, which has what all requests and responses share.
 """
 
-from playground.system_api.speech import Sayings
+from playground.system_api import Sayings
 from playground.systems.broker.narration.messages.cluster import CLUSTER, QUORUM
 from playground.systems.broker.narration.messages.data import DATA
 from playground.systems.broker.narration.messages.groups import GROUPS, TRANSACTIONS

@@ -9,11 +9,10 @@ from algorithms.broker import metadata
 from algorithms.machine import counted
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse
 from algorithms.replicated.messages import Carried
-from playground.system_api.registry import load_system
-from playground.system_api.speech import Saying, Sayings, few, numbered, worded
+from playground.system_api import Saying, Sayings, few, load_system, numbered, worded
 from playground.systems.broker.narration.messages.exchange import places, request, response
 from playground.systems.broker.narration.record_copies import format_partition
-from playground.systems.servers.speech import ENDS
+from playground.systems.servers import ENDS
 
 RAFT = load_system("raft").speech.sayings
 

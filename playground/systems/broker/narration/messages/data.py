@@ -8,7 +8,7 @@ from algorithms.broker import messages as kafka
 from algorithms.broker.messages.data import EARLIEST, LATEST
 from algorithms.broker.records import RecordBatch
 from algorithms.machine import counted
-from playground.system_api.speech import Saying, Sayings
+from playground.system_api import Saying, Sayings
 from playground.systems.broker.narration.messages.exchange import places, request, response
 from playground.systems.broker.narration.record_copies import format_partition
 

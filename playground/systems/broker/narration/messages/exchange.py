@@ -8,9 +8,9 @@ from algorithms.broker.errors import Error
 from algorithms.broker.messages import Request, Response
 from algorithms.broker.topics import TopicPartition
 from algorithms.wording import join_with_and
-from playground.system_api.speech import Flag, Saying, Text, few, holds, worded
+from playground.system_api import Flag, Saying, Text, few, holds, worded
 from playground.systems.broker.narration.record_copies import format_partition
-from playground.text.values import stated_fields
+from playground.text import stated_fields
 
 REFUSALS = {
     Error.NOT_LEADER_OR_FOLLOWER: "I do not lead {place}.",

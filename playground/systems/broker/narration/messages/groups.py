@@ -6,7 +6,7 @@ from algorithms.broker import messages as kafka
 from algorithms.broker.messages.consumer_group import JOINING, partitions_of
 from algorithms.broker.messages.group import CommittedOffset
 from algorithms.machine import counted
-from playground.system_api.speech import Sayings, few
+from playground.system_api import Sayings, few
 from playground.systems.broker.narration.messages.exchange import places, request, response
 
 

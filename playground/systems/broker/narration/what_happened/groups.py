@@ -10,14 +10,12 @@ from algorithms.broker.messages.consumer_group import ConsumerGroup, partitions_
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Note, counted
 from nodes.observation import Turn
-from playground.health.backlog import NEVER_READ
-from playground.health.story import Narrator, cites
-from playground.health.values import Health, LineKind
+from playground.health import NEVER_READ, Health, LineKind, Narrator, cites
 from playground.systems.broker.lookup import brokers, client_of
 from playground.systems.broker.state.deliveries import retention_limit
 from playground.systems.broker.state.groups import CANNOT_REBALANCE, GroupState
 from playground.systems.broker.state.service import BrokerState
-from playground.text.phrases import lasting, listed, they
+from playground.text import lasting, listed, they
 
 CUES = (
     rules.REBALANCE, rules.GENERATION, rules.STABLE_GROUP, rules.EMPTY_GROUP, rules.COORDINATE,

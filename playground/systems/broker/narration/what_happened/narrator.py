@@ -39,13 +39,11 @@ from algorithms.raft import rules as raft
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, RequestVote, RequestVoteResponse
 from nodes.agenda import Arrival
 from nodes.observation import Turn
-from playground.health.response import Response
-from playground.health.story import Narrator, cites
-from playground.health.values import Health, LineKind
+from playground.health import Health, LineKind, Narrator, Response, cites
 from playground.systems.broker.narration.tile_line import broker_response
 from playground.systems.broker.narration.what_happened.groups import CUES, GroupNarrator
 from playground.systems.broker.state.service import BrokerState
-from playground.text.phrases import lasting, listed, they
+from playground.text import lasting, listed, they
 
 MOVE_BATCH_WINDOW = 15_000
 """Reassignments that start within this time share a line (us)."""

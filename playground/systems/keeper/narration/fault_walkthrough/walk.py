@@ -11,11 +11,11 @@ from algorithms.keeper.messages import WatchEvent
 from algorithms.keeper.zab.state import State
 from algorithms.machine import Note, Record
 from nodes.observation import Turn
-from playground.system_api.following import LONGEST_NAME, Trail, notes, shown, values
+from playground.system_api import LONGEST_NAME, Trail, notes, shown, values
 from playground.systems.keeper.lookup import carried
 from playground.systems.keeper.narration.fault_walkthrough.zab import ZabSteps
-from playground.systems.replicated.narration.fault_walkthrough import why_no_leader
-from playground.text.phrases import listed, they
+from playground.systems.replicated import why_no_leader
+from playground.text import listed, they
 
 
 class KeeperReaction(ZabSteps):

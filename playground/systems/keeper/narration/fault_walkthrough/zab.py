@@ -13,11 +13,10 @@ from algorithms.keeper.zab.state import State
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Note, Received, Record, Rule, Send, Started, TimerFired, Words, counted
 from nodes.observation import Turn
-from playground.system_api.followed import Remark
-from playground.system_api.following import Trail, notes, rule_of, values
+from playground.system_api import Remark, Trail, notes, rule_of, values
 from playground.systems.keeper.lookup import carried, zxid_words
-from playground.systems.replicated.narration.fault_walkthrough import QuorumReaction
-from playground.text.phrases import listed, they
+from playground.systems.replicated import QuorumReaction
+from playground.text import listed, they
 
 NAMES: dict[type[Record], str] = {
     zab.Notification: "Notification", zab.FollowerInfo: "FOLLOWERINFO", zab.LeaderInfo: "NEWEPOCH",

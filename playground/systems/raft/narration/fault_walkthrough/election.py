@@ -11,10 +11,9 @@ from algorithms.raft.log import has_majority
 from algorithms.raft.messages import AppendEntries, RequestVote, RequestVoteResponse, TimeoutNow
 from algorithms.raft.state import State
 from nodes.observation import Turn
-from playground.system_api.followed import Tone
-from playground.system_api.following import Trail, notes, rule_of, said, values
+from playground.system_api import Tone, Trail, notes, rule_of, said, values
 from playground.systems.raft.narration.fault_walkthrough.servers import Servers
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 # How many pre-votes and elections are told until somebody wins. Under some faults they never end.
 MOST_PRE_VOTES = 3

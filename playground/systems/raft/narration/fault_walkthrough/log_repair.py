@@ -10,10 +10,9 @@ from algorithms.machine import Note, Received, Record
 from algorithms.raft import rules
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, InstallSnapshot
 from nodes.observation import Turn
-from playground.system_api.followed import Remark, Tone
-from playground.system_api.following import Trail, notes, said, sends, values
+from playground.system_api import Remark, Tone, Trail, notes, said, sends, values
 from playground.systems.raft.narration.fault_walkthrough.servers import Servers
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 MOST_TRIES = 3
 """How many rejections of one follower are told. A leader that goes back entry by entry may need hundreds."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from algorithms.raft.log import has_majority, is_voter, members
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State
-from playground.system_api.following import Trail
+from playground.system_api import Trail
 
 
 class Servers:

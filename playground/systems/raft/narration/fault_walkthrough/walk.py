@@ -11,13 +11,12 @@ from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State
 from algorithms.replicated import rules as shared
 from nodes.observation import Turn
-from playground.system_api.followed import Remark
-from playground.system_api.following import NO_LOST_WRITE, Reaction, Trail, notes, said, values
+from playground.system_api import NO_LOST_WRITE, Reaction, Remark, Trail, notes, said, values
 from playground.systems.raft.narration.fault_walkthrough.election import ElectionSteps
 from playground.systems.raft.narration.fault_walkthrough.log_repair import RepairSteps
 from playground.systems.raft.narration.fault_walkthrough.servers import Servers
-from playground.systems.replicated.narration.fault_walkthrough import why_no_leader
-from playground.text.phrases import listed, they
+from playground.systems.replicated import why_no_leader
+from playground.text import listed, they
 
 TOLD_AS_NOTED = (
     shared.TRANSFER, shared.TRANSFER_ABORTED, rules.TORN, rules.LEARNERS, rules.JOINT, rules.CHANGE_DONE,

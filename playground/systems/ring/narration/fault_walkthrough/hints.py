@@ -10,10 +10,9 @@ from algorithms.ring.hints import PREFIX
 from algorithms.ring.messages import Store
 from algorithms.ring.state import State
 from nodes.observation import Turn
-from playground.system_api.following import notes, said, sends, shown, values
-from playground.system_api.sparing import SparingReaction
+from playground.system_api import SparingReaction, notes, said, sends, shown, values
 from playground.systems.ring.lookup import servers
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 
 class HintSteps:

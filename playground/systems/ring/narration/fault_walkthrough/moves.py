@@ -15,13 +15,12 @@ from algorithms.ring.ranges import gains
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, names_of
 from nodes.observation import Turn
-from playground.health.servers import Servers
-from playground.system_api.following import notes, said, sends, shown, values
-from playground.system_api.sparing import SparingReaction
+from playground.health import Servers
+from playground.system_api import SparingReaction, notes, said, sends, shown, values
 from playground.systems.ring.lookup import live_keys, servers, store_of
 from playground.systems.ring.movement import copies_of, movement
 from playground.systems.ring.narration.blocked_move import blocked_move
-from playground.text.phrases import listed, they
+from playground.text import listed, they
 
 MOST_KEYS = 3
 """The most keys that a sentence names."""

@@ -10,9 +10,8 @@ from algorithms.ring.anti_entropy import Repair
 from algorithms.ring.messages import Differ, FetchKeys
 from algorithms.ring.state import State
 from nodes.observation import Turn
-from playground.system_api.following import sends
-from playground.system_api.sparing import SparingReaction
-from playground.text.phrases import listed
+from playground.system_api import SparingReaction, sends
+from playground.text import listed
 
 
 class RepairSteps:

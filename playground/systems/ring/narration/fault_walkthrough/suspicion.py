@@ -10,10 +10,9 @@ from algorithms.ring.membership import DEAD, SUSPECTED
 from algorithms.ring.messages import Ack, Ping, PingRequest
 from algorithms.ring.state import State
 from nodes.observation import Turn
-from playground.health.servers import Servers
-from playground.system_api.following import notes, rule_of, said, sends, values
-from playground.system_api.sparing import SparingReaction
-from playground.text.phrases import listed, they
+from playground.health import Servers
+from playground.system_api import SparingReaction, notes, rule_of, said, sends, values
+from playground.text import listed, they
 
 
 class SuspicionSteps:

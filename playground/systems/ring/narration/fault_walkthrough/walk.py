@@ -10,11 +10,8 @@ from algorithms.ring.membership import SUSPECTED
 from algorithms.ring.state import State
 from algorithms.ring.table import names_of
 from nodes.observation import Turn
-from playground.health.servers import Servers
-from playground.health.timeline import Timeline
-from playground.system_api.followed import Remark
-from playground.system_api.following import NO_LOST_WRITE, Trail
-from playground.system_api.sparing import SparingReaction
+from playground.health import Servers, Timeline
+from playground.system_api import NO_LOST_WRITE, Remark, SparingReaction, Trail
 from playground.systems.ring import lookup
 from playground.systems.ring.narration.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.narration.fault_walkthrough.hints import HintSteps
@@ -22,7 +19,7 @@ from playground.systems.ring.narration.fault_walkthrough.moves import MoveSteps
 from playground.systems.ring.narration.fault_walkthrough.repair import RepairSteps
 from playground.systems.ring.narration.fault_walkthrough.suspicion import SuspicionSteps
 from playground.systems.ring.state import RingState
-from playground.text.phrases import lasting, listed, they
+from playground.text import lasting, listed, they
 
 
 class RingReaction(SparingReaction):

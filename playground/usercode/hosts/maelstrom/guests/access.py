@@ -5,10 +5,8 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
+from playground.io import interpreters_for, own_sources, visible
 from playground.io.consent import Access
-from playground.io.environments import interpreters_for
-from playground.io.escaping import visible
-from playground.io.python_sources import own_sources
 
 
 def files_of(command: str) -> list[Path]:

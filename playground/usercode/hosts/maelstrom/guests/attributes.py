@@ -8,7 +8,7 @@ from functools import cached_property, lru_cache
 from typing import Any
 
 from algorithms.maelstrom.node import Node
-from playground.usercode.hosts.variables.copies import Unreadable, fields_of
+from playground.usercode.hosts.variables import Unreadable, fields_of
 
 
 def attributes_of(subject: object) -> dict[str, Any]:

@@ -14,9 +14,9 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from playground.checks.evidence import Remark
-from playground.cluster.debugging import DEBUGGING, Debugging, chosen_hook, passed_over
-from playground.io.debugger import Debugger
+from playground.checks import Remark
+from playground.cluster import DEBUGGING, Debugging, chosen_hook, passed_over
+from playground.io import Debugger
 from playground.usercode.hosts.maelstrom.guests.guest import Input
 
 

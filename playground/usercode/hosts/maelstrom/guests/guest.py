@@ -6,8 +6,8 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from algorithms.maelstrom.protocol import STATUS, encode
-from playground.checks.evidence import Remark
-from playground.usercode.hosts.variables.reading import VariableSnapshot
+from playground.checks import Remark
+from playground.usercode.hosts.variables import VariableSnapshot
 
 MOST_LOG_LINES = 15
 """How many of the lines that a guest logs are kept as its last words."""

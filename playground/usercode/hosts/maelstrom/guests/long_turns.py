@@ -12,9 +12,14 @@ from itertools import takewhile
 from time import monotonic
 from types import CodeType, FrameType
 
-from playground.io.endless_loops import is_in_endless_loop
-from playground.io.long_computations import LONG_COMPUTATIONS, are_allowed, how_to_get_more_time, long_limit
-from playground.io.run_limits import EndlessTurn
+from playground.io import (
+    LONG_COMPUTATIONS,
+    EndlessTurn,
+    are_allowed,
+    how_to_get_more_time,
+    is_in_endless_loop,
+    long_limit,
+)
 from playground.usercode.hosts.maelstrom.guests.own_modules import current_modules
 
 _endless: set[tuple[CodeType, ...]] = set()

@@ -14,7 +14,7 @@ from importlib.machinery import ModuleSpec, PathFinder
 from types import ModuleType
 
 from cluster_playground.clashes import hidden_by, joint_packages
-from playground.io.python_sources import Source
+from playground.io import Source
 
 RESERVED = sys.stdlib_module_names | {"playground", "cluster_playground", "msgspec"}
 """The playground itself needs these during a turn, so no file beside a class can replace them."""

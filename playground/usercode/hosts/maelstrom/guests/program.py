@@ -20,12 +20,7 @@ import weakref
 from contextlib import suppress
 from pathlib import Path
 
-from playground.io.environments import environment_of
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.input_file import MB, written
-from playground.io.memory import memory_of
-from playground.io.run_limits import TooMuchMemory, memory_limit
+from playground.io import MB, BadInput, TooMuchMemory, brief, environment_of, memory_limit, memory_of, size_with_unit
 from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.usercode.hosts.maelstrom.guests.threads import Thread, may_have_timer, threads_of
 
@@ -201,7 +196,7 @@ class Program(Guest):
     def _end(self) -> str:
         """How the program has ended; empty if it has not."""
         if len(self._written) > MOST_BYTES:
-            return f"wrote more than {written(MOST_BYTES)} at once"
+            return f"wrote more than {size_with_unit(MOST_BYTES)} at once"
         if len(self._unsent) > MOST_BYTES:
             return "has stopped reading its input"
         if self._is_too_large():

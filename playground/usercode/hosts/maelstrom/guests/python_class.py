@@ -25,14 +25,10 @@ import msgspec
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import STATUS, WORKLOADS, Body, encode
-from playground.checks.evidence import Remark
-from playground.cluster.debugging import DEBUGGING
-from playground.config.sandboxing import is_sandboxed
-from playground.io.environments import use_environment
-from playground.io.errors import BadInput
-from playground.io.long_computations import long_limit
-from playground.io.python_sources import Source, empty_module, is_own, own_sources
-from playground.io.run_limits import OverLimit
+from playground.checks import Remark
+from playground.cluster import DEBUGGING
+from playground.config import is_sandboxed
+from playground.io import BadInput, OverLimit, Source, empty_module, is_own, long_limit, own_sources, use_environment
 from playground.usercode.hosts.maelstrom.guests.attributes import attributes_of, with_properties
 from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.usercode.hosts.maelstrom.guests.machine import MachineNode
@@ -40,9 +36,8 @@ from playground.usercode.hosts.maelstrom.guests.own_modules import Folder, OwnMo
 from playground.usercode.hosts.maelstrom.guests.real_io import RealIO, Untestable
 from playground.usercode.hosts.maelstrom.guests.supervision import SUPERVISOR, TURN_LIMIT, supervised
 from playground.usercode.hosts.maelstrom.guests.surroundings import Misuse, Surroundings
-from playground.usercode.hosts.variables.copies import Copier, fields_of
+from playground.usercode.hosts.variables import Copier, Reader, fields_of, role_constants
 from playground.usercode.hosts.variables.names import ROLE, may_be_raft
-from playground.usercode.hosts.variables.reader import Reader, role_constants
 
 MODULE = "own_node"
 ROLES = ("leader", "follower", "candidate", "pre_candidate")

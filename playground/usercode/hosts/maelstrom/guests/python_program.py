@@ -25,27 +25,34 @@ from msgspec.structs import astuple
 from algorithms.machine import Append, Journal, Saved
 from algorithms.maelstrom.protocol import DISK, MALFORMED, OPERATOR, encode
 from algorithms.units import SECOND
-from playground.checks.evidence import Remark
-from playground.cluster.debugging import passed_over
-from playground.io.environments import split_interpreter, use_environment
-from playground.io.errors import BadInput
-from playground.io.escaping import as_argument
+from playground.checks import Remark
+from playground.cluster import passed_over
+from playground.io import (
+    BadInput,
+    as_argument,
+    inform,
+    long_limit,
+    own_sources,
+    size_with_unit,
+    split_interpreter,
+    use_environment,
+)
 from playground.io.fresh.libraries import HARMLESS
-from playground.io.input_file import written
-from playground.io.long_computations import long_limit
-from playground.io.notices import inform
-from playground.io.python_sources import own_sources
 from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines, status_lines
 from playground.usercode.hosts.maelstrom.guests.program import MOST_BYTES, START_TIMEOUT, Command, Program
-from playground.usercode.hosts.program import calls
+from playground.usercode.hosts.program import (
+    JOURNAL,
+    Process,
+    Refused,
+    Tracebacks,
+    calls,
+    exception_of,
+    is_own_import_mistake,
+)
+from playground.usercode.hosts.program import Journal as FileJournal
 from playground.usercode.hosts.program.calls import COMPUTE_LIMIT, EPOCH, Launch, Piped
-from playground.usercode.hosts.program.disk import JOURNAL
-from playground.usercode.hosts.program.disk import Journal as FileJournal
-from playground.usercode.hosts.program.failures import exception_of, is_own_import_mistake
-from playground.usercode.hosts.program.process import Process, Refused
-from playground.usercode.hosts.program.tracebacks import Tracebacks
+from playground.usercode.hosts.variables import VariableSnapshot
 from playground.usercode.hosts.variables.names import AUTO, may_be_raft
-from playground.usercode.hosts.variables.reading import VariableSnapshot
 
 MOST_FRAMES = 8
 """Of an exception in a task or a thread. Python prints no traceback for a task that the program keeps."""
@@ -319,7 +326,7 @@ class SimulatedProgram(Guest):
             *lines, self._written = self._written.split(b"\n")
             turn.lines += [line.decode(errors="replace") for line in lines if line.strip()]
         if len(self._written) > MOST_BYTES:
-            turn.end = f"wrote more than {written(MOST_BYTES)} at once"
+            turn.end = f"wrote more than {size_with_unit(MOST_BYTES)} at once"
 
     def variables(self) -> dict[str, Any]:
         return self._reading.variables()

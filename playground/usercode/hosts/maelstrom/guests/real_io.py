@@ -20,9 +20,7 @@ from types import FrameType
 from typing import Any
 
 from nodes.world import Unsimulable
-from playground.io.errors import BadInput
-from playground.io.python_sources import is_own
-from playground.io.run_limits import is_guarded
+from playground.io import BadInput, is_guarded, is_own
 from playground.io.sandbox import CHANGING, FILE_EVENTS, HARMLESS_DATABASE, PROCESS_EVENTS
 from playground.usercode.hosts.maelstrom.guests import scratch_files
 from playground.usercode.hosts.maelstrom.guests.own_modules import current_modules

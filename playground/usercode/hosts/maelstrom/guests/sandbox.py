@@ -27,8 +27,7 @@ from typing import IO
 import msgspec
 
 from algorithms.maelstrom.protocol import MALFORMED
-from playground.io.input_file import MB, read_text
-from playground.io.run_limits import NO_RETURN, NO_TIME_LEFT
+from playground.io import MB, NO_RETURN, NO_TIME_LEFT, read_text
 from playground.io.sandbox import SECONDS, confine
 from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output
 from playground.usercode.hosts.maelstrom.guests.python_class import ClassGuest, Code

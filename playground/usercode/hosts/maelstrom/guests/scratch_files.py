@@ -11,7 +11,7 @@ import tempfile
 from typing import Any
 from weakref import ref
 
-from playground.io.run_limits import remove_after_test
+from playground.io import remove_after_test
 from playground.usercode.hosts.maelstrom.guests.own_modules import OwnModules
 
 _random: set[str] = set()

@@ -10,10 +10,17 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from io import StringIO
 
-from playground.io.browser import IN_BROWSER
-from playground.io.memory import peak_memory
-from playground.io.run_limits import OUTPUT, EndlessTurn, OverLimit, TooMuchMemory, TooMuchOutput, memory_limit
-from playground.io.time_limit import TimeLimit
+from playground.io import (
+    IN_BROWSER,
+    OUTPUT,
+    EndlessTurn,
+    OverLimit,
+    TimeLimit,
+    TooMuchMemory,
+    TooMuchOutput,
+    memory_limit,
+    peak_memory,
+)
 from playground.usercode.hosts.maelstrom.guests.long_turns import LongTurn, frames_of_class
 
 TURN = 3.0

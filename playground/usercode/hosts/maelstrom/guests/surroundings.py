@@ -22,11 +22,8 @@ from contextlib import contextmanager, suppress
 from functools import lru_cache
 from typing import Any
 
-from playground.checks.evidence import Remark
-from playground.io.escaping import brief
-from playground.io.python_sources import Source
-from playground.io.python_syntax import bare_code
-from playground.io.run_limits import is_guarded
+from playground.checks import Remark
+from playground.io import Source, bare_code, brief, is_guarded
 from playground.usercode.hosts.maelstrom.guests.real_io import USE_SAVE, RealIO, install_guard, is_by_user, is_scratch
 
 EPOCH = 1_700_000_000

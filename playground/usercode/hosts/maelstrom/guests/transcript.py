@@ -14,9 +14,7 @@ from hashlib import blake2b
 import msgspec
 
 from algorithms.maelstrom.protocol import MALFORMED
-from playground.io.errors import BadInput
-from playground.io.input_file import MB
-from playground.io.unpacking import room_for, unpack
+from playground.io import MB, BadInput, room_for, unpack
 from playground.usercode.hosts.maelstrom.guests.guest import Output
 from playground.usercode.hosts.maelstrom.settings import Setup
 

@@ -11,7 +11,7 @@ from msgspec import Meta, Struct
 
 from algorithms.maelstrom.invariants import When
 from algorithms.maelstrom.protocol import MALFORMED, OWN, WORKLOADS, Rpc
-from playground.io.errors import BadInput
+from playground.io import BadInput
 from playground.usercode.hosts.maelstrom.settings import MaelstromSettings
 
 ASSERTIONS = "assertions"

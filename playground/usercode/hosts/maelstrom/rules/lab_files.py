@@ -7,11 +7,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from algorithms.maelstrom.protocol import OWN
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.io.input_file import read_text
-from playground.model.spec import Spec
-from playground.scripts.files.built_in import RULES, lab_rules
+from playground.io import BadInput, read_text, visible
+from playground.model import Spec
+from playground.scripts.files import RULES, lab_rules
 from playground.usercode.hosts.maelstrom.rules.rulebook import PARAMETERS, is_rule, require_lab_rules
 from playground.usercode.hosts.maelstrom.specs import settings_of
 

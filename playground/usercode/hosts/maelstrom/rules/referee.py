@@ -17,11 +17,11 @@ from msgspec.structs import replace
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import Body
-from playground.io.errors import nearest
+from playground.io import nearest
 from playground.usercode.hosts.maelstrom.guests.supervision import supervised
 from playground.usercode.hosts.maelstrom.rules.declared import Declared, Violation
 from playground.usercode.hosts.maelstrom.rules.rulebook import Home, Rule, Rulebook
-from playground.usercode.hosts.variables.copies import LONGEST_VALUE, Unreadable, copy_of, shortened, value_of, written
+from playground.usercode.hosts.variables import LONGEST_VALUE, Unreadable, copy_of, shortened, value_of, written
 
 # These stand among the names of the attributes that a rule has read.
 MEMBERS = "(members)"

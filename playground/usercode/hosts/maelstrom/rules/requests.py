@@ -6,9 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from algorithms.maelstrom.protocol import ADDRESSING
-from playground.checks.histories.history import Operation
-from playground.checks.history_result import HistoryResult, Terms
-from playground.checks.models.catalogue import check_operations
+from playground.checks import HistoryResult, Operation, Terms, check_operations
 from playground.usercode.hosts.maelstrom.rules.declared import declared_in
 from playground.usercode.hosts.maelstrom.rules.rulebook import rulebook
 from playground.usercode.hosts.maelstrom.settings import MaelstromSettings

@@ -7,10 +7,8 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from algorithms.maelstrom.protocol import OWN
-from playground.checks.evidence import Evidence, Remark, Seen
-from playground.checks.findings import Findings
-from playground.checks.verdict import CheckResult, Finding
-from playground.io.escaping import visible
+from playground.checks import CheckResult, Evidence, Finding, Findings, Remark, Seen
+from playground.io import visible
 from playground.usercode.hosts.maelstrom.rules.declared import ASSERTIONS, Declared, Statement
 from playground.usercode.hosts.maelstrom.rules.referee import Referee
 from playground.usercode.hosts.maelstrom.settings import MaelstromSettings

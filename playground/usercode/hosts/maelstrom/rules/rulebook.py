@@ -13,13 +13,10 @@ import msgspec
 
 from algorithms.maelstrom.invariants import MARK, When
 from algorithms.maelstrom.protocol import ADDRESSING, OWN
-from playground.checks.models.own import OwnModel, load_model
-from playground.io import consent
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import visible, written
-from playground.io.input_file import read_text
-from playground.model.spec import Spec
-from playground.scripts.files.built_in import LABS, lab_rules
+from playground.checks import OwnModel, load_model
+from playground.io import BadInput, consent, nearest, read_text, visible, written
+from playground.model import Spec
+from playground.scripts.files import LABS, lab_rules
 from playground.usercode.hosts.maelstrom.guests.access import access_to
 from playground.usercode.hosts.maelstrom.guests.python_class import Code
 from playground.usercode.hosts.maelstrom.rules.declared import (

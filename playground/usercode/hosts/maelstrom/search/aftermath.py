@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import islice, takewhile
 
 from algorithms.maelstrom.protocol import Message
-from playground.checks.histories.history import Operation
+from playground.checks import Operation
 from playground.usercode.hosts.maelstrom.relays import content
 from playground.usercode.hosts.maelstrom.search.cluster import Cluster
 from playground.usercode.hosts.maelstrom.search.endings import Broken, Endless, Stuck

@@ -19,9 +19,8 @@ from msgspec.structs import replace
 from algorithms.machine import Record
 from algorithms.maelstrom.protocol import CONVERGENT
 from algorithms.units import SECOND
-from playground.experiments.failure_description import FailureDescription
-from playground.io.deadline import TimeIsUp, deadline, part_way
-from playground.io.run_limits import OVER_LIMIT, EndlessTurn, OverLimit
+from playground.experiments import FailureDescription
+from playground.io import OVER_LIMIT, EndlessTurn, OverLimit, TimeIsUp, part_way, with_deadline
 from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output
 from playground.usercode.hosts.maelstrom.guests.python_class import Code
 from playground.usercode.hosts.maelstrom.guests.supervision import TURN
@@ -48,7 +47,7 @@ from playground.usercode.hosts.maelstrom.search.rounds import Rounds
 from playground.usercode.hosts.maelstrom.search.shrinking import Failing, Shrinker, chosen, repeat
 from playground.usercode.hosts.maelstrom.search.steps import Step
 from playground.usercode.hosts.maelstrom.search.story import Story
-from playground.usercode.hosts.program.process import Refused
+from playground.usercode.hosts.program import Refused
 
 BY_ROUNDS = 0.5, 0.85
 """The share of the runs that are chosen round by round, on up to three servers and on more."""
@@ -138,7 +137,7 @@ class Batch:
                 return Result(self._tally, is_cut_short=True)
         self._failures.sort(key=lambda failing: (isinstance(failing.broken, Stuck), len(failing.steps)))
         try:
-            with deadline(self._telling_ends):
+            with with_deadline(self._telling_ends):
                 lead = next(filter(None, map(self._told, self._failures)), None)
         except TimeIsUp:
             return Result(self._tally, is_cut_short=True, untold=self._failures[0].broken.finding.sentence)
@@ -250,7 +249,7 @@ class Batch:
     def _try(self, drive: Callable[[Cluster], None], setting: Setting | None = None) -> None:
         """Make one run, and shrink it if it fails."""
         setting = setting or self._draw_setting()
-        with deadline(self._runs_end):
+        with with_deadline(self._runs_end):
             cluster, broken = self._play(setting, drive)
         self._tally.count(cluster)
         self._experience.learn(cluster)
@@ -275,7 +274,7 @@ class Batch:
         effort = task.shrinking - tally.shrinking
         shrinker = Shrinker(failing, partial(self._repeat, recovery_timeout=recovery_timeout), effort)
         try:
-            with deadline(self._shrinking_ends):
+            with with_deadline(self._shrinking_ends):
                 shortest = shrinker.shrink()
         except TimeIsUp:
             shortest = shrinker.best
@@ -319,7 +318,7 @@ class Batch:
             return cluster if again and (again.check, again.cause) == (broken.check, broken.cause) else None
 
         if self._task.shrinking and broken.finding.exception not in OVER_LIMIT:
-            with suppress(TimeIsUp), deadline(part_way(0.5)):
+            with suppress(TimeIsUp), with_deadline(part_way(0.5)):
                 steps = chosen(failed.steps)
                 needs = needs_of(failed, steps, attempt)
                 return needs, None if needs.faults else without_slow_services(failed, steps, attempt)

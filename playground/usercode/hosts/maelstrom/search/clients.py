@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from algorithms.machine import Answer, Asked, Event, Failed, Record, Send, Started, Unknown
 from algorithms.maelstrom.protocol import OWN, encode
 from nodes.observation import Turn
-from playground.checks.histories.history import HistoryRecorder
+from playground.checks import HistoryRecorder
 from playground.usercode.hosts.maelstrom.client import Call, ClientLives, MaelstromClient, WindDown
 from playground.usercode.hosts.maelstrom.retrying import Words, is_served, own_words
 from playground.usercode.hosts.maelstrom.rules.declared import declared_in

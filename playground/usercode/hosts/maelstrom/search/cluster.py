@@ -28,7 +28,7 @@ from algorithms.machine import (
 )
 from algorithms.maelstrom.protocol import Message
 from algorithms.units import MS, SECOND
-from playground.checks.verdict import Finding
+from playground.checks import Finding
 from playground.usercode.hosts.maelstrom.checks import Agreement
 from playground.usercode.hosts.maelstrom.guests.guest import Guest
 from playground.usercode.hosts.maelstrom.search.clients import NAMES, Caller, Clients, Request

@@ -6,11 +6,10 @@ import re
 from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
-from playground.checks.histories.history import Operation
-from playground.checks.verdict import Lead
-from playground.experiments.failure_description import Fact
-from playground.record.run_record import LIVENESS
-from playground.text.values import join_with_and
+from playground.checks import Lead, Operation
+from playground.experiments import Fact
+from playground.record import LIVENESS
+from playground.text import join_with_and
 from playground.usercode.hosts.maelstrom.search.clients import READ
 from playground.usercode.hosts.maelstrom.search.endings import Broken
 from playground.usercode.hosts.maelstrom.search.narrator import Narrator

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.maelstrom.protocol import CONVERGENT
 from algorithms.units import MS, SECOND
-from playground.checks.verdict import Finding
+from playground.checks import Finding
 from playground.usercode.hosts.maelstrom.consistency import CONSISTENCY, violation
 from playground.usercode.hosts.maelstrom.relays import MOMENT
 from playground.usercode.hosts.maelstrom.search.clients import READ, Request

@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from msgspec import Struct, field
 
 from algorithms.maelstrom.protocol import OWN
-from playground.checks.evidence import Evidence, Remark, Seen, heard, leaders
-from playground.record.run_record import LIVENESS
+from playground.checks import Evidence, Remark, Seen, heard, leaders
+from playground.record import LIVENESS
 from playground.usercode.hosts.maelstrom.checks import SAME_STORE
 from playground.usercode.hosts.maelstrom.evidence import of_elections, of_servers, of_type
 from playground.usercode.hosts.maelstrom.rules.declared import requests_of

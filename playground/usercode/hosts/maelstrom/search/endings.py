@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.checks.verdict import Finding
+from playground.checks import Finding
 
 
 class Broken(Exception):

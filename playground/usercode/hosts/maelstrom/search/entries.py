@@ -8,9 +8,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import compress
 
-from playground.text.values import join_with_and
-from playground.usercode.hosts.program.tracebacks import BEGINNING as TRACEBACK
-from playground.usercode.hosts.program.tracebacks import outside_libraries
+from playground.text import join_with_and
+from playground.usercode.hosts.program import BEGINNING as TRACEBACK
+from playground.usercode.hosts.program import outside_libraries
 
 WIDTH = 100
 MARGIN = " " * 8

@@ -15,8 +15,8 @@ from dataclasses import replace
 from itertools import chain, groupby
 
 from algorithms.machine import counted
-from playground.experiments.failure_description import LATE_MESSAGE
-from playground.text.values import join_with_and
+from playground.experiments import LATE_MESSAGE
+from playground.text import join_with_and
 from playground.usercode.hosts.maelstrom.search.endings import Broken
 from playground.usercode.hosts.maelstrom.search.entries import ANSWERS, Entry
 from playground.usercode.hosts.maelstrom.search.shrinking import causes

@@ -8,7 +8,7 @@ from typing import Any
 
 from algorithms.machine import CancelTimer, Effect, Erase, Event, Note, Received, Save, Send, SetTimer, TimerFired
 from algorithms.maelstrom.protocol import Message, Rpc
-from playground.experiments.failure_description import Timers
+from playground.experiments import Timers
 from playground.usercode.hosts.maelstrom.local_services import Status
 from playground.usercode.hosts.maelstrom.search.cluster import Cluster
 from playground.usercode.hosts.maelstrom.search.steps import Step, Write

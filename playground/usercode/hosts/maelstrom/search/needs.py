@@ -12,7 +12,7 @@ from math import inf
 
 from algorithms.machine import Record
 from algorithms.units import MS
-from playground.text.values import join_with_and
+from playground.text import join_with_and
 from playground.usercode.hosts.maelstrom.search.cluster import Cluster
 from playground.usercode.hosts.maelstrom.search.plan import Tolerance
 from playground.usercode.hosts.maelstrom.search.shrinking import counterpart, take

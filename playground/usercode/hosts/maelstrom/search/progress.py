@@ -11,9 +11,9 @@ from random import Random
 
 from algorithms.maelstrom.protocol import OWN
 from algorithms.units import MS, SECOND
-from playground.checks.verdict import Finding
-from playground.language import write_duration
-from playground.record.run_record import LIVENESS
+from playground.checks import Finding
+from playground.io import write_duration
+from playground.record import LIVENESS
 from playground.usercode.hosts.maelstrom.retrying import allowance, attempts
 from playground.usercode.hosts.maelstrom.search.clients import CAS, READ, WRITE, Request
 from playground.usercode.hosts.maelstrom.search.cluster import NAP, Cluster

@@ -13,13 +13,11 @@ from msgspec.structs import astuple, replace
 
 from nodes.draws import POWER_LOSS, Draw, Occasion
 from nodes.faults import Constant
-from playground.experiments.director import Director
-from playground.io.errors import BadInput
-from playground.language import write_duration
-from playground.model.spec import DiskSpec, NetworkSpec, Spec
-from playground.model.values import Ask, PluginRequest
-from playground.record.run_record import LIVENESS
-from playground.runner.run import Run
+from playground.experiments import Director
+from playground.io import BadInput, write_duration
+from playground.model import Ask, DiskSpec, NetworkSpec, PluginRequest, Spec
+from playground.record import LIVENESS
+from playground.runner import Run
 from playground.usercode.hosts.maelstrom.members import ADD, REMOVE
 from playground.usercode.hosts.maelstrom.search.clients import NAMES
 from playground.usercode.hosts.maelstrom.search.cluster import CLIENT

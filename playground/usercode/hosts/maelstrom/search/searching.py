@@ -32,18 +32,14 @@ from msgspec.structs import replace
 
 from algorithms.maelstrom.protocol import MALFORMED, encode
 from algorithms.units import SECOND
-from playground.checks.evidence import Evidence, Remark
-from playground.checks.verdict import CheckResult
-from playground.experiments.own_nodes import Counterexample, Searched
-from playground.io.deadline import OUT_OF_TIME, TimeIsUp, part_way
-from playground.io.errors import BadInput
-from playground.io.escaping import visible, visible_sentence
-from playground.io.processes import processes, result_of
-from playground.model.spec import Spec
-from playground.nemesis.fault_kinds import GROUPS
-from playground.record.run_record import LIVENESS
-from playground.runner.run import Run
-from playground.scripts.files.scenario import Scenario
+from playground.checks import CheckResult, Evidence, Remark
+from playground.experiments import Counterexample, Searched
+from playground.io import OUT_OF_TIME, BadInput, TimeIsUp, local_workers, part_way, result_of, visible, visible_sentence
+from playground.model import Spec
+from playground.nemesis import GROUPS
+from playground.record import LIVENESS
+from playground.runner import Run
+from playground.scripts.files import Scenario
 from playground.usercode.hosts.maelstrom.guests.guest import Input
 from playground.usercode.hosts.maelstrom.guests.python_class import Code
 from playground.usercode.hosts.maelstrom.hosting import CODE, CONFINED, PROGRAMS, class_file, forget, simulated_node
@@ -437,7 +433,7 @@ def _run_in_workers(node: str, source: str | None, tasks: Iterator[Task], jobs: 
 
     `source` is the text of a class, or None if `node` is the command of a program.
     """
-    with processes(jobs) as workers:
+    with local_workers(jobs) as workers:
         pending = deque(workers.submit(run_batch, node, source, task) for task in islice(tasks, workers.capacity))
         while pending:
             try:

@@ -13,8 +13,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.checks.histories.history import Operation
-from playground.checks.verdict import Finding
+from playground.checks import Finding, Operation
 from playground.usercode.hosts.maelstrom.relays import MOMENT
 from playground.usercode.hosts.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Request
 from playground.usercode.hosts.maelstrom.search.cluster import Cluster

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import compress
 
-from playground.experiments.failure_description import FailureDescription, ToldStep
+from playground.experiments import FailureDescription, ToldStep
 from playground.usercode.hosts.maelstrom.search.aftermath import Aftermath
 from playground.usercode.hosts.maelstrom.search.cluster import Cluster
 from playground.usercode.hosts.maelstrom.search.conclusion import Conclusion
@@ -22,8 +22,8 @@ from playground.usercode.hosts.maelstrom.search.steps import (
 )
 from playground.usercode.hosts.maelstrom.search.trace import Trace, type_of
 from playground.usercode.hosts.maelstrom.search.values import as_json, changes
-from playground.usercode.hosts.program.tracebacks import BEGINNING as TRACEBACK
-from playground.usercode.hosts.program.tracebacks import outside_libraries
+from playground.usercode.hosts.program import BEGINNING as TRACEBACK
+from playground.usercode.hosts.program import outside_libraries
 
 
 class Story:

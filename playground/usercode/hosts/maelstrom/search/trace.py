@@ -11,11 +11,11 @@ from typing import Any
 from algorithms.machine import Send
 from algorithms.maelstrom.protocol import Message
 from algorithms.units import MS
-from playground.checks.histories.history import Operation
-from playground.experiments.failure_description import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED
-from playground.language import write_duration
-from playground.record.run_record import LIVENESS
-from playground.text.values import join_with_and
+from playground.checks import Operation
+from playground.experiments import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED
+from playground.io import write_duration
+from playground.record import LIVENESS
+from playground.text import join_with_and
 from playground.usercode.hosts.maelstrom.rules.declared import requests_of
 from playground.usercode.hosts.maelstrom.search.aftermath import Aftermath
 from playground.usercode.hosts.maelstrom.search.cluster import Cluster

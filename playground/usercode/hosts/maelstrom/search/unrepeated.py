@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 
-from playground.checks.evidence import Remark
+from playground.checks import Remark
 
 CAUSES = (
     (

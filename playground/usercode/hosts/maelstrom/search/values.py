@@ -10,9 +10,9 @@ from math import isfinite
 from typing import Any
 
 from algorithms.maelstrom.protocol import ADDRESSING, OWN, Rpc
-from playground.checks.histories.history import Operation
+from playground.checks import Operation
 from playground.usercode.hosts.maelstrom.workloads import json_of
-from playground.usercode.hosts.variables.copies import fields_of
+from playground.usercode.hosts.variables import fields_of
 
 DEEPEST = 7
 MOST_ITEMS = 200

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 
-from playground.text.values import join_with_and
+from playground.text import join_with_and
 from playground.usercode.hosts.maelstrom.search.cluster import Cluster
 from playground.usercode.hosts.maelstrom.search.narrator import Narrator
 from playground.usercode.hosts.maelstrom.search.steps import Packet

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from playground.checks.evidence import Remark, Seen
-from playground.checks.findings import Findings
-from playground.io.escaping import brief
+from playground.checks import Findings, Remark, Seen
+from playground.io import brief
 from playground.usercode.hosts.program.checks import SAME_APPLIED
 from playground.usercode.hosts.program.checks.statements import Report
 

@@ -36,14 +36,9 @@ from cluster_playground.promises import shortened
 from nodes.faults import Kill, PowerLoss, StopService
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from nodes.world import World
-from playground.checks.evidence import LEADER, Evidence, Remark, Seen
-from playground.checks.findings import Findings
-from playground.checks.search import never
-from playground.checks.verdict import CheckResult, Lead
-from playground.io.escaping import brief
-from playground.language import write_duration
-from playground.nemesis.program_lives import Lives, machine_on
-from playground.nemesis.timeouts import ClientTimeouts
+from playground.checks import LEADER, CheckResult, Evidence, Findings, Lead, Remark, Seen, never
+from playground.io import brief, write_duration
+from playground.nemesis import ClientTimeouts, Lives, machine_on
 from playground.usercode.hosts.program.activity import Activity
 from playground.usercode.hosts.program.calls import Waiting
 from playground.usercode.hosts.program.checks import (

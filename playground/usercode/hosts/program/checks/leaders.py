@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from playground.checks.findings import Findings
-from playground.checks.verdict import Lead
-from playground.io.escaping import brief
+from playground.checks import Findings, Lead
+from playground.io import brief
 from playground.usercode.hosts.program.checks import ONE_LEADER
 from playground.usercode.hosts.program.checks.statements import Report
 

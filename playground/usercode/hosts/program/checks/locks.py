@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-from playground.checks.findings import Findings
-from playground.io.escaping import brief
+from playground.checks import Findings
+from playground.io import brief
 from playground.usercode.hosts.program.checks import ONE_HOLDER
 from playground.usercode.hosts.program.checks.statements import Report
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.checks.findings import Findings
-from playground.io.escaping import brief
+from playground.checks import Findings
+from playground.io import brief
 from playground.usercode.hosts.program.checks import AT_MOST_ONCE, IN_ORDER
 from playground.usercode.hosts.program.checks.statements import Report
 

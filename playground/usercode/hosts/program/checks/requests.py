@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Unknown
 from nodes.observation import Turn
-from playground.checks.evidence import REQUEST, Remark, Seen
-from playground.io.escaping import brief
+from playground.checks import REQUEST, Remark, Seen
+from playground.io import brief
 from playground.usercode.hosts.program.views import FUNCTIONS
 
 

@@ -4,15 +4,9 @@ from __future__ import annotations
 
 from functools import lru_cache, partial
 
-from playground.checks.evidence import Seen
-from playground.checks.findings import Findings
-from playground.io.errors import BadInput
-from playground.io.escaping import visible, visible_lines
-from playground.io.input_file import read_text
-from playground.usercode.hosts.maelstrom.rules.declared import Declared
-from playground.usercode.hosts.maelstrom.rules.referee import Referee
-from playground.usercode.hosts.maelstrom.rules.results import seen_by
-from playground.usercode.hosts.maelstrom.rules.rulebook import Rulebook
+from playground.checks import Findings, Seen
+from playground.io import BadInput, read_text, visible, visible_lines
+from playground.usercode.hosts.maelstrom import Declared, Referee, Rulebook, seen_by
 from playground.usercode.hosts.program.checks import ALWAYS
 from playground.usercode.hosts.variables.safety import Step
 

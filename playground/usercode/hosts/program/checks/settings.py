@@ -7,8 +7,7 @@ import shlex
 from typing import Literal
 
 from algorithms.machine import Microseconds, Record
-from playground.io.escaping import brief
-from playground.io.tables import Table
+from playground.io import Table, brief
 from playground.usercode.hosts.program.checks import DURABLE_OUTPUT, SAME_APPLIED
 from playground.usercode.hosts.variables.names import AUTO, NOWHERE, read_hints
 from playground.usercode.hosts.variables.safety import OF_LOGS, ONE_VOTE, Counting

@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING
 from playground.usercode.hosts.program.checks.checker import Debt, PromiseChecker, checker_of
 
 if TYPE_CHECKING:
-    from playground.system_api.running import Running
-    from playground.system_api.system import Settling
+    from playground.system_api import Running, Settling
 
 
 class PromiseSettling:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from playground.io.escaping import brief
+from playground.io import brief
 from playground.usercode.hosts.program.checks.statements import Report
 
 LINE = "line"

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import NamedTuple
 
-from playground.checks.verdict import Lead
-from playground.io.escaping import brief
+from playground.checks import Lead
+from playground.io import brief
 from playground.usercode.hosts.program.calls import ERROR, HANDLING
 from playground.usercode.hosts.program.checks.settings import PromiseSettings
 from playground.usercode.hosts.program.complaints import DONE_BEFORE, complaint_in

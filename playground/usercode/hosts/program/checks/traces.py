@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from playground.checks.evidence import PEER_MESSAGE, Evidence, Remark, Seen
-from playground.io.escaping import brief
-from playground.text.values import join_with_and
+from playground.checks import PEER_MESSAGE, Evidence, Remark, Seen
+from playground.io import brief
+from playground.text import join_with_and
 from playground.usercode.hosts.program.activity import Activity
 
 LONGEST_FAILURE = 150

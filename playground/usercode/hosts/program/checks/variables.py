@@ -9,14 +9,12 @@ from msgspec.structs import replace
 from algorithms.machine import Send
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.evidence import Evidence, Remark, Seen
-from playground.checks.findings import Findings
-from playground.checks.verdict import CheckResult
-from playground.nemesis.program_lives import machine_on
+from playground.checks import CheckResult, Evidence, Findings, Remark, Seen
+from playground.nemesis import machine_on
 from playground.usercode.hosts.program.checks.settings import PromiseSettings
 from playground.usercode.hosts.program.machine import ProgramMachine
 from playground.usercode.hosts.program.packets import Data, Datagram
-from playground.usercode.hosts.variables.reading import VariableSnapshot
+from playground.usercode.hosts.variables import VariableSnapshot
 from playground.usercode.hosts.variables.safety import GUARANTEES, OF_LOGS, ONE_VOTE, SAME_COMMITS, Logs, Step, Votes
 
 CUT_SHORT = "cut-short"

@@ -11,7 +11,7 @@ from functools import cache
 from types import FrameType, ModuleType
 from typing import TYPE_CHECKING
 
-from playground.io.python_sources import is_own
+from playground.io import is_own
 from playground.usercode.hosts.program.calls import Debug, PassedOver, Piped, Print, Prompt, Typed
 from playground.usercode.hosts.program.runtime.descriptors import TABLE
 from playground.usercode.hosts.program.runtime.ending import here
@@ -19,7 +19,7 @@ from playground.usercode.hosts.program.runtime.scheduler import SCHEDULER
 from playground.usercode.hosts.program.runtime.stand_ins import after_import
 
 if TYPE_CHECKING:
-    from playground.io.debugger import Debugger
+    from playground.io import Debugger
 
 AROUND_A_TYPE = "(on|do|handle|handler|process|recv|receive|rpc|msg|message|request)"
 """The words that a handler's name has beside the type of its message."""
@@ -35,7 +35,7 @@ _shown = (0, 0)
 @cache
 def _debugger() -> Debugger:
     with SCHEDULER.alone():
-        from playground.io.debugger import Debugger
+        from playground.io import Debugger
 
         class Alone(Debugger):
             def interaction(self, *arguments: object) -> None:

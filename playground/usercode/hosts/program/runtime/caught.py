@@ -11,7 +11,7 @@ from contextlib import suppress
 from types import FrameType
 from typing import Any
 
-from playground.io.python_sources import is_own
+from playground.io import is_own
 from playground.usercode.hosts.program.calls import Caught, Launch
 from playground.usercode.hosts.program.failures import place, sentence
 from playground.usercode.hosts.program.runtime.levels import is_routine

@@ -12,7 +12,7 @@ from itertools import count
 from types import FrameType
 from typing import Any
 
-from playground.io.python_sources import is_own
+from playground.io import is_own
 from playground.usercode.hosts.program.runtime.scheduler import SCHEDULER, never
 from playground.usercode.hosts.program.runtime.stand_ins import remove, replace
 

@@ -7,7 +7,7 @@ import sys
 import traceback
 from typing import NoReturn
 
-from playground.io.python_sources import is_own
+from playground.io import is_own
 from playground.usercode.hosts.program.calls import Exit, Refuse
 from playground.usercode.hosts.program.failures import ALTERNATIVE, Frame, first_of, place, sentence
 from playground.usercode.hosts.program.runtime import output

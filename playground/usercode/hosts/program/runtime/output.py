@@ -13,8 +13,8 @@ from typing import Any
 from weakref import ref
 
 from algorithms.units import SECOND
+from playground.io import OUTPUT, TooMuchOutput
 from playground.io.fresh.inside import give_up
-from playground.io.run_limits import OUTPUT, TooMuchOutput
 from playground.usercode.hosts.program.calls import STDERR, STDOUT, Print
 from playground.usercode.hosts.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description, find
 from playground.usercode.hosts.program.runtime.levels import level_of

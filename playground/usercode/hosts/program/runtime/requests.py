@@ -12,7 +12,7 @@ from functools import partial
 from importlib import import_module
 from typing import Any
 
-from playground.io.python_sources import is_own
+from playground.io import is_own
 from playground.usercode.hosts.program.calls import Launch, Offer, Reply, Request, Value
 from playground.usercode.hosts.program.failures import first_of
 from playground.usercode.hosts.program.runtime.ending import described, refuse_if_needed

@@ -12,7 +12,7 @@ import re
 from importlib.machinery import SourceFileLoader
 from types import CodeType
 
-from playground.io.python_sources import is_own
+from playground.io import is_own
 from playground.usercode.hosts.program.runtime.scheduler import SCHEDULER, never
 from playground.usercode.hosts.program.runtime.stand_ins import replace
 

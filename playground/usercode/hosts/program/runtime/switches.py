@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from functools import cache, partial
 from types import CodeType, FrameType
 
-from playground.io.python_sources import is_own
+from playground.io import is_own
 from playground.usercode.hosts.program.calls import Launch, Switched
 from playground.usercode.hosts.program.runtime.scheduler import PREEMPTION, SCHEDULER, Strand, always, never
 

@@ -23,7 +23,7 @@ from json import JSONDecodeError
 from typing import Any
 from weakref import ref
 
-from playground.io.python_sources import is_installed, is_own
+from playground.io import is_installed, is_own
 from playground.usercode.hosts.program.calls import Casualty, Raised
 from playground.usercode.hosts.program.failures import first_of
 from playground.usercode.hosts.program.runtime.ending import described, end, frames_of, refuse_if_needed

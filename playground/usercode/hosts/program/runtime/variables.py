@@ -18,16 +18,16 @@ from playground.usercode.hosts.program.runtime import switches
 from playground.usercode.hosts.program.runtime.scheduler import SCHEDULER
 from playground.usercode.hosts.program.runtime.threads import Lock, RLock
 from playground.usercode.hosts.program.runtime.tree import TREE
-from playground.usercode.hosts.variables.copies import written
-from playground.usercode.hosts.variables.names import AUTO, ESSENTIAL, ROLE, Hints, read_hints, role_called
-from playground.usercode.hosts.variables.reader import (
+from playground.usercode.hosts.variables import (
     Reader,
     as_data,
     fields_in,
     is_own_class,
     is_own_module,
     role_constants,
+    written,
 )
+from playground.usercode.hosts.variables.names import AUTO, ESSENTIAL, ROLE, Hints, read_hints, role_called
 
 MOST_OF_A_CLASS = 10
 """A class with more objects is one of entries or messages."""

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from types import FrameType
 from typing import Any
 
-from playground.io.python_sources import is_own
+from playground.io import is_own
 from playground.usercode.hosts.program.calls import Launch, Spun, Timeout, Waiting, Where
 from playground.usercode.hosts.program.runtime.ending import here
 from playground.usercode.hosts.program.runtime.scheduler import SCHEDULER

@@ -8,7 +8,7 @@ from playground.io.errors import BadInput
 from playground.io.notices import listening
 from playground.scripts.files.scenario import read_scenario
 from playground.usercode.hosts.program.settings import programs
-from playground.usercode.hosts.program.start_line import start_line
+from playground.usercode.hosts.program.start_line import parse_start_line
 
 BEFORE_REDIRECTIONS = "# Written by playground 0.5.0+3f1c09dc"
 PLACES = ['program = "{}"', 'on = ["n1: {}"]', 'client.program = "{}"', 'client.c1.program = "{}"']
@@ -22,7 +22,7 @@ def read(settings, service="program", heading=""):
     notices = []
     with listening(notices.append):
         (line,) = {*programs(read_scenario(text, "t", "t.toml").spec.services[0])}
-    return start_line(line), " ".join(notices)
+    return parse_start_line(line), " ".join(notices)
 
 
 @pytest.mark.parametrize("place", PLACES)

@@ -7,7 +7,7 @@ import re
 import shlex
 from pathlib import Path
 
-from playground.io.python_sources import is_own
+from playground.io import is_own
 from playground.usercode.hosts.program.calls import Refuse
 from playground.usercode.hosts.program.failures import Frame, place
 
