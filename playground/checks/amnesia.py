@@ -1,7 +1,5 @@
 """Notices when a disk may have lost writes that it had reported as synced. Few protocols promise to survive that."""
 
-from __future__ import annotations
-
 from nodes.faults import LyingDisk, PowerLoss, WipeDisk
 from nodes.observation import Crashed, Injected, Observation
 from nodes.world import World

@@ -1,7 +1,5 @@
 """For checks and look-ups of machines. A client machine may run by itself or inside a workload."""
 
-from __future__ import annotations
-
 from operator import itemgetter
 
 from algorithms.machine import Asked, Invoke

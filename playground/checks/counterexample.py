@@ -13,8 +13,6 @@ irrelevant: any legal order stays legal without what ended before the put began,
 it. So such a history is first cut before the latest put from which on it is still illegal.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import msgspec

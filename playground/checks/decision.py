@@ -11,8 +11,6 @@ A *gap* is something that a pass needs and no run has shown. Without that rule, 
 would pass every safety check.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any, Literal, NamedTuple
 

@@ -1,7 +1,5 @@
 """Draws a violation for the terminal: the operations as bars over time, and why they cannot be ordered."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from algorithms.machine import Record, counted

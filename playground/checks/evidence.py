@@ -4,8 +4,6 @@ A check returns its part in `CheckResult.seen`. The parts of all checks and all 
 `decision.decide` turns the sum into a verdict.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import Any

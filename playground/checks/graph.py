@@ -4,8 +4,6 @@ Vertices are numbers, and an edge has a set of kinds as bits, so that a search c
 copy of the graph. Nothing here recurses, because histories have paths of any length.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """The one type that says whether a check held. Every result of a check has it as its attribute `holds`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Literal
 

@@ -7,8 +7,6 @@ done. The search is limited by steps, not by seconds, so that a history gets the
 the caller's `expired` may depend on time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from algorithms.machine import Record

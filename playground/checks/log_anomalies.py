@@ -5,8 +5,6 @@ produced once, so a value identifies its record; tombstones have no value. Recor
 neither lost nor unseen.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Container, Iterable, Mapping, Sequence
 from typing import NamedTuple

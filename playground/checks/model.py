@@ -9,8 +9,6 @@ are appends, is a prefix of none of them. All dead states behave alike (every su
 append leaves them dead), so the search treats them as one state.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable
 from enum import Enum

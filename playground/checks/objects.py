@@ -8,8 +8,6 @@ illegal: the end is cut off; the beginning is cut off, and the object may then s
 less, and operations claim less; and operations that nothing else depends on are removed.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Any

@@ -4,8 +4,6 @@ Time runs to the right by the order of events, not by the clock: the order is wh
 gets the room that its words need. Pictures carry their own styles, for light and for dark.
 """
 
-from __future__ import annotations
-
 import math
 import textwrap
 from bisect import bisect_left

@@ -19,8 +19,6 @@ redundant. Further rules keep it small without changing the verdict:
 - A configuration in which an open operation needs a value that can no longer be written is given up at once.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property

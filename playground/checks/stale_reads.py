@@ -1,7 +1,5 @@
 """Finds the reads that returned a replaced value, whether or not the service promises otherwise."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable
 from typing import NamedTuple
 

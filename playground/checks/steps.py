@@ -9,8 +9,6 @@ Operations are omitted only where that cannot change the verdict:
   text is part of no value that an operation asks for.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate

@@ -7,8 +7,6 @@ and only if no read ends before its write begins, no two forward zones overlap, 
 forward one. That takes time n log n, however many operations overlap.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from itertools import pairwise
 

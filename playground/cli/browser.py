@@ -1,7 +1,5 @@
 """The commands `export` and `web`."""
 
-from __future__ import annotations
-
 import click
 
 from playground.cli.commands import RUN, a_seed, plantable

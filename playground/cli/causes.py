@@ -1,7 +1,5 @@
 """The commands `why`, `blame` and `trace`. As in `main`, modules are imported only when they are needed."""
 
-from __future__ import annotations
-
 import os
 
 import click

@@ -1,7 +1,5 @@
 """What the groups of commands have in common: the order of their commands, the error for an unknown one, and limits."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from functools import wraps

@@ -1,7 +1,5 @@
 """Completion in bash, zsh and fish. Click completes commands and options; this adds scenarios, lessons and files."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import click

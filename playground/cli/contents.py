@@ -1,7 +1,5 @@
 """The commands of `playground`: where each is defined, and how `--help` groups them by what a person wants to do."""
 
-from __future__ import annotations
-
 from collections import UserDict
 from collections.abc import Iterator
 from importlib import import_module

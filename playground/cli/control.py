@@ -1,7 +1,5 @@
 """The commands `playground do` and `playground ask`, which call the control API of a served cluster."""
 
-from __future__ import annotations
-
 import json
 
 import click

@@ -1,7 +1,5 @@
 """The options that say which events of a run to print or to write."""
 
-from __future__ import annotations
-
 import re
 
 import msgspec

@@ -1,7 +1,5 @@
 """The command that lists what the event log can say."""
 
-from __future__ import annotations
-
 import click
 
 from playground.cli.sections import Sectioned

@@ -1,7 +1,5 @@
 """Recognises an argument that belongs to another command, such as a chaos script after `replay`, and names that one."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Sequence

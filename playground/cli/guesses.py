@@ -3,8 +3,6 @@
 It is only asked after a refusal, so it changes nothing that works, and a correct line does not import it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from difflib import get_close_matches

@@ -1,7 +1,5 @@
 """The options that are spelled alike in every command: `--json` prints JSON, and `--time` limits the work."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """`playground maelstrom test`: Maelstrom's command line, translated to `playground run` with `--node` and `--with`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -4,8 +4,6 @@ A class runs in the playground's own process, and learners often loop over a set
 that order when it starts, so the only way to fix it is to start again.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 

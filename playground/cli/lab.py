@@ -1,7 +1,5 @@
 """The command `playground lab`."""
 
-from __future__ import annotations
-
 import click
 
 from playground.cli.sections import Sectioned

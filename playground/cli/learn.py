@@ -1,7 +1,5 @@
 """The command `playground learn`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

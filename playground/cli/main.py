@@ -25,8 +25,6 @@ standard output and with `tell` to standard error.
 The dashboard also exits with 143 after SIGTERM and with 129 after SIGHUP.
 """
 
-from __future__ import annotations
-
 import atexit
 import errno
 import gc

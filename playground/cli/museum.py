@@ -1,7 +1,5 @@
 """The commands `museum` and `coverage`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

@@ -1,7 +1,5 @@
 """The options with which a command runs a person's own code."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import nullcontext
 from functools import wraps

@@ -1,7 +1,5 @@
 """The command `playground placement`. As in `cli`, modules are imported only when they are needed."""
 
-from __future__ import annotations
-
 import click
 
 from playground.cli.habits import json_option

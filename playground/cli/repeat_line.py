@@ -1,7 +1,5 @@
 """Lets a command take the `repeat:` line of a report as it was printed, and time limits with units."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """The layout of a command's help: `-h` fits on one screen, and `--help` lists every option under a heading."""
 
-from __future__ import annotations
-
 import inspect
 import os
 from collections.abc import Iterable, Mapping

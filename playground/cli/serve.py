@@ -1,7 +1,5 @@
 """The command `playground serve`. As in `main`, modules are imported only when they are needed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

@@ -1,7 +1,5 @@
 """The commands `shrink` and `museum shrink`. As in `main`, modules are imported only when they are needed."""
 
-from __future__ import annotations
-
 import sys
 from functools import partial
 

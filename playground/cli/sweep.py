@@ -1,7 +1,5 @@
 """The commands `playground sweep` and `history`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

@@ -1,7 +1,5 @@
 """The command `playground test`. As in `main`, modules are imported only when they are needed."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

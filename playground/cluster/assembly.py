@@ -1,7 +1,5 @@
 """Builds the world that a spec describes: its nodes, their machines and their disks."""
 
-from __future__ import annotations
-
 from nodes.draws import Draw, Draws, typical
 from nodes.faults import Constant, Latency
 from nodes.node import Factory

@@ -3,8 +3,6 @@
 Outside `with_breakpoints()`, a `breakpoint()` is skipped: a search makes thousands of runs, many in other processes.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

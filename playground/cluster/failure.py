@@ -5,8 +5,6 @@ saved as a recording, and the person gets one sentence and the command that repe
 exceptions, as from a planted bug, catches the `Crash` and treats it as a failed check; nothing is saved then.
 """
 
-from __future__ import annotations
-
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

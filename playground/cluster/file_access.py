@@ -1,7 +1,5 @@
 """Finds the local files that commands read, such as with `file put`, and requires consent for them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 It holds only text and numbers, so it can be shown without the simulator, whatever has become of the run's recipe.
 """
 
-from __future__ import annotations
-
 import zlib
 from base64 import b64decode, b64encode
 from collections.abc import Sequence

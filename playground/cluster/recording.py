@@ -14,8 +14,6 @@ that its clients generate) depend on that system, so a file is decoded in two pa
 learn the systems, and then into a `Recording`.
 """
 
-from __future__ import annotations
-
 from codecs import BOM_UTF8
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress

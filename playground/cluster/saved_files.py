@@ -4,8 +4,6 @@ Only its owner can read such a file, because a run may contain what a real clien
 replaces another file. A file that cannot be written raises BadInput.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

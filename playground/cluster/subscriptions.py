@@ -1,7 +1,5 @@
 """Queries what a subscription, such as `consume orders`, has received in a session."""
 
-from __future__ import annotations
-
 from playground.cluster.session import Session
 from playground.model import Received, request_of
 

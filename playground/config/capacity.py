@@ -4,8 +4,6 @@ A spec stores only what was asked (`LoadSpec`). What follows from it is worked o
 capacity leaves nothing of the first behind.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

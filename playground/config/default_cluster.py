@@ -4,8 +4,6 @@ Each system states its own part once (`Demo.showing`). The preset `side-by-side`
 `dashboard` has all of them, plus `DASHBOARD_SETTINGS`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

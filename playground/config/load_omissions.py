@@ -1,7 +1,5 @@
 """Warns of settings whose real effect on load the capacity model omits, so that no result is taken for that effect."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Any

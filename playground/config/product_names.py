@@ -3,8 +3,6 @@
 Only what people write is translated, so both give the same run. A service or a plug-in that has such a name keeps it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -4,8 +4,6 @@ Each system states its own part (`System.production`). The servers boot before t
 cluster that is ready.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain
 from math import ceil

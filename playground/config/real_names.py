@@ -3,8 +3,6 @@
 Only what people write is translated. Specs and recordings have our names alone. Errors state no place.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

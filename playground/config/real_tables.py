@@ -1,7 +1,5 @@
 """Reads the real systems' names in the table [cluster] of a scenario, as dotted or as quoted keys."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 In a TOML file without `use` it only chooses defaults. This cluster states its own timeouts, which would overrule those.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any, get_type_hints
 

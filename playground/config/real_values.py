@@ -1,7 +1,5 @@
 """Reads the value of one setting, as we write it or as the real system does."""
 
-from __future__ import annotations
-
 import json
 import re
 from contextlib import suppress

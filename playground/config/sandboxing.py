@@ -1,7 +1,5 @@
 """Keeps a student's code confined, and the secret of the hidden seeds away from any code that is not."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterable, Iterator

@@ -8,8 +8,6 @@ This module accepts only the playground's own keys. For input from a user, call 
 other names, adjusts dependent settings and gives better error messages.
 """
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Sequence

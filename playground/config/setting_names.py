@@ -3,8 +3,6 @@
 The real names are those of `Production`, from which reports and the manual also take them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from difflib import get_close_matches

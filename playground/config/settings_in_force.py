@@ -1,7 +1,5 @@
 """The settings that a run assumes, for people: one of them in a sentence, and all of them as the lines of a script."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 Each system names its own (`Machines.shorthands`). Specs and recordings have only the results.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.config.real_names import key_of, with_requested_services

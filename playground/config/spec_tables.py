@@ -1,7 +1,5 @@
 """Reads a spec from the tables [cluster] and [workload] of a scenario."""
 
-from __future__ import annotations
-
 import json
 
 import msgspec

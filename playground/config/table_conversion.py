@@ -6,8 +6,6 @@ A table is a plain dictionary, as `tomllib` would return it. `cluster_table` and
 spec of a recording, and `differences` compares two clusters key by key.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -3,8 +3,6 @@
 `real_timings = true` only chooses defaults. A spec has the resulting settings, so all of this is read from them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -15,8 +15,6 @@ a named instance of a *system*, such as Raft. A *shorthand*, such as `consumers=
 cluster* is a built-in configuration; the preset `production` imitates real systems, and has some rules of its own.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress

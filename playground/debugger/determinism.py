@@ -4,8 +4,6 @@ A second run in the same process would share the hash seed, the addresses of obj
 first, so it would hide the most common causes of a run that cannot be repeated.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 import tempfile

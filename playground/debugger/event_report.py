@@ -1,7 +1,5 @@
 """The events that led to the first violation of a run, for its report."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What a lesson's picture of one key's replicas shows, at any moment of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from importlib import import_module
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """`--pdb`: repeats a run with the user's code, and stops in Python's debugger at one of its steps."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Finds the violation that a person wants explained or shrunk: the one that failed the run."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 A cause is a short text without times, nodes or values: the check, and for a check of many things, which of them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from playground.checks import CheckResult

@@ -3,8 +3,6 @@
 A green sweep says nothing about a rule that never ran, and little about one that only ran while all was well.
 """
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Gives a cluster in the simulator the commands that repeat what a search has found."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from nodes.node import Timer

@@ -5,8 +5,6 @@ in all of them. A throttle spreads the same work over a longer time, and over th
 run would hide how much it delayed its clients.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 

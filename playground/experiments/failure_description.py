@@ -3,8 +3,6 @@
 Recordings store it as JSON, so a later field needs a default. Times are microseconds, and the same as in the recording.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec import Struct, field

@@ -4,8 +4,6 @@ The law: a bug is caught by a check that fails with the bug and holds without it
 complains about correct code catches nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import nullcontext
 from functools import cache, partial

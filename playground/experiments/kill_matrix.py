@@ -1,7 +1,5 @@
 """The kill matrix: which chaos profile catches which planted bug, and how soon."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 

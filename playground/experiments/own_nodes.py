@@ -1,7 +1,5 @@
 """The fast random search of a user's node, for commands and labs. The system that hosts such nodes does the work."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from contextlib import closing
 from importlib import import_module

@@ -4,8 +4,6 @@ Any change of a setting also changes who happens to win the next election. So va
 difference is clear only if chance is unlikely to explain it. With a single seed, only a large one counts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import comb
 

@@ -1,7 +1,5 @@
 """Keeps the story of a found run in its recording, so that it can be shown without the code."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A comparison of designs as JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

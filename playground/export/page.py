@@ -1,7 +1,5 @@
 """Runs and sweeps as one HTML page that needs no other file, no network and no script."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ Nobody has observed the run, so it is played again. A graph takes about a kiloby
 So a long run is played without one, and gets a graph only for the stretch around the moment that the page is about.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress

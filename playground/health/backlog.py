@@ -1,7 +1,5 @@
 """What a system with consumers says of the records that wait for them. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple, Protocol
 

@@ -4,8 +4,6 @@ A *bottleneck* is read from the simulated disks, CPUs, links and sockets. It doe
 `request_paths` decides which bottlenecks a client's requests must pass. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 from typing import NamedTuple

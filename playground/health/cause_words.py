@@ -1,7 +1,5 @@
 """Puts a `Cause` into words: first the nodes that are missing, and then what follows from that."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from algorithms.machine import counted

@@ -4,8 +4,6 @@ Most causes count what is missing: a majority, a leader or a replica. They name 
 The others name a slow disk, node or link, and only one that pending requests must pass (see `request_paths`).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """The details that a lesson's page can leave out of the screen, by the words of its `hide` line."""
 
-from __future__ import annotations
-
 from typing import Literal, get_args
 
 Detail = Literal[

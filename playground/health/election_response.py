@@ -1,7 +1,5 @@
 """The line below the picture of a service with an elected leader: who leads now, or why nobody does."""
 
-from __future__ import annotations
-
 from playground.health.causes import Reason
 from playground.health.elections import ASKING, ELECTED, ElectionState
 from playground.health.response import Response, degraded, done, stuck, working

@@ -1,7 +1,5 @@
 """Clauses on missing nodes, with which a cause begins: `n4 is down, so ...`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 

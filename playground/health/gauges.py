@@ -1,7 +1,5 @@
 """Reads how much work each server of a service was asked for, and how much still waits. Times are microseconds."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.retry_budget import RetryBudget

@@ -3,8 +3,6 @@
 A *lane* is the history of one partition in one group: which member was reading it, and when none was.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import NamedTuple

@@ -4,8 +4,6 @@ Each system reads its servers into `Holding`s, and a `Move` is the difference of
 bars on balance come from these.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """The lag of a consumer group over time, in a limited amount of memory. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence

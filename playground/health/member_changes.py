@@ -1,7 +1,5 @@
 """What an operator can observe about the changes that they request, such as those of a service's members."""
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The causes of one trouble, each for its own time. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from typing import NamedTuple
 

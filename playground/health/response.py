@@ -1,7 +1,5 @@
 """What the servers of a service are doing now, in a few words for the line of its tile."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 from algorithms.machine import Record

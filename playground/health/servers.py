@@ -11,8 +11,6 @@ as "down" or "cut off" (partitioned). Links can be cut in one direction only: a 
 messages pass from the speaker to the listener.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import product
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """How long a client may wait before that counts as trouble. Times are microseconds."""
 
-from __future__ import annotations
-
 from math import ceil
 
 from algorithms.units import SECOND

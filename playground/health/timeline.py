@@ -1,7 +1,5 @@
 """The past of one service, from its successive states. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Any

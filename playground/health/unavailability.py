@@ -1,7 +1,5 @@
 """Work that the servers of a service cannot do, whether or not a client asks for it."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from algorithms.machine import Record

@@ -3,8 +3,6 @@
 Writing a number and reading it again gives the same number. Arithmetic uses Decimal, so that "0.1%" is exact.
 """
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal
 from itertools import count

@@ -1,7 +1,5 @@
 """What differs when the playground runs inside a web page, as in the folder from `playground web --static`."""
 
-from __future__ import annotations
-
 import json
 import sys
 from importlib import import_module

@@ -9,8 +9,6 @@ and one for each interpreter. All of them must be known, so a changed file or pr
 is an empty file in the state directory. It is also in the variable `APPROVED`, which worker processes inherit.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence

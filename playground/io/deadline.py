@@ -7,8 +7,6 @@ nothing, so results that must not depend on the clock do not.
 Times are those of `time.monotonic`, which all processes of a computer share.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

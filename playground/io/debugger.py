@@ -1,7 +1,5 @@
 """Python's debugger for code that runs inside a simulation. It sees only the user's frames, and needs no terminal."""
 
-from __future__ import annotations
-
 import pdb
 import sys
 import traceback

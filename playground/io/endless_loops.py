@@ -1,7 +1,5 @@
 """Recognises loops that plainly never end, so that nobody has to wait for the limit on a long computation."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable
 

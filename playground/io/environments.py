@@ -4,8 +4,6 @@ The code always runs on the playground's Python, which has the simulation. It bo
 and compiled libraries allow that only if both have the same version of Python.
 """
 
-from __future__ import annotations
-
 import ast
 import json
 import os

@@ -5,8 +5,6 @@ escapes instead: `\\x1b`, `\\u202e`. Joiners and directional marks stay, because
 them. A printed command is quoted for the shells of the system that prints it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

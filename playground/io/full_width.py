@@ -1,7 +1,5 @@
 """Converts the full-width characters of East Asian input methods, and the smart quotes of editors, to ASCII."""
 
-from __future__ import annotations
-
 import re
 from unicodedata import normalize
 

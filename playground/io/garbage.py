@@ -1,7 +1,5 @@
 """Python's garbage collector, which is worth pausing for work that makes many objects and no cycles."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -4,8 +4,6 @@ Only files and pipes are read, and only up to a limit. Text is UTF-8, or the UTF
 Python file may declare another coding. A file that cannot be read raises BadInput.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import os

@@ -3,8 +3,6 @@
 A thread cannot be stopped from outside. So the loops that play a run call `checkpoint`, which ends a cancelled job.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextvars import ContextVar, copy_context
 from functools import partial

@@ -1,7 +1,5 @@
 """Describes a limit on input for the reference. The number itself is a constant beside the code that enforces it."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

@@ -3,8 +3,6 @@
 A search cannot wait so long in every worker. It runs `without_long_computations` until the code is seen to need them.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """How much memory a process uses, for the commands that set a limit."""
 
-from __future__ import annotations
-
 import os
 import sys
 from contextlib import suppress

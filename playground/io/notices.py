@@ -1,7 +1,5 @@
 """Things that the person must know although the work goes on, such as a sandbox that is weaker than usual."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

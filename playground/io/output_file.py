@@ -11,8 +11,6 @@ written as spaces and tabs at the end of the last line: JSON has no comments, an
 writes permits whitespace there, so no reader needs to know about it.
 """
 
-from __future__ import annotations
-
 import errno
 import mmap
 import os

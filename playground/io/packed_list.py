@@ -1,7 +1,5 @@
 """A list for what a long session writes all the time and reads seldom."""
 
-from __future__ import annotations
-
 import pickle
 import zlib
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Why a line of the command language is refused, with the fields from which the console makes its advice."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

@@ -7,8 +7,6 @@ file comes only when every worker and this process have closed the pipe.
 The pool has no public access to its pipes, so this module uses private members.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future, ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool

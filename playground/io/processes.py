@@ -7,8 +7,6 @@ Only on Linux can a worker be a fork of this process. Elsewhere it starts from n
 of a module, and its arguments must hold all that it needs.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

@@ -1,7 +1,5 @@
 """What a Python script consists of, as far as its source tells: its own files, and the libraries that they import."""
 
-from __future__ import annotations
-
 import ast
 import os
 from collections.abc import Iterable, Iterator, Mapping

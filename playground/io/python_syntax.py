@@ -1,7 +1,5 @@
 """Reads Python without running it, so that comments and prose cannot pass for code."""
 
-from __future__ import annotations
-
 import ast
 import re
 import warnings

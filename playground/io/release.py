@@ -1,7 +1,5 @@
 """Which playground this is. Stored runs carry it, so that a later one can say why it plays them otherwise."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """The limits on users' code, and the failures that reports name when code exceeds one."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import tempfile

@@ -4,8 +4,6 @@ Limits on resources (on Windows, a job object) and, on Linux, a seccomp filter a
 about files are an audit hook (PEP 578), which stops mistakes and casual cheating but not a determined attacker.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import platform

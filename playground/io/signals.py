@@ -2,8 +2,6 @@
 simply end it.
 """
 
-from __future__ import annotations
-
 import signal
 import sys
 from collections.abc import Callable, Iterator

@@ -4,8 +4,6 @@ A key that no code asks for is an error. Errors name the file, the line, and the
 texts with a unit ("150ms") and become microseconds.
 """
 
-from __future__ import annotations
-
 import re
 import tomllib
 import unicodedata

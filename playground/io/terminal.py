@@ -5,8 +5,6 @@ work nor the exit code. Control characters in texts from outside are escaped, an
 for a command.
 """
 
-from __future__ import annotations
-
 import codecs
 import errno
 import json

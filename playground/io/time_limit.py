@@ -1,7 +1,5 @@
 """Interrupts Python code in the main thread that computes for too long, such as a learner's endless loop."""
 
-from __future__ import annotations
-
 import _thread
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Decompresses what other people have compressed, up to a limit. A few kilobytes of zlib can mean gigabytes."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Callable
 

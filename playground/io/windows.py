@@ -3,8 +3,6 @@
 The structures are those of <winnt.h> and <psapi.h>, with their fields in the same order.
 """
 
-from __future__ import annotations
-
 import ctypes
 import sys
 from collections.abc import Iterator

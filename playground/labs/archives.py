@@ -3,8 +3,6 @@
 Strangers have filled them, so nothing is unpacked to the disk, no link is followed, and every read has a limit.
 """
 
-from __future__ import annotations
-
 import bz2
 import gzip
 import io

@@ -9,8 +9,6 @@ Some marks are left to the teacher. A zero for work that was not graded might be
 in Canvas, and Moodle's importer would ignore it in a locked row.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import re

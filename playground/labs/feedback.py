@@ -8,8 +8,6 @@ A test's story tells of the mistake that it aims at, but other mistakes fail it 
 lab's hint for the check that has failed.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence

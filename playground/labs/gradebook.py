@@ -1,7 +1,5 @@
 """Grades a whole class: a row and a report for each student, whatever they have handed in."""
 
-from __future__ import annotations
-
 import csv
 import io
 import os

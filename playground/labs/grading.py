@@ -7,8 +7,6 @@ A test runs under one visible and one hidden seed. If its part is not searched, 
 runs in real time. Without a secret the hidden seeds are fixed, so only a change in behaviour changes the mark.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack

@@ -5,8 +5,6 @@ them. The second is the lab's hint for the check that has failed, which lists th
 the bug is, because a run cannot show that: a failure may need a restart only to depose a leader.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from playground.experiments import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED, FailureDescription, ToldStep

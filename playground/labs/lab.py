@@ -5,8 +5,6 @@ is searched, and `hints.toml` which rules guard each check. A `rules.py` has rul
 or in a part's folder for those there.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

@@ -4,8 +4,6 @@ One layout is decided for the whole download, because a single name proves littl
 Canvas's name for a file of the student "lab". Where two readings give different students, nothing is guessed.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Grades a whole class's hand-ins and records of a lesson, into the same rows as a lab's."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """The marks of a submission for people, as JSON, as JUnit's XML, and as Gradescope's `results.json`."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import dropwhile, groupby

@@ -3,8 +3,6 @@
 A folder of solutions has `correct/NAME.py` and `wrong/PART/NAME.py`. A solution may also be a folder of that name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path

@@ -5,8 +5,6 @@ counts, then the one nearest the top, then the plain name, then the highest numb
 that is no test or helper is graded.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from contextlib import suppress

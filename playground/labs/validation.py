@@ -9,8 +9,6 @@
 | an `rpc` to a server that the test lacks, or of an unknown request | Every student would fail. |
 """
 
-from __future__ import annotations
-
 from playground.config import NodeOptions, hosting, is_hosted, node_options
 from playground.io import BadInput
 from playground.labs.lab import Lab

@@ -12,8 +12,6 @@ or a selector such as `leader(raft)`, and a `Group` is a tuple of them.
 All times are in microseconds unless stated otherwise.
 """
 
-from __future__ import annotations
-
 import re
 from importlib import import_module
 from typing import Any

@@ -3,8 +3,6 @@
 They are no commands, because they have no time: each holds from the first boot on.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from urllib.parse import quote, unquote

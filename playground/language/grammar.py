@@ -17,8 +17,6 @@ A *plug-in* is an installed system that can extend the grammar. Functions with `
 another plug-in comes into use.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from dataclasses import replace

@@ -9,8 +9,6 @@ Lark's contextual lexer decides by the words on the left alone. With it, each ne
 of a service, and each new second word (`delete records`) as a key.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ The plug-in's meaning wins for its own services, and the built-in one stays for 
 plug-in's question, rule or keyword gets a longer name, so no table of built-in names takes it for one of its own.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 from importlib import import_module

@@ -5,8 +5,6 @@ tables takes a fifth of a second, so they are shipped as text, and nothing is ev
 write to. Tables of another grammar, or of another version of Lark, are not used. `make tables` writes them.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from hashlib import sha256

@@ -6,8 +6,6 @@ The parser leads the search: a rule is tried only where the parser got stuck, an
 past what the rule wrote. So `1m` becomes a minute in `wait 1m`, and stays a text in `put x 1m`.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterator, Sequence

@@ -9,8 +9,6 @@ command or scenario step in `table`, with its verb, usage text and example. A *s
 forms, terminals and flags. A token may have no column, which is why each use of one has a fallback.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

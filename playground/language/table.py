@@ -15,8 +15,6 @@ plug-ins in use. Help, the reference and the tests all read this catalogue. Ever
 and every example can be parsed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.io import Problem

@@ -11,8 +11,6 @@ The syntax of most commands is declared elsewhere: that of a fault in its *descr
 that of a request in its *form* (see `requests`). This module adds the parts that they share.
 """
 
-from __future__ import annotations
-
 from types import UnionType
 from typing import assert_never
 

@@ -1,7 +1,5 @@
 """What the screen shows of a run's report: the same headline, tables and timeline, with what matters most on top."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 

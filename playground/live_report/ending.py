@@ -1,7 +1,5 @@
 """A run on the screen at its last step: what must be read from it, before a thread takes over."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The overview of a run that still goes on: what its report would show if it ended here."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

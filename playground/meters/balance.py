@@ -1,7 +1,5 @@
 """Measures who holds what in one service, what moves, and how the work is spread. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import Any

@@ -4,8 +4,6 @@ A *wait* (`Unread`) is a period in which a record was not read. A record is *hel
 yet readable. A service without consumers has no backlog, so each function accepts None. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Puts together the history of each consumer group, from the three observers that record its parts."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -11,8 +11,6 @@ A backlog that clients have built up during an outage counts as excess once the 
 has no gauge, so `processor_overloads` finds its overloads. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from algorithms.units import SECOND

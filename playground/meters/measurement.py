@@ -4,8 +4,6 @@ A `ServiceMeter` keeps only totals. A `Measurement` wraps one, and also keeps ea
 `Measurement.with_harm` adds the metrics that only the checkers know, such as lost writes.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import deque
 from collections.abc import Iterable, Sequence

@@ -14,8 +14,6 @@ be down by itself, such as a Kafka partition. A *timeline* holds the servers' pr
 microseconds.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Finds the moves between successive holdings, and the times of under-replication. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Collection, Iterator, Sequence
 

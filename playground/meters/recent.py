@@ -1,7 +1,5 @@
 """The latest requests of one service, for the screen: who is stuck, and how many requests ended how."""
 
-from __future__ import annotations
-
 from collections import deque
 from itertools import takewhile
 

@@ -1,7 +1,5 @@
 """Counts what a service does to recover from faults."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from nodes.observation import Observation, Turn

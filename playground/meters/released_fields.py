@@ -4,8 +4,6 @@ They give causes as clauses, and single out a few outages. Reports and the scree
 adapter finds no cause of its own: it words the records of `explain`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ Startup ends when the service is ready. It also ends at the first fault or comma
 the figures never hides what that fault or command does. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from algorithms.machine import Asked

@@ -1,7 +1,5 @@
 """Running totals of a service's finished requests, for its `meter`. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections import Counter, deque
 
 from algorithms.units import SECOND

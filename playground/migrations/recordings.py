@@ -4,8 +4,6 @@ Files from commit f575810 state neither a format nor a version. Versions 1 to 13
 may contain, so one migration serves them all. Version 14 has no editions, and adds the report and the notes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -4,8 +4,6 @@ An *edition* was a numbered version of some behaviour, and a *switch* turned one
 cluster behaves like the last edition, with all corrections.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Sequence

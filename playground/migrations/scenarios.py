@@ -1,7 +1,5 @@
 """Migrates TOML scenarios, the clusters of lessons, and the text of steps."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from typing import Any

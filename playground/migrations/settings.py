@@ -1,7 +1,5 @@
 """Migrates settings of the form `KEY=VALUE`, as in `--set`, a script's header, a link or a lesson."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterable, Mapping

@@ -4,8 +4,6 @@ Release 0.1.0 had one workload record for all systems, and recordings before ver
 system has its own record, so a reader drops the foreign fields, and rejects those that request operations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cache
 from typing import Any, Literal

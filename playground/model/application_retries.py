@@ -6,8 +6,6 @@ for a write that timed out and still took effect. The metrics combine a request'
 Times are microseconds.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.backoff import backoff_limit

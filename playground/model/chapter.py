@@ -1,7 +1,5 @@
 """A group of rules, as `playground events` lists their sentences."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from types import ModuleType
 from typing import NamedTuple

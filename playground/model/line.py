@@ -1,7 +1,5 @@
 """A step with its place in the file, and what has come of it."""
 
-from __future__ import annotations
-
 from algorithms.machine import Record
 from playground.model.conditions import Call
 from playground.model.steps import Step

@@ -1,7 +1,5 @@
 """The lines of the event log, and who led when."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 import msgspec

@@ -5,8 +5,6 @@ metric its field in `ServiceFigures` and in the Python API. The declarations are
 which measures the values, because the command language needs the questions.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import NamedTuple
 

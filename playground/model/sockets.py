@@ -4,8 +4,6 @@ They are interventions like any other, so a run with real clients is replayed, s
 verbs follow the name of a service and reserve no words. Bytes are written in base64.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64encode
 from typing import Annotated

@@ -3,8 +3,6 @@
 Steps run in sequence. `Every`, `Changes` and `Sometimes` continue alongside the steps that follow them.
 """
 
-from __future__ import annotations
-
 from algorithms.machine import Record
 from playground.model.conditions import Condition, Term
 from playground.model.requests import Request, nodes_of, repetitions, request_of

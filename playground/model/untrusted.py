@@ -4,8 +4,6 @@ Parse and run such a script inside `confined`. The checks sit where a system is 
 file is read and a world runs, so they also cover the further runs of a comparison or a report.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -5,8 +5,6 @@ sockets, their verbs follow the name of a service and reserve no words. `client 
 command spare the requests of other clients, and those for other topics.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Annotated
 

@@ -4,8 +4,6 @@ Some words mean something else here than people expect. Files depend on their me
 adds how to get the other one.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple

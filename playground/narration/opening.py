@@ -4,8 +4,6 @@ It is found by playing the beginning in a session of its own. The run that is sh
 moment, so it is the same run as one that is watched from time 0.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

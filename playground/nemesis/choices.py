@@ -1,7 +1,5 @@
 """The random choices that a fault schedule makes from one stream."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.units import MS

@@ -3,8 +3,6 @@
 It reads only the effects of their turns, so it needs no knowledge of any system.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.machine import Answer, Asked, Failed, Invoke, Record, Send, TimerFired, Unknown

@@ -6,8 +6,6 @@ seed leaves most kinds out (Groce and others, "Swarm Testing", ISSTA 2012), as T
 The cluster and its workload are drawn from alternatives, each of which is settings as `--set` takes them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import reduce

@@ -6,8 +6,6 @@ never loses power. A server that forgets what it has promised is outside that mo
 Figure 2, "persistent state"), so losing an acknowledged write would not be a bug.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Literal, NamedTuple
 

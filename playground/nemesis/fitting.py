@@ -4,8 +4,6 @@ There, unless they are stated, `gap` is the time that the slowest service needs 
 times that, and `duration` at least six times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace

@@ -7,8 +7,6 @@ The injector keeps every schedule within the scenario: it refuses kinds that are
 disk lies, and ends each fault after `longest` and when the time for faults is over.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import permutations

@@ -5,8 +5,6 @@ lock) and its write. Random faults rarely hit that window. So this schedule foll
 section, and pauses it several times in one run, each time at a different point.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Generator, Iterable, Sequence

@@ -13,8 +13,6 @@ All requests are the workload's own, because a client may not support two concur
 the bug only if reads happen to surround the retry, and a run has many rounds.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A moment is critical when a kind of message or of write appears after a pause. T
 hand-off or a rebalance looks from outside, so finding them needs no knowledge of any system.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from operator import attrgetter

@@ -3,8 +3,6 @@
 They outlast election timeouts of several seconds, which the short faults of the profile `uniform` do not.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from algorithms.machine import Record

@@ -1,7 +1,5 @@
 """The part of a schedule of random faults that the script which runs it can see."""
 
-from __future__ import annotations
-
 from playground.cluster import Session
 
 

@@ -10,8 +10,6 @@ write no file are restarted one at a time, and amid other faults only in a quart
 A profile may reserve some seeds for the clients' retries; see `lost_responses`.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from typing import Literal

@@ -1,7 +1,5 @@
 """The random choices of a run that concern its cluster: whom a fault hits, and the systems' own faults."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 
 from nodes.random_streams import RandomStream

@@ -10,8 +10,6 @@ This module holds only data. `PROFILES` lists all profiles by name, and `with_pr
 or `halves`), `drawing` makes a seed's draws, and `schedule` generates the faults from them.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Literal, NamedTuple
 

@@ -1,7 +1,5 @@
 """What users' programs have done in each life of their nodes, as the layers below `systems` may know it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from typing import Protocol

@@ -17,8 +17,6 @@ a second, once in five, which faults at random times rarely hit. So a profile's 
 Likewise, its lease runs wait for a lock holder; see `lease_pauses`.
 """
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 

@@ -13,8 +13,6 @@ They look for:
 - an old reply that is matched with a restarted client's new request
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from importlib import import_module

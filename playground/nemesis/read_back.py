@@ -3,8 +3,6 @@
 A workload would soon overwrite a lost value, and its clients stay with one server. Then nobody sees the damage.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from algorithms import kv

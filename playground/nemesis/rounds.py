@@ -8,8 +8,6 @@ Sometimes a round stages a race, or lets the cluster rest. If it does not recove
 might hide the stall, and `liveness` fails.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import permutations
 

@@ -1,7 +1,5 @@
 """The way into random faults: gives the injector of a run the schedule that its profile names."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from msgspec.structs import replace

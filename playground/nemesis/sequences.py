@@ -23,8 +23,6 @@ Requests cost more than faults. So half of the runs use a light workload, and lo
 snapshots.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from heapq import merge

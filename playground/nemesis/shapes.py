@@ -3,8 +3,6 @@
 Values are left out, or every turn would be new. Telling shapes apart needs no knowledge of any system.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ None needs knowledge of a protocol: a server *speaks up* when a timer makes it s
 when it writes and sends in one turn.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

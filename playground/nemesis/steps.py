@@ -1,7 +1,5 @@
 """Watches the turns of a run for the faults that wait for a certain step, or for enough unusual ones."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Generator
 

@@ -3,8 +3,6 @@
 Each system says that in its `FaultModel`. This module joins the answers of all services of a cluster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.language import names_of, parse_step

@@ -7,8 +7,6 @@ A moment is critical when a node sends a type of message, or makes a type of wri
 any election, snapshot or rebalance. The fault usually hits before the node can sync.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A schedule may ask for a fault that is impossible when it is due, and a seed may
 tell what has happened, and they also cover the steps of a scenario and whatever a person has typed.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """The timeouts of real clients. An outage that ends before any of them runs out tests very little."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import cache
 

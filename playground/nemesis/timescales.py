@@ -1,7 +1,5 @@
 """The timeouts in play in a cluster. A fault that ends before one runs out never reaches the code behind it."""
 
-from __future__ import annotations
-
 from functools import cache
 from typing import get_type_hints
 

@@ -1,7 +1,5 @@
 """The queue of what a fault schedule has yet to do, such as ending the faults under way."""
 
-from __future__ import annotations
-
 from bisect import insort
 from collections.abc import Callable, Iterator
 from itertools import count

@@ -4,8 +4,6 @@ It does not look at the cluster, so the same seed, nodes and settings always giv
 and may leave no majority for a while; the cluster has to make progress only after the last one.
 """
 
-from __future__ import annotations
-
 from heapq import merge
 from itertools import chain
 

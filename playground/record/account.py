@@ -1,7 +1,5 @@
 """The script of a run as values: its setup, its commands with their answers, and what its steps showed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import Enum, auto
 from typing import NamedTuple

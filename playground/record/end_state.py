@@ -1,7 +1,5 @@
 """The state of a service's servers at a run's last step, before the final checks clear all faults."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A report draws its timeline from an `Experience`, and its *strips*, the bars tha
 Times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A command's span has one end, but `restart n1` ends `kill n1 n2` for only one of
 was down, paused or starting, and when each link was cut. A node that no part names is running normally.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from algorithms.machine import Record

@@ -1,7 +1,5 @@
 """From when to when each fault of a run was in force."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The figures of one service, as values. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from msgspec import field
 
 from algorithms.machine import Record

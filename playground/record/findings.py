@@ -3,8 +3,6 @@
 The checks run after all faults are cleared, so they alone would hide what stayed down.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from algorithms.machine import counted

@@ -1,7 +1,5 @@
 """Derives the labelled metrics of a service from its record. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 

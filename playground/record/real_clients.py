@@ -6,8 +6,6 @@ its session. Long polls and Kafka's group requests are left out. A fetch names n
 are not counted if one client id reads a partition for two groups.
 """
 
-from __future__ import annotations
-
 from algorithms.machine import Record, counted
 from playground.io import write_duration
 

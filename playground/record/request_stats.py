@@ -5,8 +5,6 @@ chance, so each test here requires a difference that is both large and statistic
 microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import sqrt
 

@@ -3,8 +3,6 @@
 A topic has no meter of its own. Its metrics come from the service's record, so the two cannot disagree.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 

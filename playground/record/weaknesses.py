@@ -1,7 +1,5 @@
 """The documented weaknesses that have shown in a run, and the harm that each check stands for."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from typing import Literal

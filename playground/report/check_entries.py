@@ -1,7 +1,5 @@
 """Chooses and words the checks and failed steps that a report lists, whatever its format."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ level. Earlier requests may still time out after that. A request that is slow by
 a recovery only if enough normal requests follow to confirm it. Consumer groups must be reading and committing again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import StrEnum
 from itertools import pairwise

@@ -4,8 +4,6 @@ A cell is made from the incidents that the step has triggered, so the screen and
 Each fact has a noun, and a tense that tells whether it is over. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from enum import Enum, auto
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Scripts rely on the first line, on the digest and on the `repeat:` line.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from rich.console import Console

@@ -8,8 +8,6 @@ A *figure* is one measured value of a service, such as its availability or its l
 A row is left out if, for every service, it would only repeat what the other rows say.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 from itertools import zip_longest

@@ -3,8 +3,6 @@
 The paragraphs consist of the `findings` of the record, so a comparison can state the same ones.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

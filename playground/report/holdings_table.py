@@ -1,7 +1,5 @@
 """The table of who holds what: each node before the first move, and at the last step."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple

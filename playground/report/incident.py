@@ -6,8 +6,6 @@ service. An incident and its requests stand under the step of its trigger, which
 or `lingering` finds that an earlier step has caused it. Times are microseconds of true time.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence

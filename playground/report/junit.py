@@ -1,7 +1,5 @@
 """Results as build servers want them: the test cases of a JUnit file, and the annotations of GitHub Actions."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

@@ -11,8 +11,6 @@ The result is rows of `Span`s. Each view chooses its own colours for the `Ink`s,
 Times are microseconds.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections import Counter

@@ -1,7 +1,5 @@
 """Tells a report's reader which server led when a fault struck, because that usually decides the fault's impact."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from playground.cluster import UNTESTED, StepWarning

@@ -3,8 +3,6 @@
 Overloads are not in the record of incidents. `moves_by_step` does the same for moves of data.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.model import SetLoad

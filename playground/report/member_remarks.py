@@ -1,7 +1,5 @@
 """Puts each remark on what `add node` or `remove node` has left undone under that command's own step."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

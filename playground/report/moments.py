@@ -1,7 +1,5 @@
 """The lines of a timeline that stand between its faults: typed requests with their answers, and what steps saw."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby

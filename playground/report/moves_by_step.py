@@ -1,7 +1,5 @@
 """Puts each move under a step. A move often waits for a timeout, and an unrelated fault may come in between."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Collection, Sequence
 

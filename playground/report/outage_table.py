@@ -1,7 +1,5 @@
 """Formats the record of a run's incidents as a table, with a row for each outage and degradation."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Formats the phases of a run as a table."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple

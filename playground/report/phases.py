@@ -7,8 +7,6 @@ the phase in which it started, with its whole length.
 `phase_table` formats the result. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 All plots share one axis of time, and the page's styles colour them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from math import ceil, log10
 

@@ -1,7 +1,5 @@
 """What the report for people (`document`), the JSON report and walkthroughs all state about a finished run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

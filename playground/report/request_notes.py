@@ -1,7 +1,5 @@
 """Groups and quotes the errors of failed requests."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Sequence

@@ -3,8 +3,6 @@
 It needs no verdict, so the dashboard also builds it for a run that is in progress. `report` adds the checks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

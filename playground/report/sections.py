@@ -3,8 +3,6 @@
 A section that `is_full` has more rows and columns than a terminal has room for.
 """
 
-from __future__ import annotations
-
 __lazy_modules__ = ["playground.report.plots"]  # Only a page needs them.
 
 from collections.abc import Collection, Iterator, Sequence

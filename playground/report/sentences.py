@@ -1,7 +1,5 @@
 """The sentences of a run's report: the verdict, what a failed check found, what was done and what clients saw."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Formats the setup of a run: its cluster, its zones and its script."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 from algorithms.machine import counted

@@ -1,7 +1,5 @@
 """Chooses and words the output of a script's `show` and `follow` steps for a report, whatever its format."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Dates and words what the services did after a step, apart from their incidents. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple

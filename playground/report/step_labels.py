@@ -1,7 +1,5 @@
 """Names the steps of a run, for the headings of a report's timeline and for the rows of its phase table."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

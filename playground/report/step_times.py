@@ -3,8 +3,6 @@
 `incident` fills the steps with what the services did. Times are microseconds of true time.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence, Set
 from typing import NamedTuple

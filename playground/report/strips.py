@@ -1,7 +1,5 @@
 """Draws a run over time in a few lines of text: its faults, and what the clients of each service got."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 

@@ -4,8 +4,6 @@ A system has the same rows in every run, including those that are zero, so that 
 with "it was not measured". A system adds rows with `Inspection.summary` or `Reporting`. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import attrgetter

@@ -10,8 +10,6 @@ become *asides*: one-line entries between the steps. Without -v, a long run show
 microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 

@@ -9,8 +9,6 @@ one of three ways:
 - The run is part of a comparison, whose table reports the loss.
 """
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable, Iterator
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Builds the record of a run's script: its setup, its commands with their answers, and what its steps confirmed."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 Each system lists its own assumptions beside its settings (`Production.assumptions`). Those that all share are here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace

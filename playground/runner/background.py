@@ -1,7 +1,5 @@
 """The services without a tile in the preset `dashboard`. They are checked, but a brief report leaves them out."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from playground.checks import CheckResult

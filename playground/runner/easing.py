@@ -5,8 +5,6 @@ some consumers poll with their workload. It is lowered as late and as little as 
 see the load that the user asked for.
 """
 
-from __future__ import annotations
-
 from nodes.work import NO_LIMIT
 from playground.cluster import Session
 from playground.model import IDLE_LOAD_FACTOR, Named, OnNodes, SetLoad, busy_clients, load_of, usual_rate

@@ -4,8 +4,6 @@ A scenario lists checks in `fails` to demonstrate a weakness, and in `may_fail` 
 lists than they say, and `Run` asks the functions here for that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace

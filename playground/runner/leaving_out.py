@@ -3,8 +3,6 @@
 Without an `add node`, the other faults apply to those of their targets that exist.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 

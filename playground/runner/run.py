@@ -14,8 +14,6 @@ A *claim* is the result of a step that can fail, such as an `expect`. An *interv
 and recorded. A *chaos script* is a scenario in plain text, on whose cluster `spec.script_rules` is set.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial

@@ -1,7 +1,5 @@
 """Gathers the facts of a run that tell which assumptions matter to it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import Any

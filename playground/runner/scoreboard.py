@@ -5,8 +5,6 @@ by the leaders in their timelines. A scenario asks for it with `compare = true`.
 its `traffic_rows` below the figures of every run with several services.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from algorithms.machine import Record, Send

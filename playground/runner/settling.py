@@ -1,7 +1,5 @@
 """The settle phase, which decides the check `liveness`: after the last fault, every service must make progress."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Hashable, Mapping, Sequence
 
 from algorithms.units import SECOND

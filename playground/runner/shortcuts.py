@@ -1,7 +1,5 @@
 """What the runs of a comparison may leave out without changing its result. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping
 
 from algorithms.units import SECOND

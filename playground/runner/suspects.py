@@ -4,8 +4,6 @@ One run often cannot tell. If acks=1 and unclean elections are both allowed, eit
 against the wrong one would change nothing. That is rare enough to afford a few more runs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -6,8 +6,6 @@ shrinker find the same weaknesses in the same run. A weakness that loses acknowl
 scenario accepts that; see `accepted_losses`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import product
 

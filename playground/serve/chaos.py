@@ -1,7 +1,5 @@
 """Random faults for a served cluster. They are slower than those of a sweep, because real clients wait in real time."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from algorithms.units import SECOND

@@ -1,7 +1,5 @@
 """Which cluster `playground serve` serves: that of a scenario, or one of the systems that were named."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """The control API: commands, questions, waits and verdicts of a served run, as JSON over HTTP."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The port of the control API, with the thread that serves it."""
 
-from __future__ import annotations
-
 import secrets
 import selectors
 import socket

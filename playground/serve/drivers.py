@@ -1,7 +1,5 @@
 """What acts on the cluster of `playground serve` besides a person: random faults, the control API and a program."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack

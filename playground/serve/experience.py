@@ -5,8 +5,6 @@ lasts from a request until the first success for its subject, on whichever conne
 one with one of its subjects and the same content has failed. All times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Sequence
 
 from playground.health import CLIENT_IDLE_TIME

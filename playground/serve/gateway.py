@@ -6,8 +6,6 @@ the sockets comes in as messages from its own node. What it writes leaves as ans
 its turns; in a replay nobody does.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Hashable, Iterator, Sequence

@@ -4,8 +4,6 @@ Only programs on this computer that know the token get through. A browser names 
 a page can cause, and a page that has rebound its own name to loopback still sends that name as the host.
 """
 
-from __future__ import annotations
-
 import json
 import secrets
 import socket

@@ -1,7 +1,5 @@
 """Counts whether real clients get anything to work on. A request that finds nothing succeeds, but is no work."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 

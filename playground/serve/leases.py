@@ -1,7 +1,5 @@
 """Tracks the leases that real clients hold, so that a fault can target a lock holder."""
 
-from __future__ import annotations
-
 MOST_NAMES = 1_000
 """A client may use a new key for every job, so only the most recent names are kept."""
 

@@ -1,7 +1,5 @@
 """A port in front of a simulated server, and the socket of a real client that has connected to it."""
 
-from __future__ import annotations
-
 import socket
 import time
 from typing import Any

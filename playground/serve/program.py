@@ -1,7 +1,5 @@
 """The user's program, which `playground serve ... -- COMMAND` runs against the cluster."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -5,8 +5,6 @@ seconds in which no client has said anything, and would expire their sessions. T
 so such stretches are remembered, and what goes wrong in them is put down to the host.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Sequence
 from typing import NamedTuple

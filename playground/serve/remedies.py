@@ -1,7 +1,5 @@
 """What a user can do about a check that real clients have made fail: change the program, or allow the failure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from playground.checks import CheckResult

@@ -1,7 +1,5 @@
 """Lets other threads act on a served run. Only the thread that serves touches the world, between two of its steps."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import deque

@@ -4,8 +4,6 @@ A program that `playground serve` has started finds it in its environment. For a
 keeps its token in a file that only its user can read, named after its port.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """A session that serves real clients in real time, and the verdict on it. The screen and the plain loop both use it."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence

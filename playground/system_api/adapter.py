@@ -1,7 +1,5 @@
 """What a system provides so that real clients can reach it over its real protocol."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple, Protocol, runtime_checkable

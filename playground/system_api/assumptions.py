@@ -1,7 +1,5 @@
 """What a system assumes in `production`, and the facts of a run that tell whether that can decide its answer."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """What is known about a request or an action that somebody follows. The step list and the pictures draw these."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from algorithms.machine import Record

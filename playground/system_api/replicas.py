@@ -1,7 +1,5 @@
 """One key of a store as a lesson shows it: what each server has of it, and what the clients have asked."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from typing import Literal, NamedTuple

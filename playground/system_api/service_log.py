@@ -1,7 +1,5 @@
 """How the event log treats the notes of one service. A system's subclass also remembers what its picture needs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any, ClassVar, NamedTuple
 

@@ -1,7 +1,5 @@
 """A reaction for services in which many nodes, keys or partitions go through the same steps."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms.machine import Record

@@ -1,7 +1,5 @@
 """The timings of the real system that a simulated one imitates."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The words in which faults at the wire name the requests and errors of a protocol."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import NamedTuple
 

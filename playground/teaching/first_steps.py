@@ -1,7 +1,5 @@
 """The order of the built-in course, and the lessons and scenarios that a newcomer is offered first."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 LESSON = True

@@ -7,8 +7,6 @@ Some document always ranks first, so the rank does not show that it covers the t
 term a different one, as in "virtual memory". A document is therefore on topic only if it accounts for every word.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """From the markers of a test to a scenario. Their settings are read like those of a file, with the same errors."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Mapping

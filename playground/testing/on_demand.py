@@ -7,8 +7,6 @@ A replay misses direct changes to the world or its machines. It is therefore use
 original run, and ends in the same state.
 """
 
-from __future__ import annotations
-
 from array import array
 from itertools import islice
 from typing import NamedTuple

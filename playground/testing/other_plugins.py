@@ -4,8 +4,6 @@ Their auto modes and anyio's marker claim async tests without asking for asyncio
 One that does ask for asyncio is told of the conflict. Tests without our fixture never come here.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ Hypothesis lets a plugin replace `test.hypothesis.inner_test`, which it calls on
 for such a test, because the playground does not depend on it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import partial, wraps

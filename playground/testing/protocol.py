@@ -3,8 +3,6 @@
 Each attempt at a smaller schedule is a whole run of the test, with its setup and teardown, so its fixtures are fresh.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 import time

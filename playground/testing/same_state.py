@@ -1,7 +1,5 @@
 """Compares the machines and disks of two worlds, to detect direct changes that have not affected any message yet."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from types import BuiltinFunctionType, FunctionType
 from typing import Any

@@ -1,8 +1,6 @@
 """What is behind the fixtures `served_cluster` and `served_cluster_factory`: a cluster with ports, which is checked at
 teardown."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager

@@ -1,7 +1,5 @@
 """Shortens the traceback of a failing test to the user's own frames, unless ours show a bug of the playground."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable
 from types import TracebackType

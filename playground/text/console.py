@@ -3,8 +3,6 @@
 Control characters in texts from outside are escaped, wherever they appear.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Iterator
 from typing import assert_never

@@ -1,7 +1,5 @@
 """Renders a `Document` as a part of a page. Every text is escaped. The page has the styles of the classes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from html import escape
 from itertools import groupby

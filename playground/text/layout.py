@@ -3,8 +3,6 @@
 `grid`, `pairs`, `abreast`, `numbers`, `with_notes`, `two_texts` and `in_blocks` are the choices for `Table.layout`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from itertools import zip_longest

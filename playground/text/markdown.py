@@ -1,7 +1,5 @@
 """Renders a `Document` in GitHub Flavored Markdown. Every text is escaped, so a user's text cannot become markup."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import assert_never

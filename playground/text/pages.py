@@ -7,8 +7,6 @@ Fill in a template with `render`, and add it to the package data in `pyproject.t
 `scripts` that are passed to `render`. Build pictures with `element` and `picture` from `playground/text/svg.py`.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64encode

@@ -1,7 +1,5 @@
 """Names, counts and times as parts of sentences."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.text import values as wording

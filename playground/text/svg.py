@@ -1,7 +1,5 @@
 """Writes SVG. Every text is escaped, unless `element` has made it."""
 
-from __future__ import annotations
-
 from html import escape
 
 from playground.io import visible

@@ -1,7 +1,5 @@
 """Any value in words instead of Python's notation, and the place where two values differ."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import re

@@ -1,7 +1,5 @@
 """The faults of a test's `async with` blocks. Each ends as with `for` in a script, and leaves the others in force."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 

@@ -6,8 +6,6 @@ a cache is most often forgotten. The first truncations of a journal are always a
 writes may hide what they have left behind.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable
 

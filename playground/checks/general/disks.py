@@ -3,8 +3,6 @@
 The real disk may lie, fill up or fail. None of that is the server's fault, so none of it shows here.
 """
 
-from __future__ import annotations
-
 from algorithms.machine import Append, Erase, Record, Save, Saved, Trim
 from nodes.disk import Image, StoredJournal
 

@@ -5,8 +5,6 @@ So a small step back in time is only noted. A file is refused if no such delay c
 of several clients were put one after the other.
 """
 
-from __future__ import annotations
-
 from array import array
 from bisect import bisect_left
 from itertools import compress, islice, pairwise

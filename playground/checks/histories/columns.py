@@ -3,8 +3,6 @@
 They stand alone in `history.txt`, and behind the logger's name among the other lines of a log.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Any

@@ -6,8 +6,6 @@ map and must be read as a stream, and because Clojure prints things into histori
 `#object[Socket 0x1f "n1"]`.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

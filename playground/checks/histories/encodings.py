@@ -1,7 +1,5 @@
 """Turns a history into lines of UTF-8, also if it is compressed, in another encoding, or copied from a terminal."""
 
-from __future__ import annotations
-
 import codecs
 import gzip
 import io

@@ -3,8 +3,6 @@
 No field is passed over in silence: it is read, or named in a note, or refused as a likely misspelling.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from difflib import get_close_matches

@@ -3,8 +3,6 @@
 Every format yields the same events, in Jepsen's terms: a process invokes an operation, or completes it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterator

@@ -4,8 +4,6 @@ Positions (`began`, `ended`) order all invocations and completions and start at 
 recorder changes nothing in the world that it observes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from heapq import heappop, heappush
 from typing import Protocol

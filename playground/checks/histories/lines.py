@@ -1,7 +1,5 @@
 """Writes histories as JSON lines in Jepsen's format: one line for each invocation and one for each completion."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any
 

@@ -4,8 +4,6 @@ Porcupine leaves inputs and outputs to each model. Those of its own examples are
 input has `op`, `key` and `value` (or `arg1` and `arg2`), and an output is the value or has it under `value`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

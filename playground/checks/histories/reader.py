@@ -17,8 +17,6 @@ these rules are refused with the number of the line. Only transactions may overl
 | a transaction whose `ok` has different steps from its `invoke` | the anomaly `altered-steps` |
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from functools import lru_cache
 from sys import intern

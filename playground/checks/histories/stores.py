@@ -3,8 +3,6 @@
 A run is `store/NAME/TIME/`, with `history.edn`, `history.txt` and `jepsen.log`. The log begins with the test's options.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from itertools import islice

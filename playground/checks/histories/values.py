@@ -3,8 +3,6 @@
 Checkers need these too, also in a run that reads no file. So this module imports no reader of a format.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Any

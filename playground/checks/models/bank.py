@@ -3,8 +3,6 @@
 Every read must come to the same total, which snapshot isolation is enough for.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from fractions import Fraction

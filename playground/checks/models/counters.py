@@ -1,8 +1,6 @@
 """Models of counters. An add that was acknowledged before a read began counts; one that overlaps the read, or whose
 outcome is unknown, may count."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """What a history looks like: its model, the names of its operations, and which reads are the final ones."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

@@ -25,8 +25,6 @@ itself.
 | `uncommitted-offset`, `lost-commit` | A committed offset is too high or too low, as described above. |
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain, pairwise

@@ -1,7 +1,5 @@
 """Models of locks. All of them ask for linearizability."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect
 from collections.abc import Hashable, Iterable

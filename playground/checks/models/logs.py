@@ -6,8 +6,6 @@ what was polled and acknowledged. These histories lack seeks, aborts and deletio
 A topic that was deleted and created again counts as one.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

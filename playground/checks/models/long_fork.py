@@ -5,8 +5,6 @@ snapshot isolation allows that, and snapshot isolation does not. Reads of one gr
 all writes of the next smaller one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 

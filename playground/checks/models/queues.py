@@ -1,7 +1,5 @@
 """Models of queues. A dequeue that returns null found the queue empty; a drain returns all that was left."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator
 from typing import Any

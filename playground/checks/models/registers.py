@@ -1,7 +1,5 @@
 """Models of registers: single ones, and several that transactions read and write together."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator
 from itertools import islice
 from typing import Any

@@ -6,8 +6,6 @@ last write that it knows. Such an order exists if and only if the constraints ha
 Real time plays no part.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator
 from itertools import islice, pairwise

@@ -1,7 +1,5 @@
 """Models of sets that only grow, and of ids that must differ. They follow Jepsen's checkers of the same names."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

@@ -6,8 +6,6 @@ another one only after reading it, so it ends after that one began. And a get mu
 written.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable
 from itertools import accumulate

@@ -5,8 +5,6 @@ Knossos believes the completion, and other tools the invocation. A value of anot
 tell which was written.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from algorithms.machine import counted

@@ -4,8 +4,6 @@ Every value is written to its key once, so a read tells which transaction it dep
 outcome counts as committed once one of its writes has been read; what it read itself stays unknown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from typing import Any

@@ -5,8 +5,6 @@ history. A bundle stands for all of them. To look for cycles it becomes one more
 its writers. Only the edges that such a cycle uses are then added to the graph.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 

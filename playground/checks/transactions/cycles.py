@@ -9,8 +9,6 @@ Whether a kind exists is decided in linear time by strongly connected components
 needs a search from each rw edge, and only once a cycle without adjacent rw edges is known to exist.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import islice
 

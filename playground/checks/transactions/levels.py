@@ -4,8 +4,6 @@ The definitions are Adya's (1999), with Cerone and Gotsman's (2016) for snapshot
 `strong-session` model also keeps the order of each process, and a `strong` or `strict` one the order of real time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from functools import cache
 

@@ -6,8 +6,6 @@ history is serializable if and only if there is no anomaly. Snapshot isolation a
 appends that no read has.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import pairwise
 

@@ -4,8 +4,6 @@ A write destroys the value before it, so a history does not show the order of a 
 known to come first. Any further order follows from assumptions that the caller states, under Elle's names.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from playground.checks.drawing import Proof, abbreviate

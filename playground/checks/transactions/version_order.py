@@ -8,8 +8,6 @@ this order contradicts a read. At a dead end it goes back to the latest choice t
 For snapshot isolation a transaction is two vertices, its snapshot and its commit (Cerone and Gotsman 2016).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple

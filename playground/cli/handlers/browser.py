@@ -1,7 +1,5 @@
 """What `playground export` and `playground web` do."""
 
-from __future__ import annotations
-
 import os
 from importlib.util import find_spec
 

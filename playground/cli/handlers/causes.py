@@ -1,7 +1,5 @@
 """The work of `playground why`, `blame` and `trace`."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial

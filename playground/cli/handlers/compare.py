@@ -3,8 +3,6 @@
 `playground run --seeds` is a comparison of one design, which has no settings of its own.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """What `playground run --each-fault` does: it compares all single faults, and then tries a cure in the same way."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import Any

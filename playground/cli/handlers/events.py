@@ -1,7 +1,5 @@
 """The event log on the command line. It is imported only when somebody wants to see events."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The work of `playground explore`. Progress goes to standard error, if that is a terminal."""
 
-from __future__ import annotations
-
 import json
 import math
 import sys

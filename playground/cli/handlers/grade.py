@@ -1,7 +1,5 @@
 """What `playground grade` does, for a lesson or a lab."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import closing

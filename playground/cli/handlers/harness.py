@@ -1,7 +1,5 @@
 """Translates Maelstrom's options to `playground run` with `--node` and `--with`."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

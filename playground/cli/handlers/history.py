@@ -1,7 +1,5 @@
 """What `playground history` and its commands do."""
 
-from __future__ import annotations
-
 from json import dumps
 
 from playground.experiments.sweeps import existing, facts, flaky_text, run_lines, sweeps_text

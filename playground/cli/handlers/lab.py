@@ -1,7 +1,5 @@
 """What `playground lab` does."""
 
-from __future__ import annotations
-
 from playground.io import as_argument, say
 from playground.labs import built_in, find
 

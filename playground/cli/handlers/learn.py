@@ -1,7 +1,5 @@
 """What `playground learn` does."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

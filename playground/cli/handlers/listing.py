@@ -1,7 +1,5 @@
 """What `playground list WORD` prints on a terminal. A pipe gets only the scenarios, which scripts go on to run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.io import BadInput

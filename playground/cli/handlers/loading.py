@@ -1,7 +1,5 @@
 """Loads the scenario that an argument of `run` or `play` names."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.scripts.files import Scenario, load

@@ -1,7 +1,5 @@
 """What `playground museum run` and `playground coverage` do."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """How a command opens a run. A stored one is replayed first, so that no command takes another run for the saved one."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager

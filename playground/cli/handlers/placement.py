@@ -1,7 +1,5 @@
 """Runs `playground placement`. Standard output has the table or the JSON and nothing else."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from time import perf_counter
 

@@ -1,7 +1,5 @@
 """What `playground practice` does."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

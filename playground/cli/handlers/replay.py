@@ -1,7 +1,5 @@
 """The work of `playground replay`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
 from typing import NamedTuple

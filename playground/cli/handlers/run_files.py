@@ -1,7 +1,5 @@
 """What `run` and `serve` write even if an error ends the run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from functools import partial

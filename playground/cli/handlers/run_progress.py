@@ -1,7 +1,5 @@
 """Shows on standard error how far a long run has come: as a bar on a terminal, and as a rare line in a log."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager

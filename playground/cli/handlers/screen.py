@@ -1,7 +1,5 @@
 """What the commands that open the screen do. They import it last, so that bad input is reported quickly."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 

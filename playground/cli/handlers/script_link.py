@@ -1,7 +1,5 @@
 """Prints the link that `playground share` gives for a chaos script, and says how the recipient opens it."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 

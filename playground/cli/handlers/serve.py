@@ -1,7 +1,5 @@
 """What `playground serve` does: it opens the ports, serves with or without the screen, and reports."""
 
-from __future__ import annotations
-
 import io
 import ipaddress
 import json

@@ -1,7 +1,5 @@
 """The work of `playground shrink` and `playground museum shrink`."""
 
-from __future__ import annotations
-
 import json
 import textwrap
 import time

@@ -1,7 +1,5 @@
 """What `playground sweep` does. However a sweep ends, the results so far are stored and reported."""
 
-from __future__ import annotations
-
 import math
 import re
 import time

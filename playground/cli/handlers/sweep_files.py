@@ -3,8 +3,6 @@
 They are written from the store run by run, so their size takes no memory.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator, Mapping, Sequence

@@ -12,8 +12,6 @@ scripts, of the kind "programs"). The report goes to standard output, or to stan
 `tell` always prints to standard error. A `failure_file` of "" means that the command names no saved failure.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import os

@@ -1,7 +1,5 @@
 """The work of `playground diff` and `share`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import NamedTuple

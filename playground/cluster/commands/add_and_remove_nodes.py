@@ -5,8 +5,6 @@ partition, and give it a share of the other services or take that away. Each is 
 not depend on their choice.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Container, Iterator, Mapping
 
 from algorithms.machine import Failed

@@ -3,8 +3,6 @@
 The captions of `narration` are full instructions, which are too long for a label.
 """
 
-from __future__ import annotations
-
 from playground.language import label_of, write_briefly, write_who
 from playground.model import (
     ZONE,

@@ -4,8 +4,6 @@ A recording has more than those. The end of a `for` is a repair, followed by the
 too. `add node` and `remove node` are a request to each service, and a new node is put on its side of a partition.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cached_property

@@ -1,7 +1,5 @@
 """When nodes have stopped without a command: after a failed write or start, by a trigger, or of their own accord."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from nodes import faults

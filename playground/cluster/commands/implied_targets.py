@@ -1,7 +1,5 @@
 """Fills in what a typed line leaves to the screen: the selected service, and a client that runs."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 from msgspec.structs import astuple, replace
 

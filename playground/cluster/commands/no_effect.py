@@ -1,7 +1,5 @@
 """Tells whether a fault that is about to strike changes nothing, and why."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from itertools import chain, permutations
 

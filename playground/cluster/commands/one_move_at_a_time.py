@@ -1,7 +1,5 @@
 """Delays a membership change until the service can accept it, as Cassandra's operator must."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Takes a command with a count, such as `add 3 consumers`, apart into the requests that are recorded."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace

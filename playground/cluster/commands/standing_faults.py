@@ -1,7 +1,5 @@
 """Which commands' faults are in force, and how one of them is ended without the others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field

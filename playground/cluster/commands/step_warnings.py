@@ -3,8 +3,6 @@
 A script's report and the console both get their remarks from here, each with the command that would do the rest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Who can reach whom: the sides of a partition, and the cuts that do not separate the servers completely."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Every sentence of an event with an example, to be read in one sitting."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """The sentences of events that belong to no system: commands, crashes, lost messages, refusals and gateways."""
 
-from __future__ import annotations
-
 import re
 
 from algorithms.machine import Rule, Words

@@ -1,7 +1,5 @@
 """The events that explain a violation: a few out of thousands."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Sequence
 

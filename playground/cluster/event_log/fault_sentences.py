@@ -1,7 +1,5 @@
 """The event log's sentence for a fault, from its description. `@` is the node that `fault_line` names."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from algorithms.machine import Rule, Words

@@ -1,7 +1,5 @@
 """The sorts and short texts of faults, which scripts read, from the descriptions in `language/faults`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

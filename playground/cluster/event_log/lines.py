@@ -1,7 +1,5 @@
 """The event log as text for people, and as JSON lines for programs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 import msgspec

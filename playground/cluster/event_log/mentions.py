@@ -4,8 +4,6 @@ A node may be called `a` or `no`, so a search of our own sentences would find it
 are therefore read from its values. Only a plain text, such as a line that a user's program prints, has to be searched.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec.structs import asdict, astuple

@@ -1,7 +1,5 @@
 """Explains the notations that a text uses, such as the ballot `2.n1`, each with the text's own first example."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Which lines of the event log a person wants to see."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Sequence
 

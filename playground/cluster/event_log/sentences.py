@@ -1,7 +1,5 @@
 """An event as a sentence for people, and whether it is routine."""
 
-from __future__ import annotations
-
 import re
 from functools import cache, lru_cache
 

@@ -1,7 +1,5 @@
 """Repeats a recording's commands as they were typed, so that `leader(raft)` is whoever leads in this run."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterator
 from contextlib import suppress

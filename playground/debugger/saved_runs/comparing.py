@@ -1,7 +1,5 @@
 """Holds a replay against what its file says, and tells where and why it has become another run."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Opens a run beside one that is being shown, as the console's `load` and `compare` do."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from playground.cluster import Recording, Unplayable

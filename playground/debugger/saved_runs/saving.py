@@ -1,7 +1,5 @@
 """Creates the record of a run, its `Origin`, for the file that stores it."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from contextlib import suppress

@@ -3,8 +3,6 @@
 The file may be a stranger's, so its texts are escaped and none of them begins a line.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from typing import Any

@@ -4,8 +4,6 @@ A recording has commands, and no steps. So a replay repeats the checks of the sy
 such as `steps` and `liveness`. It applies the expectations that the record states.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A level arrow can be true to only one of its ends. It stands where it arrives, s
 and decisions in their real order. Where that puts the sending too late, the arrow's `Order` says so.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Hashable, Iterator
 

@@ -1,7 +1,5 @@
 """The sequence diagram of a lesson: it has chosen columns, and grows with the run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 The clocks count only the events that are drawn, so that a reader can work them out (Lamport 1978, Mattern 1989).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from string import ascii_uppercase
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Chooses the messages that go with marks: what led to a decision, what it sent, and what was waited for in vain."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """Sequence diagrams as files: plain text, and the language of Mermaid, which many wikis draw."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Lays a sequence diagram out as lines of text. The screen adds colours, and files take the lines as they are."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

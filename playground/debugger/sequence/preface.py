@@ -1,7 +1,5 @@
 """The sentences above a diagram, on what its rows cannot show."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from algorithms.machine import counted

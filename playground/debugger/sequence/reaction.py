@@ -4,8 +4,6 @@ The service's walk knows which rules matter, and when the reaction is over. Its 
 several turns. So the rows have the machines' own notes, each at its turn, and a step only where no note says the same.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator
 from itertools import chain

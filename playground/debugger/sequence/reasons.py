@@ -1,7 +1,5 @@
 """Chooses the rows that show the answer to "why?": its reasons, and the messages that lead from one to the next."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from playground.debugger.sequence.preface import last_repair, other_faults

@@ -1,7 +1,5 @@
 """What a sequence diagram consists of. All times are microseconds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import Enum

@@ -1,7 +1,5 @@
 """What a lesson wants in its sequence diagram: which messages and notes, in which words, and which values."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 

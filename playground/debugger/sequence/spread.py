@@ -1,7 +1,5 @@
 """The layout for a few columns, as on a whiteboard: they spread over the width, and the words stand on the arrows."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 from rich.cells import cell_len

@@ -1,7 +1,5 @@
 """The sentences of a sequence diagram's rows, and the details of a selected one."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Writes a run of the dashboard's cluster as a chaos script, with about one line for each action."""
 
-from __future__ import annotations
-
 import json
 from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence

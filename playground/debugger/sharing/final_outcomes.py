@@ -5,8 +5,6 @@ membership change may be blocked or rolled back. An acknowledged write may turn 
 shows which.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

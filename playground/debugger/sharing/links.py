@@ -3,8 +3,6 @@
 It names or contains things, and is never a path. A terminal reads a link from its text, and contacts no address.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 from urllib.parse import parse_qsl

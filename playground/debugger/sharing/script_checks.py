@@ -4,8 +4,6 @@ A recording has only commands. So each such step is placed where its script reac
 number of commands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ has the seed and the sender's options. They are not added to the script's header
 line numbers, and the meaning of its first comment and of its `at` steps.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import zlib

@@ -4,8 +4,6 @@ A caption becomes a note once the step below it has started. Its instant is not 
 commands can change how long the steps above it take.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """A run in the forms in which people pass it on: one line, a scenario, or the name of either."""
 
-from __future__ import annotations
-
 import os
 import re
 import zlib

@@ -4,8 +4,6 @@ One pair proves nothing about a setting, because any change also moves who happe
 effect of a setting is the median difference over pairs with the same seeds, with its confidence interval.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import chain, zip_longest
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 These are its faults, which can explain an event long after them, and when each server took its present role.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Mapping
 from typing import NamedTuple

@@ -5,8 +5,6 @@ pickle only refers to them: all keyframes share one copy of every log entry and 
 of records are cut into slices, and a keyframe shares with the one before it each slice that has not changed.
 """
 
-from __future__ import annotations
-
 import pickle
 import zlib
 from collections import deque

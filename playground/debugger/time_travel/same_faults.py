@@ -4,8 +4,6 @@ Keys act on nodes by name, but whoever kills n3 because it leads means the leade
 lead, and there may be more nodes or fewer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from msgspec.structs import replace

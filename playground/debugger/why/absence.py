@@ -1,7 +1,5 @@
 """Why a message did not come. Most timeouts are explained by something that failed to happen."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 from typing import NamedTuple
 

@@ -18,8 +18,6 @@ by `weight` and omits those whose `said` is empty. An `aside` supports the reaso
 reason whose cause precedes the keyframe, at a known and at an unknown time respectively.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from algorithms.machine import Invoke, Note, Words, counted

@@ -1,7 +1,5 @@
 """A space-time diagram: a stretch of a graph, with nodes as rows and time to the right. And its three file formats."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ still decides the same. The alternative, that each rule names its evidence, woul
 for other people's machines, and the wrong thing for a rule with a bug, which is when one asks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.machine import Answer, Effect, Machine, Note, Send, WallClock

@@ -1,7 +1,5 @@
 """Which of a graph's faults are in force at a point. An earlier fault often explains what a later one seems to."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from nodes import faults

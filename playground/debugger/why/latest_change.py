@@ -1,7 +1,5 @@
 """Finds what to explain when "why?" is asked about a server that is down, or whose role has not changed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ The write is followed by its value, which is looked for in the messages. So this
 values as they are, and needs nothing from its code.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from typing import Any

@@ -4,8 +4,6 @@ The *subject* is the text that names the value. It is either a question or condi
 `role(n1)`, or a path into the view (the inspectable state) of a machine, such as `n3.term`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

@@ -5,8 +5,6 @@ that it got earlier. As in `evidence`, the state is found by experiment. The mac
 fields change when. Then each field in turn is set back to an earlier value, and the decision is made again.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from enum import Enum

@@ -5,8 +5,6 @@ played again, all replicas are compared after every turn, and the one that disag
 diverged. A replica takes part if it reports a `store` and the index `last_applied` up to which that is built.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """When each machine was down, paused or in which role. Diagrams draw that as bands along a node's line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from nodes.world import World

@@ -1,7 +1,5 @@
 """Requests, outcomes and the contents of messages, in words."""
 
-from __future__ import annotations
-
 import msgspec
 
 from algorithms.machine import Failed, Ok, Record, Unknown

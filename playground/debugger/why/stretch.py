@@ -3,8 +3,6 @@
 All services are played, even for a question about one: they share the nodes' processors and the messages' numbers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The short form of an answer: its few weightiest reasons as the story's sentences, in the order of time."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import IntEnum
 from typing import NamedTuple

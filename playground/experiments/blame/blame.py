@@ -5,8 +5,6 @@ share jumps, something decisive happened. That is a correlation. Only the counte
 command, shows a cause.
 """
 
-from __future__ import annotations
-
 import pickle
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from heapq import merge

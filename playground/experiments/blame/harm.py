@@ -3,8 +3,6 @@
 `harm_table` words the result. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import partial
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """What `playground blame` prints for a run without a violation: its faults, and its harm without each of them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from string import ascii_uppercase
 from textwrap import shorten

@@ -1,7 +1,5 @@
 """Words the answer of a comparison in a few sentences, for a reader who skips its table."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from playground.experiments.compare.comparison_table import ComparisonTable

@@ -1,7 +1,5 @@
 """Builds the report of a comparison as a `Document`, for the terminal, Markdown and HTML."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Chooses the lanes that a comparison shows: for each interrupted consumer group, one seed under all configurations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

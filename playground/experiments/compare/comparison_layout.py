@@ -1,7 +1,5 @@
 """Fits the table of a comparison into a terminal, without breaking the names of its settings."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from textwrap import wrap
 

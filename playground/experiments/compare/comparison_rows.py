@@ -1,7 +1,5 @@
 """Chooses the rows of a comparison's table, and orders them so that the answer comes first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import permutations
 

@@ -1,7 +1,5 @@
 """A comparison of designs for people: a table of what differs, a line for what does not, and the reasons."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

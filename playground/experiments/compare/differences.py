@@ -4,8 +4,6 @@ There is one kind of row. Its labels are those of its metric, so a topic, a cons
 no code of its own.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import groupby

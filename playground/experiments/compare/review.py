@@ -1,7 +1,5 @@
 """What a report on many runs needs to stand alone in a design review: its question, setup, limits and command."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Sums up the effects of all faults on one design in one sentence."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from playground.config import imitated_products

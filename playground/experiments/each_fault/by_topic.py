@@ -1,7 +1,5 @@
 """Summarizes what the faults of `--each-fault` have done to each topic."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from playground.experiments.each_fault.effects import Effect

@@ -1,7 +1,5 @@
 """Proposes a design that survives each single fault. Systems know their own arithmetic; this adds servers and zones."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from string import ascii_lowercase

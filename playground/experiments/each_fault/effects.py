@@ -3,8 +3,6 @@
 Nothing is measured here. It reads the figures and the record of incidents from which the report of that run is made.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 from typing import NamedTuple

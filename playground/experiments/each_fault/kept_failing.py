@@ -1,7 +1,5 @@
 """Tells whether requests were still failing at the end of a run, or only during a failover. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import NamedTuple

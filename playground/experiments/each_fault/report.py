@@ -1,7 +1,5 @@
 """The sections of the report of `--each-fault`: the table, the causes, and the cure that was tried."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import islice

@@ -1,7 +1,5 @@
 """The table of `--each-fault`: a row for the faults that have had alike effects on a service, the worst first."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from enum import Enum, auto
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """`playground explore`: which models there are, and the search of one of them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from importlib import import_module

@@ -4,8 +4,6 @@ To keep the number of states finite, the model stores the age of an event instea
 the longest timeout.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable, Iterator
 from operator import itemgetter

@@ -5,8 +5,6 @@ untimed model runs out before its time; others are late meanwhile, as in a slow 
 any other.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress

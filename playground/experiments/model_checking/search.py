@@ -1,7 +1,5 @@
 """Breadth-first search, so that the first violation is a shortest one. No state is left out by any reduction."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 from typing import NamedTuple

@@ -5,8 +5,6 @@ their way. The machines are pure, so what can happen to a node with a certain in
 operations on that integer. There are far fewer states of nodes than states of the world.
 """
 
-from __future__ import annotations
-
 import pickle
 from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple

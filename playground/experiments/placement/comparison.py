@@ -4,8 +4,6 @@ costs.
 Everything except the lookups per second depends only on the question. The caller passes the clock that measures those.
 """
 
-from __future__ import annotations
-
 import tracemalloc
 from collections import Counter
 from collections.abc import Callable, Sequence

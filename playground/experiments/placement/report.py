@@ -1,7 +1,5 @@
 """The results of `playground placement`, as a table for people and as JSON for programs. Both have the same content."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

@@ -3,8 +3,6 @@
 It is always computed for the same ten thousand keys.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 from algorithms.placement import Placement

@@ -1,7 +1,5 @@
 """Plays one candidate for a smaller run, and keeps what the next candidates are made from."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress

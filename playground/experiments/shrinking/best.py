@@ -5,8 +5,6 @@ phase, and a smaller run seldom fails without the planted bug. So a run is accep
 later plays the newest one in full, with the bug and without it. If that goes wrong, it goes back to one that is sound.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from hashlib import sha256
 

@@ -1,7 +1,5 @@
 """The ways in which a run can be made smaller. Each returns another recording, and plays nothing."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress

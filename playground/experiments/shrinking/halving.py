@@ -1,7 +1,5 @@
 """The order in which delta debugging leaves things out (Zeller and Hildebrandt 2002)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 

@@ -4,8 +4,6 @@ The usual shrinker works on recordings, which have no expectations. Waits stay, 
 without them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec.structs import replace

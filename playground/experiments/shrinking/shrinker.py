@@ -18,8 +18,6 @@ reset last, and only if the violation's message stays the same. With a planted b
 that bug.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from itertools import chain, combinations, pairwise

@@ -14,8 +14,6 @@ origin, so a worker must trust the sweep.
 A *profile* is a recipe for random faults, and a *check* verifies one guarantee of a run.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 import platform

@@ -3,8 +3,6 @@
 A behaviour is the shape of a turn, and whether the node has restarted a moment ago.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 from zlib import crc32
 

@@ -1,7 +1,5 @@
 """The workers of a Dask cluster. This module needs the extra `dask`, and takes a second to import."""
 
-from __future__ import annotations
-
 import logging
 import os
 import signal

@@ -1,7 +1,5 @@
 """What `playground history` prints: the stored sweeps, the runs of one, and equal runs whose digests differ."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager

@@ -7,8 +7,6 @@ Fixed weights share out 70% of the work. The rest goes to the profiles under whi
 ways.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass
 

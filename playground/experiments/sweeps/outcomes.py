@@ -1,7 +1,5 @@
 """Sums up the runs of one scenario in a sweep: what they have tried, and their failures by cause."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

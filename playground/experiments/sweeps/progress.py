@@ -3,8 +3,6 @@
 A comparison also has a *preview* above the live line: its table so far.
 """
 
-from __future__ import annotations
-
 import math
 import shutil
 import sys

@@ -4,8 +4,6 @@ A file that is damaged, belongs to another program or has a newer schema is neve
 unless the store is optional: then a sweep goes on with a temporary one, and warns.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sqlite3

@@ -7,8 +7,6 @@ keeps killing its worker counts as an error. A sweep of a user's class begins wi
 time at most.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, CancelledError, Future, wait

@@ -4,8 +4,6 @@ A sweep reports metrics only for a scenario with an overview. For any other, it 
 neither depends on a meter unless a step asks for a metric. Meters only observe, so the run itself stays the same.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from playground.model import Expect, ExpectFor, Show, Sometimes, Step, WaitUntil

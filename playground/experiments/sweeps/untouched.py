@@ -8,8 +8,6 @@ The other services' runs are close to the whole ones, but not identical. A turn 
 that of another service, and the settle phase no longer waits for a slower service.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from itertools import chain
 

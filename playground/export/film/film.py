@@ -5,8 +5,6 @@ figures of the servers are sampled, and of a very busy run only the messages and
 are kept, so that a page stays small enough to mail. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass

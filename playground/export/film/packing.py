@@ -1,7 +1,5 @@
 """Compresses the data of a page that plays pictures, for the script that unpacks and draws them."""
 
-from __future__ import annotations
-
 import zlib
 from base64 import b64encode
 

@@ -1,7 +1,5 @@
 """Serves the live screen to browsers on this computer, through textual-serve. Each tab gets a process of its own."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 import shlex

@@ -13,8 +13,6 @@ takes a few milliseconds. Where there is no fork, each child starts from nothing
 The caller's side is in this file; read it first, then `inside`. Nothing here knows what a child is used for.
 """
 
-from __future__ import annotations
-
 import atexit
 import gc
 import json

@@ -7,8 +7,6 @@ The asking thread is bound only while it waits for an answer, so no thread or pr
 restriction. When the kernel moves it, its children follow.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import sys

@@ -1,7 +1,5 @@
 """Finds the Python code behind a command such as `celery`, without running anything."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """What runs in a warm parent, and in the children that it forks."""
 
-from __future__ import annotations
-
 import faulthandler
 import gc
 import os

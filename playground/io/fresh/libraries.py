@@ -1,7 +1,5 @@
 """Which libraries a warm parent can import ahead of a script."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

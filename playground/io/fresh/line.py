@@ -1,7 +1,5 @@
 """Python values over a pair of pipes."""
 
-from __future__ import annotations
-
 import os
 import pickle
 import struct

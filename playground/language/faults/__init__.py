@@ -7,8 +7,6 @@ in `nodes`. Its record there holds its typed arguments, from which every phrase 
 All faults of a command happen at one instant, in the order of its words.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, assert_never
 

@@ -1,7 +1,5 @@
 """The record that describes a kind of fault: its command, and the sentences about it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Literal, NamedTuple
 

@@ -1,7 +1,5 @@
 """The faults of a node's disk."""
 
-from __future__ import annotations
-
 from nodes import faults
 from playground.io import write_duration
 from playground.language.faults.description import Description, Wording, by, is_down

@@ -1,7 +1,5 @@
 """The faults of one moment: of a single message or timer, or at a trigger; and `calm`, which ends all."""
 
-from __future__ import annotations
-
 from nodes import faults
 from playground.io import write_duration
 from playground.language.faults.description import Description, Wording

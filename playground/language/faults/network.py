@@ -1,7 +1,5 @@
 """The faults of the network: of all links, of those of a node, and of single ones."""
 
-from __future__ import annotations
-
 from nodes import faults
 from playground.io import duration, write_bytes, write_duration, write_latency, write_share, write_size
 from playground.language.faults.description import Description, Undo, Wording, by

@@ -1,7 +1,5 @@
 """The faults of a node's process, its services and its clock."""
 
-from __future__ import annotations
-
 from nodes import faults
 from nodes.work import NO_LIMIT
 from playground.io import write_duration

@@ -4,8 +4,6 @@ Requests only sample a shard. With many shards each is asked rarely, so its outa
 request and to end with the last, and some shards would seem to have none.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 

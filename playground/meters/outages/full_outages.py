@@ -6,8 +6,6 @@ a service has no outage while it has no traffic, nor while one client is partiti
 nor if the very next request is served promptly, unless a client has waited for the first until it failed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 
 from playground.health import CLIENT_IDLE_TIME, SLOW_THRESHOLD

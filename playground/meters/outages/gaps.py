@@ -13,8 +13,6 @@ link, so it must be longer to count. Where a request is slow from 100 ms on, the
 While the servers are up and only clients that are cut off are waiting, a gap is the outage of those clients alone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ and that nobody happened to ask. No cause has a part in this, and a fault only d
 first request was already in flight. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import zip_longest

@@ -4,8 +4,6 @@ A diagnosis reads who runs, who can talk to whom, who leads, and whose queue is 
 configured, so a fault that changes none of that changes no diagnosis, nor the time at which one is made.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import product
 

@@ -1,7 +1,5 @@
 """Decides when the servers of a service are diagnosed, and keeps what follows from that. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from nodes.observation import Crashed, Injected, Observation

@@ -13,8 +13,6 @@ time is therefore an outage only if it lasts as long as a slow request, and has 
 An outage ends with its last request if no client asks for more than a second, unless the shard stays down.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Iterator
 

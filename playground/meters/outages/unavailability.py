@@ -4,8 +4,6 @@ Outages are measured from requests, so they miss a topic that the workload does 
 for which no request waits. Unavailabilities are read from the servers' state instead.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Hashable, Sequence
 

@@ -5,8 +5,6 @@ only a lower bound, because an outage or a request has not ended, the function a
 `at_least`. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """What both modes of the recorder share: the faults of a session, and the experience of each service's clients."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import tee
 

@@ -4,8 +4,6 @@ What clients got is measured up to the final healing, so the requests of the set
 was down. Lost writes and recovery include that phase, because much of them shows only there.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 

@@ -4,8 +4,6 @@ It keeps only recent requests and no histories. In place of the checkers, which 
 simulation, it has each system's *watcher*, which reports a broken invariant or a lost write as soon as that is known.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

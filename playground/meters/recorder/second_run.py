@@ -5,8 +5,6 @@ session would slow all of them down. So the first question starts a second run o
 and each later one lets that run catch up. It has the same history.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from weakref import WeakKeyDictionary
 

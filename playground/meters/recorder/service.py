@@ -1,7 +1,5 @@
 """The meters of one service. This is the only place that creates them and subscribes them to a session."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

@@ -3,8 +3,6 @@
 What the clients of each service got is measured in `playground.record`. Counting changes nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import pairwise
 

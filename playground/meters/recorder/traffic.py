@@ -1,7 +1,5 @@
 """What the machines of a run sent, and what was lost on the way. Counting changes nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, get_args
 

@@ -1,7 +1,5 @@
 """What a request of a step came to, in the few words that follow its caption."""
 
-from __future__ import annotations
-
 import re
 
 from algorithms.hindsight import Declined

@@ -1,7 +1,5 @@
 """A command as a sentence: a fault or an operator's request as an instruction, any other as what its client does."""
 
-from __future__ import annotations
-
 import re
 from typing import assert_never
 

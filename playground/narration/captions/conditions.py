@@ -3,8 +3,6 @@
 The common questions have words of their own. Any other, such as a plug-in's, is told by its line of help.
 """
 
-from __future__ import annotations
-
 import re
 
 from playground.language import language, write_term

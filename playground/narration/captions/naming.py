@@ -1,7 +1,5 @@
 """Nodes, selectors and services in a caption."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.language import IT, write_who

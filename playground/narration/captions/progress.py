@@ -1,7 +1,5 @@
 """The captions of a script that is running, with the nodes that it has chosen so far."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 

@@ -1,7 +1,5 @@
 """The steps of a scenario or a lesson as captions."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple

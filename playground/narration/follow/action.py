@@ -1,7 +1,5 @@
 """Follows how one service reacts to an action, such as a kill or a partition, and to the actions after it."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 A follower only observes, so a run has the same history with it and without it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from importlib import import_module
 

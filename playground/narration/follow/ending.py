@@ -4,8 +4,6 @@ The steps of a mechanism end before its effects do. Clients need a moment to fin
 its cost only over many requests. So a walk watches on until the outcome has settled, or clearly will not.
 """
 
-from __future__ import annotations
-
 from algorithms.units import SECOND
 from playground.cluster import Session, trouble_of
 from playground.health import Stage

@@ -11,8 +11,6 @@ causes. The follower itself adds the steps for the response, for a stall, and fo
 nodes. The *tone* of a step determines how it is highlighted. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from msgspec.structs import replace

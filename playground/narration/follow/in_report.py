@@ -3,8 +3,6 @@
 They are read from a replay of the finished run, so a script without `follow` pays nothing for them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from playground.cluster import Recording, Session, changes_nodes, play_again, service_named

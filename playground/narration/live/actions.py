@@ -9,8 +9,6 @@ Partitions, cuts and triggers (faults that wait for an event on a node) are form
 that are not clients. `listed(names, limit)` joins names as in "n1, n2 and n3", and abbreviates a list beyond the limit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import chain, product
 

@@ -1,7 +1,5 @@
 """When the latest episode of a cluster began, and whether it is over. All its services count the same time."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from typing import Protocol

@@ -1,7 +1,5 @@
 """Says which servers of a service are full now, for the line of its tile."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.record import PresentLoad

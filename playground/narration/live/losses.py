@@ -1,7 +1,5 @@
 """Tells in the story that a service has lost data or served stale data, as soon as that is known."""
 
-from __future__ import annotations
-
 from collections import deque
 
 from algorithms.machine import counted

@@ -11,8 +11,6 @@ What is recorded depends only on the observations, never on when it is read. A r
 the same lanes at any speed. Times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from itertools import groupby

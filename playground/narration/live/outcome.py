@@ -5,8 +5,6 @@ from an action until no fault is in force and all services have recovered, so fu
 Times are microseconds of true time.
 """
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import NamedTuple
 

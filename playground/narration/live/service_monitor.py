@@ -4,8 +4,6 @@ Only the meter's log, from which the record of incidents is built, decides what 
 other time without a successful request is a *stall*.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Protocol
 

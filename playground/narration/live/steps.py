@@ -1,7 +1,5 @@
 """What a scenario does next, in plain words."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from playground.language import bind

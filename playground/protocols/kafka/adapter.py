@@ -11,8 +11,6 @@ provided that a duplicate is harmless. If a response stays overdue for too long,
 `ADAPTER` is the entry point that the broker system refers to. Times are microseconds.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from dataclasses import dataclass, field

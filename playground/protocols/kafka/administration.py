@@ -1,7 +1,5 @@
 """What the requests of administrators have in common."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from types import SimpleNamespace
 

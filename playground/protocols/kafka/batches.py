@@ -8,8 +8,6 @@ began inside the simulation.
 `kio.records` is not used: it rounds timestamps to seconds and knows no compression.
 """
 
-from __future__ import annotations
-
 import hashlib
 import struct
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """The settings of brokers under Kafka's names, and those that clients may change while the brokers run (KIP-226)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from algorithms.broker.messages import DescribeClusterResponse

@@ -1,7 +1,5 @@
 """One request of a real client, from its arrival to its reply. Each of Kafka's APIs is a subclass of `Call`."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from types import SimpleNamespace

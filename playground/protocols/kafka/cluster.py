@@ -1,7 +1,5 @@
 """The APIs that describe the brokers, elect leaders and move partitions (KIP-700, KIP-460, KIP-455, KIP-113)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.broker import messages

@@ -8,8 +8,6 @@ Structures are walked here and not by kio's `entity_reader`, which allocates an 
 hostile bytes make it abort the process.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import struct
 from collections.abc import Callable, Mapping

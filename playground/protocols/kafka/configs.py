@@ -1,7 +1,5 @@
 """The APIs that describe and alter the settings of topics and brokers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """The APIs of Kafka 4's consumer protocol (KIP-848). Its members name partitions by the ids of their topics."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """The APIs that write and read partitions: Produce, Fetch, ListOffsets, OffsetForLeaderEpoch and DeleteRecords."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """Kafka's side of the faults at the wire: the reply that refuses a request, and what a request is about."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Hashable, Iterator, Sequence
 from functools import cache

@@ -1,7 +1,5 @@
 """The APIs with which administrators list, describe and delete groups."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.broker import messages

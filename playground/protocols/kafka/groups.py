@@ -4,8 +4,6 @@ What members say to each other passes through as bytes. For consumers it is read
 who owns what, and real and simulated consumers can share a group.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from types import SimpleNamespace
 from typing import Any

@@ -3,8 +3,6 @@
 A gateway sees what a client fetches, not what its program does with it. So a record counts as read once it is fetched.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 

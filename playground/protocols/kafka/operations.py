@@ -5,8 +5,6 @@ is known by its sequence: it is one operation however often it is sent, and stay
 producers may put a record into a new batch. It counts as a retry if one with its key, value and timestamp is in doubt.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Hashable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The reference's table of Kafka requests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from playground.protocols.kafka.adapter import CALLS, PURPOSES

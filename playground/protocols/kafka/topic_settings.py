@@ -1,7 +1,5 @@
 """The settings of topics under Kafka's names, units and bounds (LogConfig), and their translation both ways."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """The APIs that describe, create, enlarge and delete topics."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from types import SimpleNamespace

@@ -4,8 +4,6 @@ The gateway does not announce the feature `transaction.version` 2 (KIP-890). So 
 and keeps its epoch from one transaction to the next.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.broker import messages

@@ -3,8 +3,6 @@
 Every other setting has its effect or is refused.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from playground.protocols.kafka.broker_settings import DYNAMIC

@@ -3,8 +3,6 @@
 A command on several keys is one step for each, and is not atomic.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """A Redis client's connection, and the commands that concern only it and need no store."""
 
-from __future__ import annotations
-
 from playground.model import SocketOpened
 from playground.protocols.redis import facts
 from playground.protocols.redis.commands import COMMANDS

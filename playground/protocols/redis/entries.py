@@ -4,8 +4,6 @@ A deadline is part of that text, as an absolute time. So it is replicated, writt
 its value, and no server ever looks at a clock: however late a replica applies a write, it holds what the others hold.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

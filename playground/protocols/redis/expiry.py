@@ -5,8 +5,6 @@ before it replies, so a clock that is set back does not revive it. The ring only
 sibling expires separately.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 

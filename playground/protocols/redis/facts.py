@@ -3,8 +3,6 @@
 Where Redis would have an answer and the playground has none, the reply is an error. An empty one would be believed.
 """
 
-from __future__ import annotations
-
 from playground.protocols.redis import patterns
 from playground.protocols.redis.commands import COMMANDS
 from playground.protocols.redis.plans import quoted

@@ -11,8 +11,6 @@ Redis master sends its replicas a DEL. So a key that one client has seen gone is
 say, and the history needs no notion of time. A store without compare-and-set keeps the key, which is only hidden.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any, NamedTuple

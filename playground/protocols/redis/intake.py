@@ -1,7 +1,5 @@
 """Tells from Redis' replies whether a client has got a job, other data, or nothing."""
 
-from __future__ import annotations
-
 from playground.serve import Intake
 
 POLLS = frozenset((

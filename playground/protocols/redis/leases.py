@@ -11,8 +11,6 @@
 These are heuristics. They only decide when a program is paused, so a wrong guess cannot fail a correct program.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from hashlib import sha1

@@ -1,7 +1,5 @@
 """Redis' protocol in front of a store on a replicated log. A deleted key is one whose value is null."""
 
-from __future__ import annotations
-
 from operator import attrgetter
 
 from algorithms import kv

@@ -1,7 +1,5 @@
 """Redis' protocol in front of the ring. Redis has no siblings, so a read that finds some is an error."""
 
-from __future__ import annotations
-
 from algorithms import kv
 from algorithms.machine import Record
 from algorithms.ring.client import RingClient

@@ -3,8 +3,6 @@
 `fnmatch` reads others: there `[!a]` negates, a backslash escapes nothing, and `[z-a]` matches nothing.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

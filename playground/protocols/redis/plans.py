@@ -3,8 +3,6 @@
 Plans wait inside a world, so their functions are named ones, which can be pickled.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from enum import Enum, auto

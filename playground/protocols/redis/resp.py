@@ -5,8 +5,6 @@ the 12 bytes `*100000000`, version 3.5 reserves 800 MB and takes half a second t
 beforehand is all of the parsing, which takes about 20 us for a SET (hiredis: 1 us).
 """
 
-from __future__ import annotations
-
 import re
 
 from playground.serve import ProtocolError

@@ -1,7 +1,5 @@
 """The reference's table of Redis commands."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from playground.protocols.redis.commands import COMMANDS

@@ -1,7 +1,5 @@
 """Checks that Redis keeps what it has acknowledged, and names the setting that allows a loss."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from algorithms.machine import counted

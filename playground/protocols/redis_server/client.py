@@ -1,7 +1,5 @@
 """The simulated client, for the console, scenarios and workloads. It has one request under way."""
 
-from __future__ import annotations
-
 import json
 from collections import deque
 

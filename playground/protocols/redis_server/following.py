@@ -1,7 +1,5 @@
 """Tells a write to Redis: the primary's reply, the copies that follow it, and its loss in a fail-over."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms import kv

@@ -1,7 +1,5 @@
 """The gateway of real clients. It only counts their requests and passes them on; the server does all the work."""
 
-from __future__ import annotations
-
 import json
 from collections import deque
 from collections.abc import Collection, Iterator

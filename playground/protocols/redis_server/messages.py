@@ -4,8 +4,6 @@ A real client's connection is a TCP connection between its gateway and the serve
 On it, each request is the list of its words and each answer a `Frame`. The simulated client sends plain messages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

@@ -4,8 +4,6 @@ A process cannot be pickled, and keyframes and forks pickle the world. So a copy
 new process all of them again when it is first needed.
 """
 
-from __future__ import annotations
-
 from importlib.metadata import distributions
 from importlib.util import find_spec
 from typing import Any

@@ -3,8 +3,6 @@
 CONFIG SET refuses every setting that is not here. The engine, the gateway and the reference read these tables.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

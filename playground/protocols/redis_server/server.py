@@ -4,8 +4,6 @@ Each turn has the same order as Redis' event loop: carry out the commands, write
 reply. With `appendfsync always` the replies therefore wait for the disk.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from typing import get_args

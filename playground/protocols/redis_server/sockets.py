@@ -1,7 +1,5 @@
 """The TCP of a gateway or a server, with its timer."""
 
-from __future__ import annotations
-
 import errno
 
 from algorithms.machine import Effect, SetTimer

@@ -1,7 +1,5 @@
 """What Redis servers and their clients say."""
 
-from __future__ import annotations
-
 from collections import deque
 
 from algorithms.redis_server.messages import FailoverRequest, FailoverVote, FullSync, ReplicaAck, Replicate

@@ -1,7 +1,5 @@
 """What observers see of Redis' servers and clients."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from algorithms.machine import Record

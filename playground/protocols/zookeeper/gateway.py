@@ -4,8 +4,6 @@ It only translates. Sessions, pings, retries and the choice of another server ar
 session moves or expires just as it would with ZooKeeper.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Jute, ZooKeeper's encoding: big-endian numbers, and buffers and vectors after their length, which is -1 for null."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Sequence
 

@@ -4,8 +4,6 @@ A plain ephemeral znode is held as soon as it is created. A sequential one joins
 client has seen that no sibling has a lower number. Either way, the lease lasts for the session timeout.
 """
 
-from __future__ import annotations
-
 from posixpath import basename, dirname
 
 from algorithms.keeper.commands import CloseSession, Create, Delete, GetChildren

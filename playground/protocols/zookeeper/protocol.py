@@ -1,7 +1,5 @@
 """ZooKeeper's requests as the keeper's messages, and the keeper's answers as ZooKeeper's (zookeeper.jute, 3.8)."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Sequence
 from enum import IntEnum

@@ -1,7 +1,5 @@
 """The reference's table of ZooKeeper requests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from algorithms.keeper.requests import LARGEST_MULTI_READ

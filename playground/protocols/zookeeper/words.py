@@ -3,8 +3,6 @@
 The answers have ZooKeeper's form. What the keeper does not measure, such as latencies, is left out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from algorithms.keeper.status import Status

@@ -4,8 +4,6 @@ For the times in which they lacked nothing, `request_causes` adds the obstacles 
 Times are microseconds of true time.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from itertools import pairwise

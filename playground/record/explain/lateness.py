@@ -3,8 +3,6 @@
 Behind a slow link, answers come in bursts, and each pause between two bursts is measured as an outage.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

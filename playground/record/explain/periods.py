@@ -5,8 +5,6 @@ the metrics list the same groups. It needs only the instants at which faults str
 would slow down a sweep of random faults.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Explains why requests waited or failed while the servers were able to serve. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from playground.health import CLIENT_IDLE_TIME, HOPS, LONG, VERY_LONG, WHOLE, Cause, Reason, common_cause, rule_of

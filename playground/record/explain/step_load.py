@@ -1,7 +1,5 @@
 """Picks out what one step of a report says on load: its overloads, and how busy the servers are without them."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Decides which faults an outage needs, from the faults behind each of its causes. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

@@ -5,8 +5,6 @@ outage or was in flight when it started. Any other such request belongs to a deg
 already waited long before the outage started.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence

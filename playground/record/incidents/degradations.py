@@ -1,7 +1,5 @@
 """Groups the requests that failed or were slow outside all outages into incidents. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ Matching the two by state, place and time is exact where a guess from the names 
 rest` names n3 too, and `kill n1 n2` still names n1 after its restart.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Member events, rebalances and pauses that follow one another without a break for
 that have the same trigger are one interruption, so a join during another member's outage is reported by itself.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """The values in the record of a consumer group's incidents. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Finds the action behind each thing that happened to a consumer group. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.health import LONG, Change, CommitStall, FatalError, GroupHistory, LaneState, MemberEvent, Pause, Unread

@@ -4,8 +4,6 @@ A rise below the slow threshold troubles no single request, so it is no `Inciden
 the latencies alone. Taking them from a script's steps would let a step without effect change the result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

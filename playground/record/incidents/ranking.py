@@ -1,7 +1,5 @@
 """Ranks impacts, so that "the worst" is the same service, action or outage in every view. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import IntEnum
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The values in the record of a run's incidents. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import StrEnum
 from typing import NamedTuple

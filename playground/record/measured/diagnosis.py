@@ -1,7 +1,5 @@
 """What the servers could do, and what each client's requests were waiting for, over time. Times are microseconds."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """What the clients of one service got over time: the one strip of reports and of the screen. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
 from itertools import groupby, pairwise

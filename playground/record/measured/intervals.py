@@ -3,8 +3,6 @@
 One such list is all that is measured of a service's outages. Strips, extents, totals and sentences come from it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby

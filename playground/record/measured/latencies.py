@@ -1,7 +1,5 @@
 """Percentiles of the time that requests take, including requests that got no answer."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """The load of a service over time. That in any window is the difference of two samples. Times are microseconds."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import pairwise

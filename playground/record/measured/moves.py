@@ -1,7 +1,5 @@
 """Adds up the moves of data, leaderships and locks between nodes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 

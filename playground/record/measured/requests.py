@@ -1,7 +1,5 @@
 """A request as its client lived through it. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The server-side evidence for an outage: what they could do while requests went unserved."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence

@@ -3,8 +3,6 @@
 It only counts. The layer `explain` adds the causes. Times are microseconds of true time.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple

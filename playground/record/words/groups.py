@@ -1,7 +1,5 @@
 """Words the incidents of consumer groups, for every view. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from itertools import accumulate

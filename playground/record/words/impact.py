@@ -3,8 +3,6 @@
 The sentences read only the record of incidents and the requests, and not the steps of the script.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 

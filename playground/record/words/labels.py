@@ -1,7 +1,5 @@
 """Labels and writes the figures that `playground.model.metrics` declares, alike wherever they are shown."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Words what has moved in a service, and what is at risk because it has not. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Outages in words: what was down, for how long, and why. Sentences are in the present tense, as in a timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import islice
 

@@ -1,7 +1,5 @@
 """The figures of a service in words: the same sentences wherever they are shown."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Questions and conditions that a test asks as text, with plain Python values for answers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from playground.cluster import Session

@@ -4,8 +4,6 @@ Metrics and verdicts come from the session's own meters and checkers, if it has 
 its `SecondRun`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from functools import partial

@@ -5,8 +5,6 @@ that contain one must keep opening, and because a node that it names may be adde
 steps is refused before its run if a condition has a value of the wrong kind.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from difflib import get_close_matches
 from itertools import combinations

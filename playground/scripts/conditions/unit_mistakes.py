@@ -1,7 +1,5 @@
 """Finds the comparisons in a condition that do not mean what they seem to, such as `availability(raft) > 0.99`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from playground.language import write_term

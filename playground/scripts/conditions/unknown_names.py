@@ -4,8 +4,6 @@ The parser knows nodes and services. Things such as a consumer group come about 
 come from the settings or from the script's own commands, so a wrong one can be refused before the run.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 

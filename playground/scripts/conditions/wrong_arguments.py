@@ -1,7 +1,5 @@
 """Finds the arguments for which a figure has no answer in any run, as in `latency(raft, p999)`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from playground.meters import kinds_of_work

@@ -1,7 +1,5 @@
 """The built-in scenarios by name and title. Listing them parses no steps and loads no system."""
 
-from __future__ import annotations
-
 import os
 import re
 import tomllib

@@ -15,8 +15,6 @@ services that a step may use. The *real timings* are the timeouts of the real sy
 Throughout, `where` and `place` are locations for error messages, and times are microseconds.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple

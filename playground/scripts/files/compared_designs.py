@@ -1,7 +1,5 @@
 """The settings that a comparison varies, as `--compare` and a script's `compare` line state them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from itertools import product

@@ -4,8 +4,6 @@ Each system states its own costs (`Workloads.cost`). The estimate is the same on
 factor of two of a run that has no lasting fault. It omits the user's own code, and the waits for a condition.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The list of examples and of the other built-in scenarios. It parses no steps and loads no system."""
 
-from __future__ import annotations
-
 import json
 import re
 import tomllib

@@ -1,7 +1,5 @@
 """Reads from a scenario's steps how much load it will bring, to tell the user before anything runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from algorithms.units import SECOND

@@ -3,8 +3,6 @@
 A *block* is a sequence of adjacent lines that have only a comment. docs/guide/walkthroughs.md has the rules.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from itertools import groupby

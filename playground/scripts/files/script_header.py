@@ -9,8 +9,6 @@
 `where` and `place` are locations for error messages, and times are microseconds.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress

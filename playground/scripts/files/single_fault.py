@@ -3,8 +3,6 @@
 `playground run --each-fault` compares its values. As a setting, it lets every other command repeat one of those runs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@
 `table.wrong(key, sentence)` makes a BadInput that points there.
 """
 
-from __future__ import annotations
-
 import json
 import tomllib
 from collections.abc import Iterator, Sequence

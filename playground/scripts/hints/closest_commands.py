@@ -4,8 +4,6 @@ A line's meaning is in its amounts, its nodes and the language's own words. Advi
 else, such as losing every packet in place of 30%.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 

@@ -1,7 +1,5 @@
 """The lines with which a chaos script gives load to a service that has none."""
 
-from __future__ import annotations
-
 from playground.config import SENDERS, varied
 from playground.io import BadInput
 from playground.model import Spec

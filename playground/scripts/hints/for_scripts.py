@@ -3,8 +3,6 @@
 The cluster has not started, so a suggestion is only checked against the grammar and the cluster's names.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator

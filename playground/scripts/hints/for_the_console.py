@@ -4,8 +4,6 @@ A mended spelling keeps the verb and the things that the line names, so it keeps
 another is never taken for it: `unpartition` is close to `partition`, and means the opposite.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The command `help`, and how a command is written, with an example that works now."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

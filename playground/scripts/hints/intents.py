@@ -17,8 +17,6 @@ is found counts. In the texts, these stand for parts of the line:
 An offer that lacks a part, or that would not work now, is left out. So this table may name any system's commands.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 KEY = "key "

@@ -1,7 +1,5 @@
 """The cluster as the user sees it while typing, and which lines it would accept now."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Tells a setting from a write in the console, where `set acks=1` is the former and `set x=1` the latter."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

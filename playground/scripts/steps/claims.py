@@ -1,7 +1,5 @@
 """Records the result of each step, and words those that have failed."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from operator import attrgetter
 

@@ -1,7 +1,5 @@
 """What the steps that only look at the cluster have seen, for the timeline of a report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 

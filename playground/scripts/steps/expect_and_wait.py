@@ -4,8 +4,6 @@ A step that waits checks its condition when it begins, and then whenever somethi
 per millisecond.
 """
 
-from __future__ import annotations
-
 from playground.io import BadInput, write_duration
 from playground.language import write_step
 from playground.model import Condition, Line, Sometimes

@@ -3,8 +3,6 @@
 A script only notes where such a command was given. `narration.following.in_report` tells the steps afterwards.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 Times are microseconds. They omit the time that requests, shutdowns and waits for the cluster take.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What runs beside the steps: the loop `every`, the trigger `when ... changes`, and the schedule of random faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from playground.io import BadInput

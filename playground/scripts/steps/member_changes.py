@@ -5,8 +5,6 @@ never began, was rolled back, or is blocked by a fault at the last step. A move 
 not fail its step, because the settle phase waits for it.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.hindsight import Declined

@@ -5,8 +5,6 @@ that says `refused` fails if the request succeeds. An unknown outcome fails noth
 that was turned away for as long as its client tried. `member_changes` has stricter rules for changes of a ring.
 """
 
-from __future__ import annotations
-
 from algorithms.hindsight import TurnedAway
 from algorithms.machine import Failed, Record, Unknown
 from playground.checks import NotDone

@@ -1,7 +1,5 @@
 """The step `rolling restart`. As an operator would, it touches no server until the cluster is healthy."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 
 from nodes.random_streams import RandomStream

@@ -4,8 +4,6 @@ A saved file names the release that wrote it. A user may add steps to it, so the
 form: each command has its own `at`, and a request names its service and its client.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

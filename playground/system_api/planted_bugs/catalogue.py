@@ -4,8 +4,6 @@ The systems' rules are correct as far as their checks know. The museum tells how
 time, and `hunt` finds out whether random faults and the checks reveal them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from contextlib import AbstractContextManager, nullcontext
 from functools import cache

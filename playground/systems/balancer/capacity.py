@@ -1,7 +1,5 @@
 """The balancer's workers have queues of their own, so the settings on load only choose values of theirs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What a session counts of balancers and workers over all their lives, and the report's section on it."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from algorithms.balancer import Worker

@@ -1,7 +1,5 @@
 """What clients, balancers and workers say."""
 
-from __future__ import annotations
-
 from algorithms.balancer.messages import Busy, Finished, Healthy, Job, Pool, Probe, Request, Response
 from playground.system_api import Saying, Sayings, few, shortened_name
 

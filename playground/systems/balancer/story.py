@@ -1,7 +1,5 @@
 """What a load balancer and its workers go through: the sorts of their events, and their story."""
 
-from __future__ import annotations
-
 from typing import Any, ClassVar
 
 from algorithms.balancer import rules

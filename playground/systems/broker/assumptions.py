@@ -3,8 +3,6 @@
 Kafka's defaults are from `ReplicationConfigs`, `ServerLogConfigs` and `GroupCoordinatorConfig`.
 """
 
-from __future__ import annotations
-
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import AlterTopic, CreateTopic, DeleteTopic
 from algorithms.broker.declared_topics import DeclaredTopic

@@ -3,8 +3,6 @@
 Brokers drop nothing. A producer sends a broker only a few records at a time, so the queue builds up in the producer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from math import ceil
 from typing import Any

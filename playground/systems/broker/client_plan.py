@@ -1,7 +1,5 @@
 """Collects the topics, producers and consumers that several shorthands request, so that they do not conflict."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

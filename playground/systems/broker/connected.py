@@ -1,7 +1,5 @@
 """Which machines run in a cluster whose brokers and clients have connections."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from algorithms.broker.client.without_tcp import ClientWithoutTcp

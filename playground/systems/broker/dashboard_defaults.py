@@ -1,7 +1,5 @@
 """The brokers in the presets `side-by-side` and `dashboard`: the topic `orders` and its consumer group `billing`."""
 
-from __future__ import annotations
-
 from playground.system_api import Showing
 from playground.systems.broker.workload import BrokerWorkload
 

@@ -5,8 +5,6 @@ cannot handle, and count immediately. During an outage they are a backlog, which
 On a slow link they are neither. In the last two cases, a record counts as load only when it arrives.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict, deque
 from collections.abc import Iterator
 from dataclasses import dataclass

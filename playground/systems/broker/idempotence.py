@@ -1,7 +1,5 @@
 """The settings with which Kafka's producer does not start (`postProcessAndValidateIdempotenceConfigs`)."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from algorithms.broker.client.sender import MOST_WITH_IDEMPOTENCE

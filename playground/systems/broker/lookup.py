@@ -12,8 +12,6 @@ even if it is paused or partitioned. A node that is down has no state in memory,
 its disk. The states, images and replicas in the results are not copies, so callers must not modify them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 A setting is listed even if our own default is the same, so that reports and users can name it as Kafka does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from algorithms.broker.client_settings import BrokerClientSettings

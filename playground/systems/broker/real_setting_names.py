@@ -1,7 +1,5 @@
 """How Kafka's settings are written: for brokers and topics, and for the Java clients, librdkafka and kafka-python."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from typing import Any

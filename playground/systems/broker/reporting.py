@@ -1,7 +1,5 @@
 """The metrics, findings and summary rows of topics and consumer groups. Times are microseconds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The smallest usual change with which brokers survive each single fault: controllers, replicas and clients."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 

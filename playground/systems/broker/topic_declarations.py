@@ -3,8 +3,6 @@
 A topic with traffic gets a producer of its own. A shared producer would let one blocked topic delay the others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

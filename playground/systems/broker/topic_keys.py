@@ -1,7 +1,5 @@
 """Reads the settings by which a script declares topics, such as `topic.clicks.partitions=6`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from algorithms.broker.topics import INTERNAL, LONGEST_NAME, is_topic_name

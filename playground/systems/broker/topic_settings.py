@@ -4,8 +4,6 @@ Reports must not read `acks`, the replication factor and the like from the servi
 override them. For a running partition, the metadata have the current replicas and `min.insync.replicas`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property
 

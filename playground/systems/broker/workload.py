@@ -4,8 +4,6 @@ Every value is produced once; the suffix `/2` marks the second record of a trans
 part of the workload: after `consume` they poll on their own.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """Where the keeper in `production` may differ from a user's ZooKeeper, and when that matters."""
 
-from __future__ import annotations
-
 from algorithms.keeper.settings import granted_timeout
 from playground.system_api import CUTS, Assumption, ServiceFacts, data_size
 from playground.text import lasting

@@ -4,8 +4,6 @@ Everything here is read-only and covers running nodes only. Servers may have app
 the most advanced one counts.
 """
 
-from __future__ import annotations
-
 from algorithms.channels.segment import Segment
 from algorithms.keeper.client.machine import KeeperClient
 from algorithms.keeper.machine import KeeperMachine

@@ -1,7 +1,5 @@
 """The keeper in the cluster `production`: ZooKeeper's sample configuration, and the defaults of its Java client."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """How ZooKeeper's settings are written: in zoo.cfg, as Java properties, and as the variables of its images."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from algorithms.units import MS

@@ -4,8 +4,6 @@ The choices follow from an operation's key and value. So they stay the same when
 numbers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from zlib import crc32
 

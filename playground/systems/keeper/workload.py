@@ -5,8 +5,6 @@ acquires a lock, writes under it and releases it in three consecutive operations
 order.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

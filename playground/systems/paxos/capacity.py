@@ -1,7 +1,5 @@
 """What the messages of Multi-Paxos cost. `replicated.capacity` has the rules."""
 
-from __future__ import annotations
-
 from algorithms.paxos.messages import Accept, Accepted, Chosen, HeartbeatReply
 from algorithms.paxos.state import State
 from algorithms.replicated.messages import ClientRequest

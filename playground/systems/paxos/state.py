@@ -1,7 +1,5 @@
 """What a Multi-Paxos service looks like now."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from algorithms.ballots import Ballot

@@ -1,7 +1,5 @@
 """Tells a request to a primary and its backups."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms import kv

@@ -1,7 +1,5 @@
 """What a primary and its backups say. A heartbeat looks like any other update, so none counts as routine."""
 
-from __future__ import annotations
-
 from algorithms.primary_backup.messages import Acknowledgement, StateUpdate
 from playground.system_api import Saying, Sayings
 from playground.systems.replicated import REPLICATED

@@ -1,7 +1,5 @@
 """What a primary and its backups go through: the sorts of their events, and their story."""
 
-from __future__ import annotations
-
 from typing import Any, ClassVar
 
 from algorithms.machine import Note

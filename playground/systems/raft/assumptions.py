@@ -1,7 +1,5 @@
 """Where Raft in `production` may differ from a user's etcd, and when that matters."""
 
-from __future__ import annotations
-
 from algorithms.raft.reconfiguration import HEALTH_INTERVAL
 from algorithms.units import SECOND
 from playground.system_api import CUTS, NO_BATCHING, STARTS, Assumption, ServiceFacts, data_size

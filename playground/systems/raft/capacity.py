@@ -1,7 +1,5 @@
 """What Raft's messages cost. `replicated.capacity` has the rules."""
 
-from __future__ import annotations
-
 from algorithms import kv
 from algorithms.raft.machine import RaftServer
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, InstallSnapshot, InstallSnapshotResponse

@@ -3,8 +3,6 @@
 The servers' values are from `embed/config.go` and from the package `etcdserver`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

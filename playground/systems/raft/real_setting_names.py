@@ -1,7 +1,5 @@
 """How etcd's settings are written: as flags, in its configuration file, and as variables."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from algorithms.units import MS

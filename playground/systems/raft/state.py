@@ -1,7 +1,5 @@
 """What a Raft service looks like now, and when it counts as settled."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from algorithms.raft.log import has_majority

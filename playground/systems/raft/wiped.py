@@ -4,8 +4,6 @@ Without a log, etcd asks its peers for the members before it founds a cluster. I
 before (`isMemberBootstrapped`), and starts if none of them answers.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from algorithms.raft.state import State

@@ -3,8 +3,6 @@
 A follower takes entries at once, so that heartbeats cannot overtake them, and acknowledges them when the work is done.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

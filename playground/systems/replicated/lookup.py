@@ -1,7 +1,5 @@
 """The views of the running servers of a replicated log."""
 
-from __future__ import annotations
-
 from algorithms import kv
 from algorithms.replicated.server import Server
 from algorithms.replicated.view import LogView

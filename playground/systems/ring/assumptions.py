@@ -1,7 +1,5 @@
 """Where the ring of `production` may differ from a user's Cassandra, and when that matters."""
 
-from __future__ import annotations
-
 from algorithms.units import MS
 from playground.health import MissingResource
 from playground.model import ZONE

@@ -1,7 +1,5 @@
 """What work costs in the ring: each replica pays for its copy. To coordinate a request is free."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Reads from a ring when its next membership change can start, and what has become of an earlier one."""
 
-from __future__ import annotations
-
 from itertools import permutations
 from typing import Protocol
 

@@ -1,7 +1,5 @@
 """The ring in the presets `side-by-side` and `dashboard`."""
 
-from __future__ import annotations
-
 from algorithms.ring.preload import VALUE_SIZE
 from playground.system_api import Showing
 from playground.systems.ring.workload import RingWorkload

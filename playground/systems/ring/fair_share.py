@@ -3,8 +3,6 @@
 Such a ring has few tokens, and a few hashed ones can land just behind others, where they own next to nothing.
 """
 
-from __future__ import annotations
-
 from algorithms.placement.ring import Member
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import initial_tokens, placement

@@ -4,8 +4,6 @@ If servers have different tables, the newest counts. Only `store_of` looks at th
 no client can read it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from functools import reduce
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """How many copies of keys a change of members is going to move, beside what hash mod n would move."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import NamedTuple

@@ -4,8 +4,6 @@ The servers' values are from `Config`, `TableParams`, `FailureDetector` and `Hin
 driver's `reference.conf`.
 """
 
-from __future__ import annotations
-
 from algorithms.machine import counted
 from algorithms.ring.connections import channel_of
 from algorithms.ring.settings import RingSettings

@@ -1,7 +1,5 @@
 """How Cassandra's settings are written: in `cassandra.yaml` before and since 4.1, in CQL, and for the Java driver."""
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Any

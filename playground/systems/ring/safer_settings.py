@@ -1,7 +1,5 @@
 """The smallest usual change with which a ring survives each single fault: its replicas, and its quorums."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

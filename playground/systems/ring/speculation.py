@@ -1,7 +1,5 @@
 """Explains why Cassandra's reads time out although enough replicas are up: the coordinators query the wrong ones."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from algorithms.ring.settings import RingSettings

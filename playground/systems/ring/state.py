@@ -12,8 +12,6 @@ A `Status` may name an *episode*, a process that the ring is going through, and 
 `due` (0 for none). Times are microseconds.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cached_property, lru_cache

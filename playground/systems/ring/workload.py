@@ -1,7 +1,5 @@
 """The requests that clients of a ring make by themselves: gets, puts and deletes, with the quorums of the workload."""
 
-from __future__ import annotations
-
 import re
 
 from algorithms import kv

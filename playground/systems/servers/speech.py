@@ -1,7 +1,5 @@
 """What the end of a connection says, in any system."""
 
-from __future__ import annotations
-
 from algorithms.connections import Disconnected
 from algorithms.without_tcp import ConnectionReset
 from playground.system_api import Saying, Sayings

@@ -1,7 +1,5 @@
 """What the clients of a key-value store ask, and what they are told."""
 
-from __future__ import annotations
-
 from typing import assert_never
 
 from algorithms import kv

@@ -1,7 +1,5 @@
 """Both phases of Paxos, step by step. A followed request and a followed action are told in the same words."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """The state of the servers of single-decree Paxos, for selectors, conditions and reports."""
 
-from __future__ import annotations
-
 from algorithms.synod.view import SynodView
 from nodes.world import World
 

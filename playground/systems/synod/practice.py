@@ -3,8 +3,6 @@
 Five real servers hold ballots that each reach only some acceptors ("Paxos Made Simple", section 2.2).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 from itertools import combinations

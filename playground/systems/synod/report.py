@@ -3,8 +3,6 @@
 The session's ledger records that. Times are true us.
 """
 
-from __future__ import annotations
-
 from algorithms.ballots import NO_BALLOT, Ballot, Quorums
 from algorithms.machine import Answer, Ok, Record, Send, counted
 from algorithms.synod.messages import Prepare

@@ -1,7 +1,5 @@
 """What the messages of single-decree Paxos say."""
 
-from __future__ import annotations
-
 from algorithms.synod import messages as synod
 from playground.system_api import Saying, Sayings, literal
 

@@ -1,7 +1,5 @@
 """The sorts of the events of single-decree Paxos, and its story."""
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Any, ClassVar
 

@@ -1,7 +1,5 @@
 """What a coordinator and its participants say."""
 
-from __future__ import annotations
-
 from algorithms.two_phase.messages import Book, Decision, Done, Inquiry, Prepare, Prepared, Refused
 from playground.system_api import Saying, Sayings, shortened_name
 

@@ -1,7 +1,5 @@
 """`SYSTEM`: the servers are the participants of two-phase commit, and each client is a coordinator."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import get_args
 

@@ -3,8 +3,6 @@
 The moves are complete: played again, they give the same marks, which is how `grading` verifies a score.
 """
 
-from __future__ import annotations
-
 from hashlib import blake2b
 from typing import Annotated, Literal
 

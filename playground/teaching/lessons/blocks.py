@@ -3,8 +3,6 @@
 Every line keeps its number in the file (1-based) for error messages.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections.abc import Iterator

@@ -5,8 +5,6 @@ is a hash of its original words. So when the original changes, the translation i
 new original instead of an old untruth, and `learn --check --lang` reports it.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import textwrap

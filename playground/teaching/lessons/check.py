@@ -5,8 +5,6 @@ each counter-run makes another option come true. A goal is false before its solu
 solution reaches it.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress

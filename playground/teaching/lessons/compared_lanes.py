@@ -3,8 +3,6 @@
 Each cluster is run again as the lesson expects it, so the drawing does not depend on the reader's own commands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing
 

@@ -4,8 +4,6 @@ It only reads the run's monitor and the servers' values. A report words the same
 (`record.words.moves`). A caption names who has what now, in the lesson's language.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from types import MappingProxyType

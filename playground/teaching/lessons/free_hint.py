@@ -1,7 +1,5 @@
 """After the two hours, a goal's commands are its first hint, because their list would give many solutions away."""
 
-from __future__ import annotations
-
 from playground.teaching.first_steps import DEEPER, HUNTS
 from playground.teaching.lessons.lesson import Goal, Lesson
 

@@ -1,7 +1,5 @@
 """The terms that a reader of a lesson can look up. docs/glossary.md is generated from the same sources."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 

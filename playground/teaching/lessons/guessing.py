@@ -1,7 +1,5 @@
 """Counts how well a reader would do who chooses options by their form, without understanding the questions."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterator, Sequence

@@ -4,8 +4,6 @@ Unlike a record, such a file does not name its edition, so its form decides. Not
 decided, a wrong answer would earn a point wherever some edition has its options in another order.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress

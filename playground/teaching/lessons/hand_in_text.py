@@ -1,7 +1,5 @@
 """Reads a student's file as plain lines, whichever encoding and Markdown formatting their editor used."""
 
-from __future__ import annotations
-
 import re
 from codecs import BOM_UTF8
 

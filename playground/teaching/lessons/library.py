@@ -1,7 +1,5 @@
 """Finds lessons. A course is a folder of Markdown files; the built-in one is this folder."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

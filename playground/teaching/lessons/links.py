@@ -3,8 +3,6 @@
 The line `[name]: address` may stand anywhere in the file, but each part is displayed alone.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

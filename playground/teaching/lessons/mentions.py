@@ -1,7 +1,5 @@
 """Finds what a caption names, so that the picture can light it and the check can miss it."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@
 simply goes on in its order.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence, Set
 from typing import NamedTuple
 

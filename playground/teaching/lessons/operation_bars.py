@@ -4,8 +4,6 @@
 line. Its bar starts with `├`, and ends with `┤`, or with `┄` if the operation may still take effect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

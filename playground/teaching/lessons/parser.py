@@ -3,8 +3,6 @@
 A text belongs to the question or task that follows it. Whatever cannot be used raises `BadInput` with file and line.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Iterator
 from hashlib import sha256

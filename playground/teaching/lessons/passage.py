@@ -1,7 +1,5 @@
 """The unit of a lesson's text, which each front end draws in its own way."""
 
-from __future__ import annotations
-
 import re
 from typing import Literal, NamedTuple
 

@@ -3,8 +3,6 @@
 Nothing is redrawn and nothing is timed. What the map would show is told by the event log.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing
 from itertools import takewhile

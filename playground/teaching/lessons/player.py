@@ -19,8 +19,6 @@ Grading replays the moves on a new cluster and must arrive at the same marks. Th
 takes effect, and only after everything that is due at that instant has happened (`catch_up`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from enum import Enum
 from itertools import chain

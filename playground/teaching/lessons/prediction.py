@@ -3,8 +3,6 @@
 An answer is the number of an option, from 1, or a typed value. It is the same in every language.
 """
 
-from __future__ import annotations
-
 from algorithms.machine import Record
 from playground.io import brief, whole_in
 from playground.scripts.conditions import Value, format_answer

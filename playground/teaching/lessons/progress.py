@@ -3,8 +3,6 @@
 Each save is one transaction, so a crash loses at most the last move, and several screens may be open at once.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import os

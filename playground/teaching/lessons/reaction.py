@@ -3,8 +3,6 @@
 The end depends only on the run, so the next command meets the same cluster however soon it is typed.
 """
 
-from __future__ import annotations
-
 from algorithms.units import SECOND
 from playground.cluster import Session
 from playground.narration.follow import Walk

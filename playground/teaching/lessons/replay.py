@@ -5,8 +5,6 @@ once if that would spoil the page, and left the bets on a spoilt run undecided. 
 before they go on from such a cluster, so these rules never apply to them.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from playground.teaching.lessons.lesson import Demonstration, Goal, Page

@@ -4,8 +4,6 @@ A scene is sans-IO. It acts only at instants that it has asked for (`wants_at`),
 screen and headless. An earlier page is reached by playing a new scene up to it.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable
 from contextlib import ExitStack, suppress

@@ -12,8 +12,6 @@ hint* reveals which commands a goal needs, and costs no points.
 ID and not the text. Nothing here advances the lesson.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import chain

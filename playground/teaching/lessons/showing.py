@@ -1,7 +1,5 @@
 """Parses the block `show`, which says what the screen draws on a page."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import NamedTuple, get_args

@@ -3,8 +3,6 @@
 The manual calls a slide with its picture a scene. Slides are no moves, so records and progress know only pages.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping

@@ -5,8 +5,6 @@ record of an earlier release keeps its stored marks, labelled as unverified, pro
 earned them. Anybody can edit the release that a record names, so the label is what protects the teacher.
 """
 
-from __future__ import annotations
-
 from playground.io import VERSION, this_release
 from playground.scripts.conditions import calls_in
 from playground.teaching.lessons.attempt import Attempt, Mark, state_digest

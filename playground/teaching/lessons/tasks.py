@@ -3,8 +3,6 @@
 Questions to the cluster are conditions in braces, at the end of a line.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Lessons as text: the list of a course, and a lesson for reading on paper."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Finds the goals whose point is a race. There the reader lets time pass, since a whole reaction would be too long."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The commands that a lesson shows: those of a run, and in their general forms those that a goal needs."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

@@ -1,7 +1,5 @@
 """The walk that a page's `follow` line asks for, without a screen: for text, web pages and the check."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import closing
 

@@ -5,8 +5,6 @@ Every run is recorded when the page is made. A bet selects its verdict, and a wr
 would have been right. Without JavaScript the whole text is there, and no picture.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing
 from html import escape

@@ -1,7 +1,5 @@
 """Puts conditions into words: what they demand, which parts do not hold, and what is the case instead."""
 
-from __future__ import annotations
-
 from playground.language import write_condition, write_term
 from playground.model import Both, Call, Condition, Constant, Either, Negation, Sum, Term, ValueComparison, Word
 from playground.narration import Naming, condition_clause

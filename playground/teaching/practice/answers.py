@@ -4,8 +4,6 @@ Case, commas and brackets never matter, nor does order where it means nothing. A
 form is not a wrong answer: it raises BadInput, and the learner types again.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple, Protocol

@@ -5,8 +5,6 @@ a bench, the caller says which message arrives and which timer runs out. It can 
 delay, lose or repeat a message that was sent, and fire a timer that is set. Disks are instant, and nothing restarts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from typing import NamedTuple
 

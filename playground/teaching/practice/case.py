@@ -1,7 +1,5 @@
 """A kind of question, and one case of it: a picture, what is given, the question, the answer and its reason."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

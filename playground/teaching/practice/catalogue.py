@@ -1,7 +1,5 @@
 """Finds the kinds of question by what a person calls them. A system is imported only if its questions are wanted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from importlib import import_module
 

@@ -1,7 +1,5 @@
 """The random choices from which a case is made."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from nodes.random_streams import RandomStream

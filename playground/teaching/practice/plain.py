@@ -1,7 +1,5 @@
 """Practice as a dialogue of lines, without a screen: for screen readers, braille displays and pipes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from algorithms.machine import counted

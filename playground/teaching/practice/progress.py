@@ -3,8 +3,6 @@
 A file that cannot be read is never written over, so whatever is in it can still be rescued.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """One learner at some kinds of question: which case comes next, and what an answer does to the progress."""
 
-from __future__ import annotations
-
 import secrets
 from collections import Counter
 from collections.abc import Sequence

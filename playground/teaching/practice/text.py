@@ -1,7 +1,5 @@
 """Cases as plain text: one at a time, or as a sheet for a class and its key."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from textwrap import fill
 from typing import assert_never

@@ -1,7 +1,5 @@
 """Builds the walkthrough of a chaos script from its text."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from hashlib import sha256
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Formats the end of a walkthrough: the headline of the run's report, and the script's comparison."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Builds the walkthrough of a script that a link carries, within the limits for a stranger's script."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Cuts a finished run into the pages of a lesson, one for each stop."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Chooses what a walkthrough draws: its tiles, and the pane below them at each stop."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from playground.config import TILES

@@ -1,7 +1,5 @@
 """Formats what a script's steps have found: their expectations, their `show` values and their responses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

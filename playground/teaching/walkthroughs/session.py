@@ -1,7 +1,5 @@
 """A reader's session with a walkthrough. It belongs to no course, and stores nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Decides where a walkthrough stops: at the script's captions or, if it has none, before each action."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from itertools import groupby

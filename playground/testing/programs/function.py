@@ -6,8 +6,6 @@ MODULE is the file's name as a module, and NAME may be `Class.method`. ARGUMENTS
 quoted as in a URL.
 """
 
-from __future__ import annotations
-
 import ast
 import asyncio
 import inspect

@@ -1,7 +1,5 @@
 """The marker `simulated`: a plain test, async or blocking, runs as a program on a node of its own."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import os

@@ -1,7 +1,5 @@
 """Says what a pass covers: the properties that were checked, and the faults that they were checked under."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """What `--pdb` does with the result of an examination."""
 
-from __future__ import annotations
-
 from playground.cluster import BREAKPOINT
 from playground.debugger import Step, stop_at_breakpoints, stop_in_run, stop_in_story
 from playground.experiments import Counterexample

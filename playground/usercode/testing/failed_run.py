@@ -1,7 +1,5 @@
 """A full simulation that has failed, as a report needs it: its faults with their ends, and what was printed."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from contextlib import suppress

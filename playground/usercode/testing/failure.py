@@ -1,7 +1,5 @@
 """The one record of a bug in a user's code, whichever search has found it."""
 
-from __future__ import annotations
-
 import json
 import textwrap
 import tomllib

@@ -1,7 +1,5 @@
 """Withholds a pass from code that Maelstrom would fail. Other runs repeat their final reads until they are right."""
 
-from __future__ import annotations
-
 from algorithms.maelstrom.protocol import CONVERGENT, LWW_KV, SEQ_KV
 from playground.checks import Remark
 from playground.config import node_of

@@ -1,7 +1,5 @@
 """Remembers the last failure of each test in the user's own folder, so that the next test can try it first."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from hashlib import blake2b

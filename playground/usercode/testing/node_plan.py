@@ -1,7 +1,5 @@
 """The plan for a class or a Maelstrom program. Nothing runs here, and no file is read."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The trace of a node's full simulation: out of thousands of messages, those that prove the failure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import islice
 from typing import NamedTuple

@@ -17,8 +17,6 @@ To let `playground test` notice something new, follow `saves` through this packa
 A new flag is an option in `playground/cli/test.py` and a field of `Options`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What the user has said about a test, on the command line or in a marker, and how much work that allows."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import Literal, NamedTuple

@@ -5,8 +5,6 @@ strict limit would therefore discard exactly the runs that matter. Runs execute 
 publishes its `Backlog` as an empty file in a shared directory, where the search can read it at the deadline.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from math import inf

@@ -3,8 +3,6 @@
 Such a run mostly waits, so several are made at once. It cannot be repeated, so its worker returns the whole failure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from concurrent.futures import FIRST_COMPLETED, wait
 from time import monotonic

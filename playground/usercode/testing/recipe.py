@@ -3,8 +3,6 @@
 A recipe names no code, except for `--rules` and `--write`, which need consent. A new field needs a default.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import textwrap

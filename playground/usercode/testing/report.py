@@ -1,7 +1,5 @@
 """Reports an examination: as lines for people, as JSON, and as JUnit. All three follow its one decision."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from textwrap import wrap
 from typing import Any

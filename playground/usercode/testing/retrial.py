@@ -9,8 +9,6 @@ comes before the search, and may take 70% of the time limit. A run in real time 
 faults are tried.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from random import Random

@@ -11,8 +11,6 @@ The timeline merges the programs' output, the faults and the violation into `Mom
 the lines near a fault or the violation are shown, along with a few others that help to explain the failure.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import chain, compress, groupby

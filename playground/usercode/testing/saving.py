@@ -1,7 +1,5 @@
 """Writes a failure to a file, and says with which command to look at it."""
 
-from __future__ import annotations
-
 from hashlib import blake2b
 from pathlib import Path
 

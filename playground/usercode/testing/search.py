@@ -15,8 +15,6 @@ only qualifies it.
 `search_time` or `sweep_time` until it has done its *least* steps or seeds. `tell` prints to standard error.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress

@@ -3,8 +3,6 @@
 The failing run is tried again with the long limit. If the computation ends, the search begins again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from math import inf

@@ -10,8 +10,6 @@
 | a thread that dies of a lost connection | goes on, and prefers any other failure |
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import IntEnum
 

@@ -1,7 +1,5 @@
 """Says where the real time of a run goes, for code whose runs do not end in time."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection

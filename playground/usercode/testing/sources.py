@@ -1,7 +1,5 @@
 """What the user's files show: the kind of code, and a few facts from its syntax tree."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Runs a full simulation under each seed, and shrinks the first failure of each cause."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass

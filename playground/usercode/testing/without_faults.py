@@ -4,8 +4,6 @@ Such a failure is reported first. It happens in ordinary runs, and it often caus
 blocks will also miss a deadline after a pause. A report of the pause alone would send its reader to the wrong place.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The reference page of the Python API, generated from signatures and docstrings."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Callable, Iterator, Mapping

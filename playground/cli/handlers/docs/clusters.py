@@ -1,7 +1,5 @@
 """The named clusters side by side, as the rows of the reference's tables."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cache
 

@@ -1,7 +1,5 @@
 """The reference of the command line, made from the same definitions as `--help`."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections import Counter

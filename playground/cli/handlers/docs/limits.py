@@ -1,7 +1,5 @@
 """The rows of the one table of limits, made from the constants that enforce them. A system adds its own in `limits`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from importlib import import_module
 

@@ -14,8 +14,6 @@ To add a table, write a function that returns its Markdown with a final newline,
 comments into a page, and run `playground docs --write`.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

@@ -1,7 +1,5 @@
 """What a server and its engine tell each other. Times are Unix times in microseconds."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

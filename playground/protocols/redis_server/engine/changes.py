@@ -4,8 +4,6 @@ fakeredis reports some keys as changed that are not, and misses others. So the k
 before and after it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 

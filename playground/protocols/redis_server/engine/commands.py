@@ -3,8 +3,6 @@
 Importing this module replaces their entries in fakeredis' table, which is why only the engine's process may do it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from functools import partial

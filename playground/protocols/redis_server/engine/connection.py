@@ -3,8 +3,6 @@
 As in Redis 7, the log gets the effects of a script or a transaction, which are the writes that it has made.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from functools import cache, partial

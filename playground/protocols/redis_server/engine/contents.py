@@ -1,7 +1,5 @@
 """All that a restart must bring back, in a form that does not depend on how the data came about."""
 
-from __future__ import annotations
-
 import hashlib
 
 from fakeredis.model import Hash, XStream, ZSet

@@ -1,7 +1,5 @@
 """What all connections of a server share: fakeredis' server, with a log of its writes and expiry on time."""
 
-from __future__ import annotations
-
 import heapq
 import random
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """The payloads of DUMP and RESTORE. fakeredis unpickles whatever a client sends, which would run any code."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import pickle

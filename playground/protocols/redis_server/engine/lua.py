@@ -7,8 +7,6 @@ Lua must never run out of memory while Python passes it a value: its error would
 process would hang or abort. So the limit holds only while Lua's own code runs.
 """
 
-from __future__ import annotations
-
 import hashlib
 import random
 from collections.abc import Callable

@@ -4,8 +4,6 @@ A string is `bytes`, a table is a list or a dict, `nil` is None, and `cjson.null
 if it has several results.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import math

@@ -1,7 +1,5 @@
 """The engine's loop: it takes the server's orders, and answers with replies and new entries of the log."""
 
-from __future__ import annotations
-
 import faulthandler
 import random
 import signal

@@ -1,7 +1,5 @@
 """fakeredis' results as RESP. It has no types for sets and null arrays, so the command's name decides on those."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Client-side caching: a client that has said CLIENT TRACKING ON is told when a key that it may have cached changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@
 soon as its machine has no timer that will move it on, and that is seen in the very turn in which it happens.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 The evidence is the messages and the disks. What a balancer remembers is compared with that, and never believed.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The planted bugs of balancers and workers. Only the museum imports them."""
 
-from __future__ import annotations
-
 from algorithms.balancer import rules
 from playground.system_api import Collection, Mutation
 

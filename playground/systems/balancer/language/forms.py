@@ -1,7 +1,5 @@
 """What the balancer adds to the command language. Its commands, `get` and `members`, are those of other systems."""
 
-from __future__ import annotations
-
 from playground.model import NUMBER, TRUTH, Form, Forms, Question
 
 FORMS = Forms(

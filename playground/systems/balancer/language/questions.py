@@ -1,7 +1,5 @@
 """Answers questions in conditions about balancers and workers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 

@@ -5,8 +5,6 @@ Start with `checker`. During a run, `replication`, `retained` and `groups` check
 the logs. A check never reads the service's state or story, so a mistake in those cannot hide a bug.
 """
 
-from __future__ import annotations
-
 from algorithms.broker.settings import BrokerSettings
 from nodes.world import World
 from playground.systems.broker.checks.checker import GUARANTEES, NAMES, BrokerChecker

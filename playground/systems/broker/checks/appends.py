@@ -4,8 +4,6 @@ Clients notice a gap in the sequences only if the missing batch comes later, and
 then gives up.
 """
 
-from __future__ import annotations
-
 from itertools import islice
 
 from algorithms.broker.client.accumulator import Batch

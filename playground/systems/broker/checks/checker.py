@@ -9,8 +9,6 @@ outside the system's guarantees, such as a power loss, that explains it. A *real
 whose traffic a *gateway* node relays. The checker only reads the world (the simulator), and is not pickled with it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from algorithms.broker.machine import BrokerMachine

@@ -4,8 +4,6 @@ Sends are in the order in which a client began them; one that never ended is `in
 two boots, or one connection of a real client.
 """
 
-from __future__ import annotations
-
 from algorithms.broker.commands import (
     AbortTransaction,
     BeginTransaction,

@@ -6,8 +6,6 @@ transaction and of a rebalance in their order, and commits only what the applica
 The parts of a client keep their state private. These checks read it all the same, and change nothing.
 """
 
-from __future__ import annotations
-
 import pickle
 from collections.abc import Callable, Iterable
 from typing import Any

@@ -4,8 +4,6 @@ It compares the replicas' own logs, not what their leader believes of them. A br
 the end of its log, so it does not count until the controller has registered it again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from algorithms.broker.errors import Error

@@ -3,8 +3,6 @@
 Each record of a group must follow from the one before, and each answer to a heartbeat from a committed record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from algorithms.broker.discovery import GROUP

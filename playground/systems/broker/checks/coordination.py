@@ -1,7 +1,5 @@
 """Joins the invariants of coordinators and of clients to those of replication, as one check."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from algorithms.broker.machine import receive

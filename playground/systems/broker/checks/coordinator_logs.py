@@ -1,7 +1,5 @@
 """Reads the log of a coordinator, against which its answers and its new records are checked."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import dropwhile
 from typing import Any

@@ -3,8 +3,6 @@
 They are computed here without the broker's own code, which would repeat its bugs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from copy import copy
 

@@ -4,8 +4,6 @@ It reads the leaders in the newest metadata up to their high watermarks. Records
 purpose: by retention, with their topic, or by compaction.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 
 from algorithms.broker.client.positions import Position

@@ -5,8 +5,6 @@ again is refused, and so learns of the gap. One that never does has concluded fr
 written, and has told its program so. No broker has acknowledged those records, so only a gateway can see the loss.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple, Protocol, runtime_checkable

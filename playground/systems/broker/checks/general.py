@@ -3,8 +3,6 @@
 Brokers acknowledge what they have written, synced or not, because they rely on the other replicas.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from copy import copy
 from itertools import pairwise

@@ -4,8 +4,6 @@ A coordinator serves only the members of the current generation. What it confirm
 coordinator would rebuild the same groups from there.
 """
 
-from __future__ import annotations
-
 from copy import copy
 from typing import Any
 

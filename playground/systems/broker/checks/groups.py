@@ -15,8 +15,6 @@ a group's assignments. `Group.consumer` is set for the consumer protocol (KIP-84
 Times are simulated microseconds, unaffected by the nodes' clock errors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The rules that keep every in-sync replica fit to lead, and that fence what comes from an earlier time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from algorithms.broker.discovery import GROUP, partition_of

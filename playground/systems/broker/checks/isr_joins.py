@@ -4,8 +4,6 @@ A follower that joins the ISR must have been caught up within the last `replica_
 have to leave again at once, and would then join and leave in turn.
 """
 
-from __future__ import annotations
-
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import AlterPartitionRequest, FetchRequest
 from algorithms.broker.messages.administration import PartitionAlteration

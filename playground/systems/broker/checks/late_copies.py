@@ -4,8 +4,6 @@ A link may deliver any request again, but a random copy seldom arrives in the mo
 requests are given to a spare copy of the broker, and the invariants are checked on that. The run does not change.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from copy import copy
 from enum import Enum

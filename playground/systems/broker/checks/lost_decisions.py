@@ -4,8 +4,6 @@ Markers and the coordinator's log are as unsynced as any record. A transaction t
 next marker of its producer then ends it, whichever way that one goes, and without another marker it hangs (KIP-664).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Notices, while a run is on the screen, that a partition's leader lacks a record that was acknowledged."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from typing import NamedTuple

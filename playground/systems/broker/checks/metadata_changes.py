@@ -3,8 +3,6 @@
 Each controller is compared only with its own log. So the invariants also hold where wiped disks rewrite the metadata.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Protocol
 

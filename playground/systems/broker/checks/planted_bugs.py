@@ -1,7 +1,5 @@
 """The brokers' planted bugs. Only the museum imports them."""
 
-from __future__ import annotations
-
 from algorithms.broker import rules
 from playground.system_api import Collection, Mutation
 

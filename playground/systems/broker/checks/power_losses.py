@@ -5,8 +5,6 @@ know whose log is complete, and the last one leads with whatever its disk has ke
 So a power loss explains a missing record only if it took that very record from the broker that was then elected.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 It checks what clients were given and told. Real consumers seek and delete offsets unseen, so a run with any passes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 
 from algorithms.broker.client.machine import BrokerClient

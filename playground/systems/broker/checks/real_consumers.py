@@ -13,8 +13,6 @@ With real consumers, these checks fail only in these cases:
   `metadata.max.age.ms`) plus a session timeout.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.broker.messages import FetchRequest, FetchResponse

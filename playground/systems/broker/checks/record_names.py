@@ -4,8 +4,6 @@ A value that was produced once is its own name. If it was produced again, each s
 an offset gets the name of the send that was acknowledged there.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from playground.checks import Excuse, Findings, log_anomalies

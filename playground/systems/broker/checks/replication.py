@@ -4,8 +4,6 @@ Epochs and high watermarks are checked after each turn of a broker, new batches 
 topics are not compared, because each replica compacts its log independently.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import NamedTuple
 

@@ -7,8 +7,6 @@ reports the acknowledged records that are gone. A follower that is out of sync a
 may truncate to a deposed leader's log, and so drop what only the new leader has committed.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ group's committed offset decreases. `GroupRules` records each seek and commit re
 it reports such a decrease as a violation.
 """
 
-from __future__ import annotations
-
 from algorithms.broker.messages import (
     OffsetCommitRequest,
     TxnOffsetCommitRequest,

@@ -4,8 +4,6 @@ Some requests are so rare, or are answered so soon, that a random fault hardly e
 are therefore given each of their bad endings on trial. The run does not change.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

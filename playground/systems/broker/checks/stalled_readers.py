@@ -4,8 +4,6 @@ A consumer that can reach the leader of its partition must get a new record with
 timeout. By then it has learned who the leader is. A real consumer must get one within a minute of fetching in vain.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

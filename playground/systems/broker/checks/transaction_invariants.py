@@ -4,8 +4,6 @@ The records of a transactional id follow Kafka's state machine, one committed st
 request for markers rests on a committed record, and a transaction completes only when all its markers are confirmed.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.broker.discovery import GROUP, TRANSACTION, partition_of

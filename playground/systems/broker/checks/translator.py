@@ -1,7 +1,5 @@
 """Turns the requests of brokers' clients and their results into entries of a history."""
 
-from __future__ import annotations
-
 import msgspec
 
 from algorithms import kv

@@ -4,8 +4,6 @@ They cover only what cannot be repaired later. The check `lost-write` needs a fi
 counted, in `harm`.
 """
 
-from __future__ import annotations
-
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks import Findings, Harm

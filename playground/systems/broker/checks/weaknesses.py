@@ -7,8 +7,6 @@ sync. A transaction that hangs or ends the wrong way is excused only if its own 
 it, was lost like that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 

@@ -4,8 +4,6 @@ The acknowledgement of a duplicate may lack the offset. In a log whose old recor
 a lost record from a deleted one.
 """
 
-from __future__ import annotations
-
 from algorithms.broker.messages import ProduceRequest
 from algorithms.broker.records import ExternalBatch, RecordBatch
 from algorithms.machine import Append

@@ -1,7 +1,5 @@
 """Settings and workloads that reach more of groups and transactions. Only the profiles with sequences draw them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from playground.system_api import write_list

@@ -4,8 +4,6 @@ Questions are read-only. Except for `lag`, they see running nodes only; an answe
 that names no service refers to the first broker service.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

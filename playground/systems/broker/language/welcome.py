@@ -4,8 +4,6 @@ Kafka moves nothing by itself: an operator makes a plan (kafka-reassign-partitio
 as an even share needs, each from the broker that has the most. No move leaves a partition in fewer racks.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 

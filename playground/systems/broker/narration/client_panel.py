@@ -1,7 +1,5 @@
 """The broker's column in the dashboard's client panel."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from math import inf
 

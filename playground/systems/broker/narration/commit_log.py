@@ -1,7 +1,5 @@
 """Records when the members of a consumer group could not commit their offsets. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass, field
 

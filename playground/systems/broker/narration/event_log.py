@@ -1,7 +1,5 @@
 """The sorts of a broker cluster's events, which readers have taken over a partition, and where records flow."""
 
-from __future__ import annotations
-
 from typing import Any, ClassVar, NamedTuple
 
 from algorithms.broker import rules

@@ -1,7 +1,5 @@
 """Records a consumer group's coordinators, members and rebalances. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Puts the cause of a consumer group's lag into a clause."""
 
-from __future__ import annotations
-
 from playground.health import Cause, LinkGap, Unavailability, UnavailableNodes, in_words, so, state_label, together
 from playground.systems.broker.state.lag_causes import LagCause, LagReason
 from playground.text import listed, they

@@ -1,7 +1,5 @@
 """Records which member of each consumer group was reading each partition. Times are microseconds of true time."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

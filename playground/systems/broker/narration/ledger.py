@@ -9,8 +9,6 @@ determine whether it still exists, so that is unknown while a partition has no r
 microseconds, unaffected by the nodes' clock errors.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 from typing import NamedTuple

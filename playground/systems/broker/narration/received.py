@@ -4,8 +4,6 @@ A workload produces far more records than anyone can read. The records of `produ
 preference to those, and the rest are counted.
 """
 
-from __future__ import annotations
-
 from collections import deque
 
 from algorithms.broker.commands import Consume, Consumed, ProduceRecord, StopConsuming

@@ -1,7 +1,5 @@
 """Tells which brokers have a followed record, and when the high watermark passes it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.broker.machine import BrokerMachine

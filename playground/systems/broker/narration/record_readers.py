@@ -5,8 +5,6 @@ event) to `Readers`, which adds a sentence to the walkthrough with `Trail.tell`.
 consumer outside any group. A group is done with the record when it has committed an offset after it.
 """
 
-from __future__ import annotations
-
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.commands import Polled, ProduceRecord
 from algorithms.broker.errors import Error

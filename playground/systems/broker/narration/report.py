@@ -8,8 +8,6 @@ a rebalance or a reassignment, so that they can be counted.
 An *image* is a broker's copy of the cluster metadata. Times are simulated microseconds.
 """
 
-from __future__ import annotations
-
 from algorithms.broker import rules
 from algorithms.broker.groups.group import Group
 from algorithms.broker.records import RecordBatch, batch_size

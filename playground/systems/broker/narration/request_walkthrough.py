@@ -14,8 +14,6 @@ while it waits. `trail.machine(node)` is None while that node is down. `shown` a
 and a partition for a sentence.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.broker.client.machine import BrokerClient

@@ -1,7 +1,5 @@
 """The line below the broker's picture: what is broken now, counted in partitions, and whether that is being mended."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import chain
 

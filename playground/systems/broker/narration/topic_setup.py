@@ -1,7 +1,5 @@
 """Describes the topics that a script has declared, with the defaults that they inherit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf
 

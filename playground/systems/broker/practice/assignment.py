@@ -4,8 +4,6 @@ The answer comes from the assignors that a group's leader runs. The sticky ones 
 their result is balanced and moves little, so more than one answer would be right.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Brokers on a bench, with one partition whose followers fetch only as far as the caller lets them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from algorithms.broker.errors import Error

@@ -1,7 +1,5 @@
 """Questions on one partition: where its high watermark is, and what becomes of a write when the leader fails."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A poll hands over up to `max.poll.records` records at once, but the application 
 starts on a record, that record is still part of the group's lag.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Iterator, Sequence
 

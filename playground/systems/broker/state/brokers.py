@@ -1,7 +1,5 @@
 """Which brokers can do their work."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.broker.machine import BrokerMachine

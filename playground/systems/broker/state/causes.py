@@ -1,7 +1,5 @@
 """Why a partition is down: the brokers that it misses, and the rule of Kafka that then stops it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

@@ -9,8 +9,6 @@ The *consumer protocol* is the rebalance protocol of KIP-848, which `Group.consu
 client, whose state cannot be inspected, so only its committed offsets are known. Times are simulated microseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 

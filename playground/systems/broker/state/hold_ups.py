@@ -1,7 +1,5 @@
 """Why a producer's writes wait although their partitions work."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 
 from algorithms.broker.client.machine import BrokerClient

@@ -1,7 +1,5 @@
 """Why a group leaves records unread, or cannot get them yet, as records that are read from brokers and consumers."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Mapping, Sequence
 from enum import Enum, auto
 from typing import NamedTuple

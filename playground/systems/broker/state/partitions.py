@@ -1,7 +1,5 @@
 """The brokers, their partitions and their groups at one moment: who leads, who is gone, and what is stuck."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from functools import cached_property

@@ -24,8 +24,6 @@ A `Status` has a health, a short headline and a sentence. Its `episode` names th
 - `names()` and `self.listed()` format partitions, while the functions `listed` and `they` format node names.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The partitions as the broker's shards: which ones a request needs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from algorithms.broker.client.machine import BrokerClient

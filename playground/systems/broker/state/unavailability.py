@@ -1,7 +1,5 @@
 """What the brokers cannot do: writes to any topic, and the work that Kafka keeps in its internal topics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 

@@ -4,8 +4,6 @@ A server knows a session's credentials before the client gets the reply to `auth
 if none of the credentials that it has sent on its connection allow it.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 
 from algorithms.keeper.commands import Acl, AddAuth, GetAcl, GetAllChildrenNumber, GetChildren, GetData

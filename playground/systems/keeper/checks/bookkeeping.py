@@ -4,8 +4,6 @@ Whatever waits must have something that will end the wait: a timer, a watch, or 
 next fault often repairs such a state before a client notices. But the state lasts until then, so a look finds it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Iterator
 
 from algorithms.keeper.client.state import Client

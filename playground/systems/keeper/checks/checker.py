@@ -3,8 +3,6 @@
 It only reads the world, and it is not pickled with it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

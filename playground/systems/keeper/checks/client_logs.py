@@ -5,8 +5,6 @@ observes the segments, and asks the machine only which connection it uses. Each 
 client of its own, under the name that its server knows it by: `app:7`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from algorithms.channels.segment import Fragment, Segment

@@ -4,8 +4,6 @@ A write, an enqueue and a dequeue each take effect once if they succeed, never i
 outcome is unknown. A sync catches up with what was proposed before it was sent.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Callable

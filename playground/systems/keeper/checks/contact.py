@@ -4,8 +4,6 @@ That a client believes it is connected proves nothing. It notices a dead server 
 its session timeout, and until then no recipe can proceed, however correct it is.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.keeper.machine import KeeperMachine

@@ -1,7 +1,5 @@
 """What the general invariants mean for the keeper: what Zab's answers claim, and what servers store and await."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from algorithms.keeper import resource

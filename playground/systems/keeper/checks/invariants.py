@@ -1,7 +1,5 @@
 """The steps of Zab's proof (Junqueira, Reed, Serafini 2011, sections 4 and 5), and the other invariants of servers."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import dropwhile

@@ -7,8 +7,6 @@ outdated client, by comparing tokens.
 Whom a holder excludes follows from the command that was granted, not from what its recipe has made of it.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict, deque
 from itertools import takewhile

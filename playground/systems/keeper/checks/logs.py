@@ -8,8 +8,6 @@ A commit binds only the servers that have accepted its epoch or a later one. Any
 quorum, may still obey an older leader that lacks the transaction, and gets it back from the next one.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Where a watch event that never came should have been sent."""
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from functools import partial
 

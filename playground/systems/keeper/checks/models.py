@@ -5,8 +5,6 @@ what they promise together: one order of all requests, ephemeral znodes, and wat
 states, and sessions end by a clock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from functools import partial
 from typing import Any

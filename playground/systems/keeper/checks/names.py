@@ -1,7 +1,5 @@
 """The names of a keeper's checks, and what each one guarantees."""
 
-from __future__ import annotations
-
 TOTAL_ORDER = "total-order"
 PRIMARY_ORDER = "primary-order"
 ZXIDS = "zxids-grow"

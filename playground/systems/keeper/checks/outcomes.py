@@ -3,8 +3,6 @@
 A client that crashes never gets the outcomes of its open commands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from algorithms.machine import Answer, Asked, Invoke, Record

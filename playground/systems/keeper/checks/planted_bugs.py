@@ -1,7 +1,5 @@
 """The keeper's planted bugs. Only the museum imports them."""
 
-from __future__ import annotations
-
 from algorithms.keeper import rules
 from playground.system_api import Collection, Mutation
 

@@ -5,8 +5,6 @@ proceeded, and has since been in contact with its server for `PROGRESS_TIMEOUT`;
 may be on its way.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.keeper.client.machine import KeeperClient

@@ -4,8 +4,6 @@ This is a model with a single copy. A transaction is appended when the first ser
 its past states. Zxids are plain numbers here because those are faster to compare.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from functools import lru_cache

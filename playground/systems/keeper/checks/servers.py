@@ -4,8 +4,6 @@ Deliveries are checked after each turn of a server, disks when the first server 
 ten times a second.
 """
 
-from __future__ import annotations
-
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.state import State
 from algorithms.keeper.txns import Txn

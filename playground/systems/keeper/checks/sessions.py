@@ -4,8 +4,6 @@ Replies arrive in the order of the requests, a session never sees an older state
 write is a committed transaction, and every read matches the tree at its zxid.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from algorithms.channels.segment import Segment

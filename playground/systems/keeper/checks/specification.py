@@ -4,8 +4,6 @@ It shares no code with the leader's request processor, the servers' trees or the
 on every server, so no comparison of servers would show it.
 """
 
-from __future__ import annotations
-
 from ipaddress import ip_address, ip_network
 from typing import assert_never
 

@@ -4,8 +4,6 @@ A client with a live session owns the znode of everything that it holds. A clien
 other znode of a recipe, because nothing would remove that one before the session ends.
 """
 
-from __future__ import annotations
-
 from algorithms.keeper.client.state import Client, Recipe
 from algorithms.keeper.commands import (
     OPEN_ACL,

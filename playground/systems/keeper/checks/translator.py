@@ -1,7 +1,5 @@
 """Turns the requests of a keeper's clients and their results into entries of a history."""
 
-from __future__ import annotations
-
 from algorithms.keeper import commands
 from algorithms.keeper.client.replies import outcome_of
 from algorithms.keeper.messages import DataIs, Reply, StatIs

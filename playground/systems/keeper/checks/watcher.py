@@ -1,7 +1,5 @@
 """The checks of a keeper's servers that run during a live session."""
 
-from __future__ import annotations
-
 from nodes.observation import Observation
 from nodes.world import World
 from playground.checks import Findings

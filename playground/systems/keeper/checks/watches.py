@@ -7,8 +7,6 @@ not read. Such a hidden change uses up a one-time watch at the server. The clien
 again at its next server, which may then report the old change.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterable
 

@@ -3,8 +3,6 @@
 The requests of real clients are not compared, because they may use one number on several connections.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 
 from algorithms.keeper.commands import Delete, Multi, Write

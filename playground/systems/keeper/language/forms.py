@@ -3,8 +3,6 @@
 They are used for grammar, help and completion, and import no algorithm.
 """
 
-from __future__ import annotations
-
 from playground.model import NODE, NUMBER, TRUTH, Flags, Form, Forms, Gives, Question
 
 RULES = r"""

@@ -4,8 +4,6 @@ Questions are read-only. They see running nodes only; an answer is None if it is
 service refers to the first keeper.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 

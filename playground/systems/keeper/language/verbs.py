@@ -3,8 +3,6 @@
 A path begins with "/" and is not quoted. This distinguishes a keeper's `get /a` from a store's `get a`.
 """
 
-from __future__ import annotations
-
 import re
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Sessions, paths and transactions in few characters, for messages and pictures."""
 
-from __future__ import annotations
-
 import re
 
 from algorithms.keeper import txns

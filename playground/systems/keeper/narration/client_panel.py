@@ -1,7 +1,5 @@
 """The keeper's column in the dashboard's client panel."""
 
-from __future__ import annotations
-
 from algorithms.keeper.commands import Create, GetData, SetData
 from algorithms.keeper.errors import Error
 from algorithms.keeper.tree.paths import why_not

@@ -1,7 +1,5 @@
 """The events of the keeper in the event log: their sorts, and its chapter of `playground events`."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from algorithms.keeper import rules

@@ -1,7 +1,5 @@
 """What the keeper's messages say: those of Zab, those that servers pass to their leader, and those of clients."""
 
-from __future__ import annotations
-
 from algorithms.channels.segment import Fragment, Segment
 from algorithms.connections import Disconnected
 from algorithms.keeper import commands, forwarding

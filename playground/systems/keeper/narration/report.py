@@ -3,8 +3,6 @@
 A guarded write counts as `overwritten` if the resource accepted it after a newer token.
 """
 
-from __future__ import annotations
-
 from collections import deque
 
 from algorithms.keeper.machine import KeeperMachine

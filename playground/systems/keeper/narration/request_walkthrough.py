@@ -1,7 +1,5 @@
 """Tells a request of a keeper's client: its server, the leader, Zab's quorum, the reply, and the watches that fire."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.keeper.client.machine import KeeperClient

@@ -1,7 +1,5 @@
 """The lines of the keeper under "what happened"."""
 
-from __future__ import annotations
-
 from typing import Any, ClassVar
 
 from algorithms.keeper import rules

@@ -1,7 +1,5 @@
 """Checks the rules of Multi-Paxos during a run, and gives verdicts at the end."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from nodes.observation import Observer

@@ -4,8 +4,6 @@ The disks are examined, not what machines believe about them. A lying disk is be
 better; other checks find the consequences of the lie.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms.ballots import NO_BALLOT, Ballot

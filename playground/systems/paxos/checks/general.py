@@ -1,7 +1,5 @@
 """What the general invariants mean for Multi-Paxos: what an acceptor claims, what it must remember, what is derived."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from algorithms.paxos.messages import Accepted, AcceptorState, Chosen, Configuration, Promise, Proposal

@@ -1,7 +1,5 @@
 """The steps of the argument in "Paxos Made Simple" that the checks of chosen values see only by their consequences."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from algorithms.ballots import Ballot

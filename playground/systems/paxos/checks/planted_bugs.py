@@ -1,7 +1,5 @@
 """The planted bugs of Multi-Paxos. Only the museum imports them."""
 
-from __future__ import annotations
-
 from algorithms.paxos import rules
 from algorithms.replicated import rules as shared
 from playground.system_api import Collection, Mutation

@@ -4,8 +4,6 @@ Checking must be cheap. Most turns are heartbeats, which accept, promise and com
 few comparisons.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms import kv

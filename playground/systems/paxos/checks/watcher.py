@@ -1,7 +1,5 @@
 """Checks the invariants of a Paxos log during a live run."""
 
-from __future__ import annotations
-
 from nodes.observation import Observation
 from nodes.world import World
 from playground.systems.paxos.checks import NAMES, PaxosRules

@@ -4,8 +4,6 @@ Each lets a bare quorum choose some writes, and reads them through the next lead
 because the workload would soon overwrite a lost value.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Answers questions in conditions about Multi-Paxos."""
 
-from __future__ import annotations
-
 from playground.scripts.conditions import Answer, Inquiry
 from playground.systems.paxos.narration.report import PaxosLedger
 

@@ -1,7 +1,5 @@
 """How Multi-Paxos replaces its leader, step by step: phase 1 for all slots at once, then phase 2 (section 3)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.ballots import NO_BALLOT

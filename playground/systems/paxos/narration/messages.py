@@ -1,7 +1,5 @@
 """What the messages of Multi-Paxos say."""
 
-from __future__ import annotations
-
 from algorithms.machine import counted
 from algorithms.paxos import messages as paxos
 from playground.system_api import Saying, Sayings, numbered

@@ -1,7 +1,5 @@
 """The report's section on a Paxos log, and what a session records for it. Times are true us."""
 
-from __future__ import annotations
-
 from algorithms.ballots import Ballot
 from algorithms.machine import Received, Record, Send
 from algorithms.paxos.messages import Accept, Prepare, Refused

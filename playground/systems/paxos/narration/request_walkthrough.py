@@ -1,7 +1,5 @@
 """Where a followed request is in the slots and messages of Multi-Paxos."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.machine import Record

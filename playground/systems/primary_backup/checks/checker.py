@@ -4,8 +4,6 @@ Both checks observe every turn and know from which state each state was derived.
 state derived from one that contains it, whatever values the store holds by then.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import pairwise
 from typing import NamedTuple

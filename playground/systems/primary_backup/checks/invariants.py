@@ -1,7 +1,5 @@
 """The rules that a primary and its backups keep even when there are two primaries."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import ClassVar
 

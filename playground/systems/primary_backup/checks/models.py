@@ -1,7 +1,5 @@
 """A small world of a primary and its backup for exhaustive search."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from functools import partial
 

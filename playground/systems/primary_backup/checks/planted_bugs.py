@@ -3,8 +3,6 @@
 Correct, this system survives no cut link. So its random faults cut none, and each bug fails even without one.
 """
 
-from __future__ import annotations
-
 from algorithms.primary_backup import rules
 from playground.system_api import Collection, Mutation
 

@@ -1,7 +1,5 @@
 """The names of the servers of a primary and its backups in the command language."""
 
-from __future__ import annotations
-
 from playground.model import Form, Forms
 
 FORMS = Forms(

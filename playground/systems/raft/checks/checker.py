@@ -1,7 +1,5 @@
 """Checks Raft: its invariants, whether the stores agree, and whether clients saw a single copy of the data."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from nodes.observation import Observer

@@ -4,8 +4,6 @@ The disks are examined, not what machines believe about them. A lying disk is be
 better; other checks find the consequences of the lie.
 """
 
-from __future__ import annotations
-
 from algorithms.machine import Append, Erase, Save, Trim
 from algorithms.raft.messages import Configuration, Entry, HardState, Snapshot
 from nodes.disk import Disk

@@ -3,8 +3,6 @@
 Where a report tells only the symptom, the change is the simplest one that has it.
 """
 
-from __future__ import annotations
-
 from algorithms.raft import rules
 from algorithms.replicated import rules as shared
 from playground.system_api import Mutation

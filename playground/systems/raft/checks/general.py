@@ -1,7 +1,5 @@
 """What the general invariants mean for Raft: what its answers claim, what is persistent (Figure 2), what is derived."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from algorithms.machine import Received

@@ -3,8 +3,6 @@
 They do not call the functions that they check. A rule that a setting has switched off is not checked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Protocol
 

@@ -1,7 +1,5 @@
 """Small worlds of Raft for exhaustive search."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from functools import partial
 from itertools import permutations

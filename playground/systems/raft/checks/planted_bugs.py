@@ -1,7 +1,5 @@
 """Raft's planted bugs. Only the museum imports them."""
 
-from __future__ import annotations
-
 from algorithms.raft import rules
 from algorithms.replicated import rules as shared
 from playground.system_api import Collection, Mutation

@@ -4,8 +4,6 @@ An operator removes a member, and wipes it when that is done. A script's next st
 wiped server may boot a few milliseconds before its removal is committed.
 """
 
-from __future__ import annotations
-
 from algorithms.replicated.client import LogClient
 from algorithms.replicated.messages import ChangeConfiguration
 from nodes.world import World

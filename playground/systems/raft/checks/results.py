@@ -1,7 +1,5 @@
 """Raft's checks: its invariants with their sources, and their results in a report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import Enum
 

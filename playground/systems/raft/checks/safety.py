@@ -14,8 +14,6 @@ an appended entry and the term before it with the first that was seen at this in
 Completeness are checked only for the newest committed entry, which by Log Matching implies those before it.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Sequence
 from operator import attrgetter

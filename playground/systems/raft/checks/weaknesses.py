@@ -1,7 +1,5 @@
 """What Raft does not guarantee once one of its rules is turned off, or one of its assumptions is broken."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

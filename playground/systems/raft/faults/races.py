@@ -3,8 +3,6 @@
 A server that has applied a wrong entry harms nobody while it follows. So most races let it lead before clients read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The building blocks of Raft's races: an election with a chosen winner, and requests whose answers are awaited."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from algorithms import kv

@@ -1,7 +1,5 @@
 """Raft's column in the dashboard's client panel."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms.machine import Record

@@ -1,7 +1,5 @@
 """What Raft's messages say. The brokers' controllers send them too."""
 
-from __future__ import annotations
-
 from algorithms import kv
 from algorithms.raft import messages as raft
 from algorithms.raft.expiry import AnswerSent

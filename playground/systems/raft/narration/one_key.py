@@ -1,7 +1,5 @@
 """One key of Raft's store, for a lesson's picture of its replicas."""
 
-from __future__ import annotations
-
 from functools import cached_property
 
 from algorithms import kv

@@ -1,7 +1,5 @@
 """The lines of Raft under "what happened"."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from algorithms.machine import Append

@@ -1,7 +1,5 @@
 """Questions on elections: whether a vote is granted, and who can win (sections 5.2 and 5.4.1)."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.raft import rules

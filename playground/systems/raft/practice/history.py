@@ -1,7 +1,5 @@
 """Five Raft servers on a bench, and a random past of leaders that reach only some of them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 from algorithms import kv

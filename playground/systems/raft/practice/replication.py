@@ -1,7 +1,5 @@
 """Questions on the log: what an AppendEntries does to it, and what a leader may commit (sections 5.3 and 5.4.2)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from algorithms.raft import rules

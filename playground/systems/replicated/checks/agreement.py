@@ -4,8 +4,6 @@ Checking changes nothing. Since it compares the final result, it also finds erro
 applied twice, or a snapshot with something missing (Raft 5.4.3, State Machine Safety).
 """
 
-from __future__ import annotations
-
 from algorithms import kv
 from nodes.world import World
 from playground.checks import CheckResult, Findings

@@ -1,7 +1,5 @@
 """Checks every key-value store on a replicated log: whether the stores agree, and whether clients saw a single copy."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from nodes.observation import Observer

@@ -3,8 +3,6 @@
 Linearizability notices a stale store only if the key that is read has changed. This notices it for any key.
 """
 
-from __future__ import annotations
-
 from algorithms import kv
 from algorithms.machine import Send, TimerFired
 from algorithms.replicated.messages import ChangeConfiguration, ClientRequest, ClientResponse

@@ -1,7 +1,5 @@
 """Rebuilds the store and the sessions of a server from its snapshot and the entries that it has applied since."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from algorithms.machine import Record

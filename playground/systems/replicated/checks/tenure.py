@@ -4,8 +4,6 @@ A read that bypasses the log needs proof that its server still leads (dissertati
 a successor has been elected just then, so the proof is checked for every read.
 """
 
-from __future__ import annotations
-
 from collections import deque
 
 from algorithms.replicated.server import Server

@@ -1,7 +1,5 @@
 """Answers questions in conditions about replicated logs. Servers that are down are not asked."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """An operator's requests to a replicated log and its clients, as sentences and as values."""
 
-from __future__ import annotations
-
 from lark import Token
 
 from algorithms.machine import Ok, Record

@@ -1,7 +1,5 @@
 """What Raft and Paxos share of their columns in the dashboard's client panel."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms import kv

@@ -1,7 +1,5 @@
 """The sorts of what all replicated logs note: clients, reads and the transfer of leadership."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from algorithms.machine import Rule

@@ -1,7 +1,5 @@
 """What the walks through Paxos and Zab share: one step for all servers that do the same, and a limit on attempts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
 
 from algorithms.machine import Note, Send

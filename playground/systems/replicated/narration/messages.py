@@ -1,7 +1,5 @@
 """What the messages that Raft and Multi-Paxos share say. Most are between a client and a server."""
 
-from __future__ import annotations
-
 from algorithms.replicated import messages as log
 from playground.system_api import Saying, Sayings, few
 from playground.systems.store import LISTING, command_phrase, result_phrase

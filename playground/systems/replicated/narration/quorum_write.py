@@ -4,8 +4,6 @@ Everything is read from the servers' logs after each turn, so the story stays tr
 a retry, under a new leader, or in a snapshot.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 

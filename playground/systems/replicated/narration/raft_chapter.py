@@ -1,7 +1,5 @@
 """Raft's chapter of `playground events`. It is here because the broker's controllers run Raft too."""
 
-from __future__ import annotations
-
 from types import ModuleType
 
 from playground.model import Chapter, rules_in

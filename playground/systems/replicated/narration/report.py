@@ -1,7 +1,5 @@
 """What the reports of all replicated logs say: the longest time without a leader."""
 
-from __future__ import annotations
-
 from algorithms.units import SECOND
 from nodes.world import World
 from playground.health import Timeline

@@ -1,7 +1,5 @@
 """Tells a request of a `LogClient`: its tries, and the servers' part of a write or a read of a replicated log."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Sequence
 from itertools import pairwise

@@ -5,8 +5,6 @@ Start with `checker`, then read the `evidence` that its parts share: the `ledger
 state or story, so a mistake in those cannot hide a bug.
 """
 
-from __future__ import annotations
-
 from algorithms.ring.settings import RingSettings
 from nodes.world import World
 from playground.systems.ring.checks.checker import GUARANTEES, NAMES, RingChecker

@@ -6,8 +6,6 @@ its home nodes; *stale* if a read after its acknowledgement missed it, although 
 was no such read; otherwise *stable*.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from algorithms.machine import counted

@@ -13,8 +13,6 @@ fault is observed *before* it takes effect. Such a disk is therefore noted as *d
 Observing must be cheap. Most turns contain neither a write nor a client request, and are recognized by their effects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The invariants of a ring's client: how it names its writes, what they replace, and which outcome it reports."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from algorithms.machine import Answer, Failed, Ok, Received, Send, Started

@@ -1,7 +1,5 @@
 """The invariants of a coordinator: whom it asks, and on which answers its own answer rests."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from algorithms.ring.messages import Fetched, RingResponse, Store

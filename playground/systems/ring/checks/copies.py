@@ -1,7 +1,5 @@
 """The invariants of a node's keys and hints: a copy only grows, and is erased only when the right nodes have it."""
 
-from __future__ import annotations
-
 from algorithms.machine import Received, Record, Save, TimerFired
 from algorithms.ring.hints import Hint
 from algorithms.ring.messages import Store

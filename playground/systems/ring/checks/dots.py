@@ -3,8 +3,6 @@
 They share no code with the store, because a checker that used the store's join could not find errors in it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms.ring.versions import Dot, Interval, VectorClock, Version, Versions, size_of

@@ -7,8 +7,6 @@ acknowledgement, when data is erased or overwritten, and when a disk has lost da
 With `commitlog_sync=periodic`, acknowledgements precede the sync, so an unsynced copy counts until it is lost.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms.machine import Erase, Save, counted

@@ -1,7 +1,5 @@
 """The invariants of membership changes: how the next table is chosen, and how it may differ from the one before."""
 
-from __future__ import annotations
-
 from algorithms.placement.ring import Member
 from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
 from algorithms.ring.leaving import MAX_HINT_INTERVALS

@@ -3,8 +3,6 @@
 It is collected once, turn by turn. The checkers change neither the evidence nor the world.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms.ring.settings import RingSettings

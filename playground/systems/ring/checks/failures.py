@@ -3,8 +3,6 @@
 One that may have had some is `unknown`.
 """
 
-from __future__ import annotations
-
 from algorithms.machine import Answer, Failed, Received, Send
 from algorithms.ring.commands import PutFile
 from algorithms.ring.messages import ChangeRequest, RingResponse, WriteRequest

@@ -1,7 +1,5 @@
 """The invariants of tombstones: one is dropped only after the grace time, and with the consent of the other nodes."""
 
-from __future__ import annotations
-
 from algorithms.ring.messages import MayForget, StillKept
 from algorithms.ring.state import State
 from algorithms.ring.versions import Versions

@@ -1,7 +1,5 @@
 """What the general invariants mean for a ring: what a replica claims, what is on disk, and its indexes and digests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from algorithms.machine import Received, Record

@@ -3,8 +3,6 @@
 It follows the writes of machines, and reads a disk again whenever it may have lost data.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from algorithms.machine import Erase, Record, Save

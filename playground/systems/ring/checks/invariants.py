@@ -1,7 +1,5 @@
 """The ring's protocol invariants. This module passes each turn to the parts that it concerns."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 

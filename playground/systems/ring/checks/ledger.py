@@ -4,8 +4,6 @@ Clients are believed, servers are not. A client's first request names the write 
 context). A write is acknowledged when its client has the answer. A read begins when its client first sends it.
 """
 
-from __future__ import annotations
-
 from enum import Enum
 
 from algorithms.machine import Record

@@ -6,8 +6,6 @@ acknowledged write. A write whose answer was lost may be read once and then miss
 Guarantees for Weakly Consistent Replicated Data", 1994: Monotonic Reads.)
 """
 
-from __future__ import annotations
-
 from algorithms.machine import Record, counted
 from algorithms.ring.messages import RingResponse
 from algorithms.ring.versions import Version, Versions

@@ -7,8 +7,6 @@ more for each crash during the change. A version may come twice: along with a ne
 it. What a node fetches because of an earlier change is excused too.
 """
 
-from __future__ import annotations
-
 from algorithms.machine import counted
 from algorithms.placement.ring import HashRing
 from algorithms.ring.expulsion import newly_expelled

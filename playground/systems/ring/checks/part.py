@@ -1,7 +1,5 @@
 """What the parts of the ring's protocol invariants share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from playground.checks import Amnesia

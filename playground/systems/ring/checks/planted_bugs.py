@@ -1,7 +1,5 @@
 """The ring's planted bugs. Only the museum imports them."""
 
-from __future__ import annotations
-
 from algorithms.ring import rules
 from playground.system_api import Collection, Mutation
 

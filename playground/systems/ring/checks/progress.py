@@ -3,8 +3,6 @@
 A run notices a node that is stuck only if no later restart or new epoch frees it, and no other repair hides it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 
 from algorithms.lives import Life

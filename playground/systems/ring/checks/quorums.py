@@ -5,8 +5,6 @@ The coordinator's own count is not believed. Requests and answers are taken from
 the table that the coordinator had when it reported success (Dynamo 4.5, 4.6).
 """
 
-from __future__ import annotations
-
 from algorithms.machine import Event, Received, TimerFired, counted
 from algorithms.ring.messages import Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
 from nodes.observation import Turn

@@ -14,8 +14,6 @@ A key's *home nodes* are its N replicas. With a *sloppy quorum*, other nodes may
 as a *hint*. The *settle phase* ends a run: all faults are healed, and the ring must recover.
 """
 
-from __future__ import annotations
-
 from itertools import product
 
 from algorithms.machine import counted

@@ -5,8 +5,6 @@ ten seconds of the last event that concerns it, or within one cycle of anti-entr
 versions of every key mean equal Merkle roots of every range, Dynamo 4.7.)
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from algorithms.machine import counted

@@ -4,8 +4,6 @@ If a version reaches a node that has already forgotten its replacement, it came 
 delete, a hint, or a stray copy. That cell is the cause, not the replica on which the version is read later.
 """
 
-from __future__ import annotations
-
 from algorithms.machine import Received
 from algorithms.ring.versions import Dot, Versions
 from nodes.observation import Turn

@@ -1,7 +1,5 @@
 """The wording of findings about a ring. A sentence names the key, the nodes and the time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms.placement.ring import Member

@@ -4,8 +4,6 @@ There must be one owner for each range in each epoch. The newest table seen dete
 tables have the same epoch, which should not happen, the one of the later proposer counts, as for the nodes themselves.
 """
 
-from __future__ import annotations
-
 from algorithms.machine import counted
 from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.settings import RingSettings

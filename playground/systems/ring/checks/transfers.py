@@ -1,7 +1,5 @@
 """The invariants of comparisons and range transfers: an exchange that is done has brought all that the peer held."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.machine import Received, TimerFired

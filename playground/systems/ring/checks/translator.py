@@ -3,8 +3,6 @@
 A read returns all siblings; this module does not choose between them.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from algorithms import kv

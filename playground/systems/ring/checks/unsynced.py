@@ -4,8 +4,6 @@ With `commitlog_sync=periodic`, a power loss explains a violation only if it too
 node is enough for a stale read, because the read's quorum may share only that node with the write's quorum.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from algorithms.ring.versions import NOTHING, Versions

@@ -4,8 +4,6 @@ Only permanent violations are reported at once: two tables in one epoch, an ackn
 quorum. Whether a write is lost or replicas stay different can only be decided at the end of a run.
 """
 
-from __future__ import annotations
-
 from algorithms.ring.client import RingClient
 from algorithms.ring.machine import RingMachine
 from nodes.observation import Observation

@@ -3,8 +3,6 @@
 Last-write-wins excuses only the loss of a write that another has beaten.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What the ring's races are written with: changes of members, keys with chosen owners, and requests for those keys."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from itertools import islice
 

@@ -3,8 +3,6 @@
 Without a service, a question refers to the first ring.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 

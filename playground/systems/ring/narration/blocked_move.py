@@ -1,7 +1,5 @@
 """A change of members that cannot end without some missing nodes: whom it waits for, and the ways out."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The ring's column in the dashboard's client panel."""
 
-from __future__ import annotations
-
 from algorithms import kv
 from algorithms.machine import Record
 from algorithms.ring.commands import Found

@@ -3,8 +3,6 @@
 The log also keeps the recent writes and the latest change of members, which the ring's tile draws.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """What the ring's automatic operator is doing about the nodes that count as dead, for the status and the story."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import ceil
 from typing import NamedTuple, assert_never

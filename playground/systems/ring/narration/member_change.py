@@ -1,7 +1,5 @@
 """A change of members in words: the tokens land, the arcs before them change hands, and those arcs' keys travel."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from algorithms.machine import counted

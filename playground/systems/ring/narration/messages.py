@@ -1,7 +1,5 @@
 """What the ring's messages say. "Ring 3" is the table of epoch 3."""
 
-from __future__ import annotations
-
 from typing import assert_never
 
 from algorithms.machine import counted

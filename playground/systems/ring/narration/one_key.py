@@ -1,7 +1,5 @@
 """One key of the ring, for a lesson's picture of its replicas. A server that is down shows what its disk has."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
 

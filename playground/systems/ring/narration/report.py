@@ -3,8 +3,6 @@
 Counts of work are for each node's current life.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from algorithms.machine import Erase, Received, Record, Save, counted

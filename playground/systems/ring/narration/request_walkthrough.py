@@ -17,8 +17,6 @@ Each sentence is a *step*, at which the dashboard stops time, so repetitions mus
 - `machine(node)` returns the node's state machine, or None while it is down.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import chain
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The line of the ring's tile: the worst thing that is true of the store now. The words also serve for hash mod n."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from functools import reduce

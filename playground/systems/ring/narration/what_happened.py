@@ -14,8 +14,6 @@ The *ring* is the newest table of members. Its `coming` members are those after 
 includes both. A *watcher* is the node that suspects another one or declares it dead.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from itertools import chain

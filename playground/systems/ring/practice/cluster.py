@@ -1,7 +1,5 @@
 """Ring servers on a bench, and the requests that a client sends them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.ring.commands import Quorum

@@ -3,8 +3,6 @@
 The ring is shown with the positions 0 to 99. Tokens are placed there by hand, and a key is at its real hash.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 The write reaches only some nodes. The read is then tried with every choice of the replicas that answer first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from itertools import combinations, product
 

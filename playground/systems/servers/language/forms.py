@@ -1,7 +1,5 @@
 """The command that stops a server in an orderly way."""
 
-from __future__ import annotations
-
 from playground.model import Form, Forms
 
 FORMS = Forms(

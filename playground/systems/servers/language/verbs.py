@@ -1,7 +1,5 @@
 """The request to stop a server, as a sentence and as a value."""
 
-from __future__ import annotations
-
 from algorithms.machine import Record, Terminate
 from playground.language import Words, write_who
 from playground.model import Request, Who

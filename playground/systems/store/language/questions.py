@@ -1,7 +1,5 @@
 """Answers questions in conditions about any key-value store."""
 
-from __future__ import annotations
-
 from algorithms import kv
 from playground.scripts.conditions import Answer, Inquiry
 

@@ -1,7 +1,5 @@
 """The requests that every key-value store supports, as sentences and as values."""
 
-from __future__ import annotations
-
 import json
 
 from lark import Token

@@ -3,8 +3,6 @@
 The checker belongs to one world and is not pickled with it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from algorithms.ballots import Quorums

@@ -4,8 +4,6 @@ An acceptance or promise counts once it is on the acceptor's disk or another nod
 then on it counts for ever, whatever happens to the acceptor (Paxos Made Simple, section 2.2). A lying disk is believed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from algorithms.ballots import NO_BALLOT, Ballot, Quorums

@@ -1,7 +1,5 @@
 """The steps of the argument in "Paxos Made Simple", section 2.2, for a single decree."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import ClassVar
 

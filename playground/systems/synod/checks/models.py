@@ -1,7 +1,5 @@
 """Small worlds of single-decree Paxos for exhaustive search."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """The planted bugs of single-decree Paxos. Only the museum imports them."""
 
-from __future__ import annotations
-
 from algorithms.synod import rules
 from playground.system_api import Collection, Mutation
 

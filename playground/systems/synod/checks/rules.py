@@ -4,8 +4,6 @@
 Each rule is checked after every turn by evidence from outside. A violation is permanent.
 """
 
-from __future__ import annotations
-
 from algorithms.ballots import NO_BALLOT, Ballot, Quorums
 from algorithms.machine import Answer, Failed, Ok, Received, Send, Started
 from algorithms.synod.machine import SynodMachine

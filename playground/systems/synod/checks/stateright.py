@@ -4,8 +4,6 @@ Its state space is known: 16,668 unique states with 3 servers, 2 clients and a n
 nor keeps their order. The history of the clients' operations belongs to the state, as it does there.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import NamedTuple
 

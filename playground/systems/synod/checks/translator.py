@@ -1,7 +1,5 @@
 """Translates client requests to single-decree Paxos for histories and for display."""
 
-from __future__ import annotations
-
 from algorithms.machine import Ok, Record
 from algorithms.synod.commands import Learn, Propose
 from playground.checks import Argument, Key, OperationTranslator, Value, without_result

@@ -1,7 +1,5 @@
 """Checks the invariants of single-decree Paxos during a live run."""
 
-from __future__ import annotations
-
 from nodes.observation import Booted, Observation
 from nodes.world import World
 from playground.systems.synod.checks import NAMES, SynodRules

@@ -3,8 +3,6 @@
 A service decides only once, so a race needs one in which nothing was proposed yet. It makes the first proposals itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

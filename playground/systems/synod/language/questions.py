@@ -4,8 +4,6 @@ Without a service, a question refers to the first one of this kind. Questions ab
 Multi-Paxos, whose servers have the same ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The requests to single-decree Paxos, as sentences and as values."""
 
-from __future__ import annotations
-
 from lark import Token
 
 from algorithms import kv

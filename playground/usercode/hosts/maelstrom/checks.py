@@ -1,7 +1,5 @@
 """The checks of servers that people write themselves: how they behave, and what their clients see."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """The client of servers that speak Maelstrom's protocol. One client node also has the shared services."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Checks a history by the model of its workload."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from itertools import pairwise

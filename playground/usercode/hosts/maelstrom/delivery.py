@@ -4,8 +4,6 @@ Maelstrom's network never duplicates a message. Servers can be asked to cope wit
 its workloads give them no duty to recognise a client's request, and its services have no means to.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from algorithms.maelstrom.protocol import Message, Numbered

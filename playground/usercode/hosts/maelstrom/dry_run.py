@@ -4,8 +4,6 @@ The names in the code choose the workloads that are worth a trial, and the trial
 works only in part still counts, or a broken log would pass as the echo server that its file also has.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Sequence

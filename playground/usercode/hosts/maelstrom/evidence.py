@@ -1,7 +1,5 @@
 """What has been seen to work in a run of users' servers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Puts a person's code into a cluster or a scenario. This module is the `Hosting` of `config/own_code.py`."""
 
-from __future__ import annotations
-
 import atexit
 import importlib
 import os

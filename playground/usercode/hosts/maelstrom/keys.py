@@ -1,7 +1,5 @@
 """The keys that the clients of transactions and logs are using, and when they leave one for a new one."""
 
-from __future__ import annotations
-
 from playground.usercode.hosts.maelstrom.settings import MaelstromSettings
 
 KEY_LIFE = 2_000_000

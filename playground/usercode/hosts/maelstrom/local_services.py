@@ -1,7 +1,5 @@
 """The services on a guest's own node: `timer`, `disk` and `status`. Their requests become effects, and get no reply."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """`add node` and `remove node` for a class that handles changes of members."""
 
-from __future__ import annotations
-
 from nodes.world import World
 from playground.io import BadInput
 from playground.usercode.hosts.maelstrom.report import lives

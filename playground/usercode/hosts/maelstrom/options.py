@@ -1,7 +1,5 @@
 """`--with`: changes to a scenario of Maelstrom's workloads, such as `nodes=25,faults=partition`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from math import nan

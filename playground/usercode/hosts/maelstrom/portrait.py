@@ -4,8 +4,6 @@ The attributes may be live objects, or their plain copies in a found run. Nothin
 guess costs only a picture, and whatever is not recognised is still listed as text.
 """
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Mapping, Sequence

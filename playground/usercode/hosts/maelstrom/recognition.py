@@ -4,8 +4,6 @@ A class is loaded into this process, so a plain program must never be taken for 
 A program may be started to see how it answers, but only inside the simulation.
 """
 
-from __future__ import annotations
-
 import ast
 import os
 import pkgutil

@@ -4,8 +4,6 @@ Heartbeats and retries are endless too, and rightly so. Therefore a message coun
 request of a client, and if a server sends it unchanged at the very instant at which it has got it.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What a session remembers of a service of guests, and the figures that its report and its targets are about."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """What clients demand of a cluster without faults, and how they go on asking until it serves them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import count
 from random import Random

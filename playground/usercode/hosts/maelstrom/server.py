@@ -4,8 +4,6 @@ The guest itself is not part of the world. A copy of the world, such as a keyfra
 and starts a new guest with them when it first needs one. Turns that are in a transcript need none.
 """
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterable
 from functools import lru_cache

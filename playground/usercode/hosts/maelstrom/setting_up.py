@@ -7,8 +7,6 @@ works all along, so a node may hear from a peer before it is set up itself, but 
 A class answers both in its first turn, so nobody has to wait for it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from algorithms.machine import SetTimer

@@ -1,7 +1,5 @@
 """The settings of servers that people write themselves, and of their clients."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

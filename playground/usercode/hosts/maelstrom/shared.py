@@ -1,7 +1,5 @@
 """What all servers and clients of one cluster have in common: its members, its setting up, and the referee of rules."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from algorithms.machine import Record

@@ -3,8 +3,6 @@
 Each is as weak as its promise allows, so that a node which relies on more is found out. They never lose their state.
 """
 
-from __future__ import annotations
-
 from bisect import bisect
 from operator import itemgetter
 from typing import Any

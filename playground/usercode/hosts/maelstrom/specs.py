@@ -1,7 +1,5 @@
 """Finds and changes the service of a cluster that runs people's own code."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

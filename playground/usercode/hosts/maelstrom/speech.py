@@ -1,7 +1,5 @@
 """What a user's messages say: their type and fields. Whether one is routine is guessed from the usual words."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any

@@ -3,8 +3,6 @@
 The algorithm is unknown, so every sentence is a reading of one machine, and none explains or predicts.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import PurePath
 from typing import Any

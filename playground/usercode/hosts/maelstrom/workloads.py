@@ -4,8 +4,6 @@ The table [workload] decides when a client asks, and for which key. Its share `g
 compare-and-set (in `kafka`, of requests about committed offsets), and the rest writes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What one life of a node's program has done, for the checks and the rehearsal. None of it affects the run."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 

@@ -4,8 +4,6 @@ A line that is logged as an error or a warning is one, whatever it says. Any oth
 programs also `print` their errors, and log at the level `info` that they skip a record.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

@@ -3,8 +3,6 @@
 A process that runs out of time is dead. If it may only have needed more, a new one gets the next `Allowance`.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from enum import Enum, auto

@@ -5,8 +5,6 @@ talked to anybody. A program that reads the time of day and then gives up on pur
 is started again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from playground.usercode.hosts.program import calls

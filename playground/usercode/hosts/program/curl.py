@@ -1,7 +1,5 @@
 """The command `curl` for a simulated node. It has the options with which people send a request to their server."""
 
-from __future__ import annotations
-
 import sys
 from argparse import ArgumentParser, ArgumentTypeError, Namespace
 from collections.abc import Sequence

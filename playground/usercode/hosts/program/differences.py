@@ -4,8 +4,6 @@ The reference shows this table. Tests compare small programs and CPython's own t
 difference that no row names, and on a probe that a row names in vain.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

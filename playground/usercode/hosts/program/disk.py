@@ -5,8 +5,6 @@ a journaling file system such as ext4 commits in order. But there `fsync` covers
 a power loss, each file also loses some or all of the content that was written after its own last `fsync`.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 

@@ -3,8 +3,6 @@
 A value from `playground test --env` may be a secret, so the files and commands of a failure have only its name.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """Sentences about what has ended a program, with the place in its own code."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable

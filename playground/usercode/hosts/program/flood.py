@@ -1,7 +1,5 @@
 """Notices messages that multiply, as in gossip that forwards what it has seen. Such a run would never reach its end."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

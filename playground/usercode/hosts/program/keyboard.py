@@ -1,7 +1,5 @@
 """What is typed for a program: the lines of its file, and then writes that are made from templates."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 

@@ -3,8 +3,6 @@
 A stream to another program is a connection of `transport`. One to a simulated system is a line to the node's gateway.
 """
 
-from __future__ import annotations
-
 import errno
 from collections import deque
 from collections.abc import Container

@@ -1,7 +1,5 @@
 """What programs put on the links: the segments of connections (RFC 9293, section 3.1) and datagrams (RFC 768)."""
 
-from __future__ import annotations
-
 from algorithms.machine import Record
 
 

@@ -1,7 +1,5 @@
 """The bytes that programs send each other, in words: gRPC, HTTP, JSON, pickles and text."""
 
-from __future__ import annotations
-
 import json
 import pickletools
 import re

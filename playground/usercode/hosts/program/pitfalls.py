@@ -1,7 +1,5 @@
 """Causes of failures that a program's author may never have met on one computer, each with its usual cure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from playground.checks import Remark

@@ -4,8 +4,6 @@ A process cannot be pickled, and keyframes and forks pickle the world. So a copy
 program was asked, and asks a new process all of them again when it is first needed.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The commands that test a program against real ports, for one that cannot run in virtual time."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

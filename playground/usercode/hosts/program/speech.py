@@ -1,7 +1,5 @@
 """What the packets of users' programs say. Their bytes are shown as text, as far as their format is known."""
 
-from __future__ import annotations
-
 from algorithms.machine import counted
 from playground.system_api import Saying, Sayings
 from playground.usercode.hosts.program.packets import Ack, Data, Datagram, Fin, Probe, Reset, Syn

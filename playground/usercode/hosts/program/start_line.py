@@ -1,7 +1,5 @@
 """The line with which a person starts a program in a shell, such as `ID=1 python3 -u node.py < typed.txt &`."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """What the programs of a service look like now, and the story of their ends."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from typing import Any
 

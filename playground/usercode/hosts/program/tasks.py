@@ -4,8 +4,6 @@ They share the ports and connections of their node's machine. After a task has u
 to send; after each of its turns, the tasks that can continue are woken.
 """
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -3,8 +3,6 @@
 That outlasts the process, so it is kept beside the world's switchboard, and not in the machine, which a kill drops.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

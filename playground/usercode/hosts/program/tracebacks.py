@@ -1,7 +1,5 @@
 """Finds Python's tracebacks in what a program logs."""
 
-from __future__ import annotations
-
 import os
 import re
 import sysconfig

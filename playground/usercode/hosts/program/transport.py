@@ -5,8 +5,6 @@ closes, resets and keep-alives. Congestion control is left out.
 The channels of `algorithms` would not do, because they allow one connection per peer and never make a sender wait.
 """
 
-from __future__ import annotations
-
 import errno
 from collections import deque
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ The tasks of a test use them, and the programs that share the playground's proce
 name and one IPv4 address. Errors are the `OSError`s that Linux raises in the same situation.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import socket

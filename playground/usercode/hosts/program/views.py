@@ -1,7 +1,5 @@
 """What the machine of a program shows of itself, and the commands that it takes."""
 
-from __future__ import annotations
-
 from algorithms import kv
 from algorithms.machine import Record
 

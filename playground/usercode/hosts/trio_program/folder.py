@@ -4,8 +4,6 @@ The program works in a real temporary folder. Whenever it waits, what has change
 it sent wait for that sync. So every write counts as followed by `fsync`.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from shutil import rmtree
 from tempfile import mkdtemp

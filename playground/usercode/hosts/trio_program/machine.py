@@ -4,8 +4,6 @@ A running program cannot be pickled, and keyframes and forks pickle the world. S
 events of its life, and runs the program through them again when it gets its next turn.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import weakref

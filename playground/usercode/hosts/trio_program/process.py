@@ -5,8 +5,6 @@ and the world around it may be run by anything: a scenario, the screen, or a tes
 runs at a time, the world's or one process's.
 """
 
-from __future__ import annotations
-
 import math
 import threading
 from collections import deque

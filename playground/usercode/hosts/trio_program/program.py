@@ -1,7 +1,5 @@
 """One life of one program: its script, the requests that it is given, and how it ends."""
 
-from __future__ import annotations
-
 import inspect
 import sys
 import traceback

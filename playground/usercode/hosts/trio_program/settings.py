@@ -1,7 +1,5 @@
 """The settings of `trio_program`: those of `program`, and the choice of the runtime."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from playground.usercode.hosts.program import ClientSettings, ServerSettings

@@ -5,8 +5,6 @@ it waits. The functions look at the thread that calls them, because other thread
 may keep one (`from time import time`).
 """
 
-from __future__ import annotations
-
 import io
 import os
 import random

@@ -4,8 +4,6 @@ A copy is JSON text, so it can leave a sandbox, and reading one runs none of its
 object with the key `$`: `{"$": "set", "items": [1, 2]}`. Equal values have equal copies in every process.
 """
 
-from __future__ import annotations
-
 import json
 import marshal
 import pickle

@@ -1,7 +1,5 @@
 """What people call the variables of Raft. Names are compared in their `normal` form, and an earlier one wins."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from functools import lru_cache

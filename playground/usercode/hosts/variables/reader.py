@@ -4,8 +4,6 @@ Reading must not change the run, so it runs none of the user's code: no property
 That is why this module asks for `type(value)`: `isinstance` would read the `__class__` of a proxy.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from collections import deque

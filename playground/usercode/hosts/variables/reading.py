@@ -5,8 +5,6 @@ in its module is held. For Raft's checks, a lock stops counting once it has been
 message.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, deque
 from collections.abc import Iterable, Mapping

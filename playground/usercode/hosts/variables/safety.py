@@ -17,8 +17,6 @@ Each check allows something that a correct server may do:
 - `complete-leader`: late votes elect a leader in an older term.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import takewhile
 from typing import Any, Literal, NamedTuple

@@ -3,8 +3,6 @@
 The dry run is played again whenever it shows that one of these must change. Programs that cannot work are refused.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sys

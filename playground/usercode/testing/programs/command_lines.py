@@ -4,8 +4,6 @@ A command line is a text such as `consumer.py --group g` or `ID=1 python -m app.
 *stem* is a proposed node name, which `Setup.program_nodes` then makes unique.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """One run of the programs without faults, and what can be seen in it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from itertools import product

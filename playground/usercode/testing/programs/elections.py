@@ -1,7 +1,5 @@
 """Finds the line with which a program says that it has become leader, and makes a pattern for `--leader` of it."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """What a dry run shows of plain programs."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@ Record ids also appear in logs, checkpoints and temporary files, which a correct
 counts as output only if it is not a log, the files received every record, and the program kept them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from glob import escape

@@ -1,7 +1,5 @@
 """Makes patterns of the lines with which programs say that they have accepted or processed something."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Collection

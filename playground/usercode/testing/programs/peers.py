@@ -1,7 +1,5 @@
 """What a dry run tells of programs that form a cluster: who belongs to it, how fast it is, and what to check."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import pairwise
 from statistics import median_low

@@ -5,8 +5,6 @@ less, but for at least an election timeout. That quiet ending costs more than th
 elects a leader, only seeds 1, 7, 13 and so on wait for it, and the others get twice as many faults, and shorter ones.
 """
 
-from __future__ import annotations
-
 import os
 import re
 

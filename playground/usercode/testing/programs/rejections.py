@@ -5,8 +5,6 @@ no record is about those that its program has just named. What a program also sa
 habit, and about none.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence

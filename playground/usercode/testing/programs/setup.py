@@ -16,8 +16,6 @@ All times are in microseconds. A run has this timeline:
     window              faults start and input arrives; with input, consumers first get time to join
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -3,8 +3,6 @@
 More real time does not help such a run. Only messages and virtual time are counted, so a slow computer sees the same.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Iterator

@@ -1,7 +1,5 @@
 """Chooses the topics that get our records: those at which a pipeline begins."""
 
-from __future__ import annotations
-
 import re
 from difflib import get_close_matches
 

@@ -6,8 +6,6 @@ different messages. It decodes gRPC, HTTP, JSON, XML-RPC, pickles and text, one 
 web server is left out, except for its own errors. Thread switches are left out if the run also fails without them.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from algorithms.machine import Received, Send

@@ -1,7 +1,5 @@
 """What the programs of a run have printed."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 A pass names each check that has nothing to look at. What looks wrong, and may only be misread, forbids a pass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import combinations
 

@@ -4,8 +4,6 @@ An error, a warning or a traceback is no such proof. Without proof, faults could
 verdict is undecided, and says how to go on.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 

@@ -4,8 +4,6 @@ A writer pauses for a third to a half of the time that the first election took. 
 that time, but not before 3 s, or 1 s for curl.
 """
 
-from __future__ import annotations
-
 import re
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ A controller notes a decision when it proposes it, and one without a majority ne
 from the committed metadata instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from algorithms.broker import rules

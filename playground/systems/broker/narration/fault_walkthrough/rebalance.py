@@ -1,7 +1,5 @@
 """The steps of a consumer group's rebalance, in the classic protocol and in the consumer protocol (KIP-848)."""
 
-from __future__ import annotations
-
 from algorithms.broker import rules
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.errors import Error

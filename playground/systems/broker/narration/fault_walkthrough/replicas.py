@@ -1,7 +1,5 @@
 """The replicas' steps in a fail-over: a new leader epoch, truncation, and leaving and rejoining the ISR (KIP-101)."""
 
-from __future__ import annotations
-
 from algorithms.broker import rules
 from algorithms.broker.image import Image
 from algorithms.broker.messages import AlterPartitionRequest, FetchRequest

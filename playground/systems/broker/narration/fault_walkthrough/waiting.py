@@ -1,7 +1,5 @@
 """What a walk through the brokers still waits for. Each sentence stays the same for as long as its cause does."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from algorithms.broker.client.machine import BrokerClient

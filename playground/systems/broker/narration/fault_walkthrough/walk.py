@@ -1,7 +1,5 @@
 """Joins the steps of a fail-over and of a rebalance, and says when both are over."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import chain
 

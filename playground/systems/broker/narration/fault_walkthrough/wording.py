@@ -1,7 +1,5 @@
 """Partitions and notes in the sentences of a walk. A partition is named as in commands: `orders/2`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms.broker.errors import Error

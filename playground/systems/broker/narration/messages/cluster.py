@@ -1,7 +1,5 @@
 """What is said about the cluster: to the controller, among the controllers, and to open a connection."""
 
-from __future__ import annotations
-
 from typing import assert_never
 
 from algorithms.broker import messages as kafka

@@ -1,7 +1,5 @@
 """What producers, consumers and followers say to a partition's leader, and its answers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms.broker import messages as kafka

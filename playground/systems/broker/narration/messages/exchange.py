@@ -1,7 +1,5 @@
 """What all requests and responses share: a request expects a response, and any response can be a refusal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from algorithms.broker.errors import Error

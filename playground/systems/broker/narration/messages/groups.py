@@ -1,7 +1,5 @@
 """What is said to the coordinators of consumer groups and of transactions, and their answers."""
 
-from __future__ import annotations
-
 from algorithms.broker import messages as kafka
 from algorithms.broker.messages.consumer_group import JOINING, partitions_of
 from algorithms.broker.messages.group import CommittedOffset

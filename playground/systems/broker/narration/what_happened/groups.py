@@ -1,7 +1,5 @@
 """The story of the consumer groups of a broker service."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from algorithms.broker import rules

@@ -18,8 +18,6 @@ metadata, lags behind the fault, so the state also reports what is really the ca
 `state.listed` and `state.names` format partitions, while the functions `listed` and `they` format node names.
 """
 
-from __future__ import annotations
-
 from typing import Any, ClassVar
 
 from algorithms.broker import rules

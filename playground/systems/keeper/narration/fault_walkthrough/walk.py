@@ -1,7 +1,5 @@
 """How a keeper reacts to a fault, step by step: Zab finds a leader, and the leader ends silent sessions."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.keeper import rules

@@ -1,7 +1,5 @@
 """The steps of Raft's election in a walk: timeout, RequestVote, votes, the winner, and its followers (section 5.2)."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, field
 

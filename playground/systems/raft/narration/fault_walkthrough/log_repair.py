@@ -1,7 +1,5 @@
 """The steps by which a Raft leader repairs its followers' logs: reject, go back, overwrite (section 5.3)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal

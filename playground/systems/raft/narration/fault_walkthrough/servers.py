@@ -1,7 +1,5 @@
 """Readings of Raft's servers for a walk: who leads, and who can reach a majority."""
 
-from __future__ import annotations
-
 from algorithms.raft.log import has_majority, is_voter, members
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State

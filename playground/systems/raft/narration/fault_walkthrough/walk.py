@@ -1,7 +1,5 @@
 """How Raft reacts to a fault, step by step: the election (section 5.2), then the repair of logs (section 5.3)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.machine import Record

@@ -1,7 +1,5 @@
 """The steps of hinted handoff: a hint is stored for a node that does not answer, and handed over (Dynamo 4.6)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from algorithms.machine import Erase, Note, TimerFired, counted

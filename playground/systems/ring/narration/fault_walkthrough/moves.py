@@ -1,7 +1,5 @@
 """The steps of a change of members: its proposal, the new ring, the copies that move, and the old ones that go."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Mapping
 

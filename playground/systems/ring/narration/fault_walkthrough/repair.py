@@ -1,7 +1,5 @@
 """The step in which anti-entropy brings a node that was away up to date (Dynamo 4.7)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from algorithms.machine import Received

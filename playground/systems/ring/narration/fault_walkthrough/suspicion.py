@@ -1,7 +1,5 @@
 """The steps of the failure detector: a probe, a suspicion, a death, and a return (SWIM 3.1 and 4.2)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from algorithms.machine import Received, TimerFired

@@ -1,7 +1,5 @@
 """Joins the steps of a ring store's mechanisms, and says what they wait for and when they are over."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from algorithms.machine import counted

@@ -1,7 +1,5 @@
 """What a class or a lab has declared, as data. The setting `declared` holds it, so clients and replays need no code."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import Annotated, Literal

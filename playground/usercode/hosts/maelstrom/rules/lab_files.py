@@ -1,7 +1,5 @@
 """Finds the slips in a lab's `rules.py` that would turn a check off. It reads the files, and does not run them."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path

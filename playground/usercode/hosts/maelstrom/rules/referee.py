@@ -4,8 +4,6 @@ It notes what a rule reads. That gives the values for a failure's sentence, and 
 them has changed. A server that is down keeps the attributes of its last step, like one that is paused.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping

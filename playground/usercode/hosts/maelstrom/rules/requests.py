@@ -1,7 +1,5 @@
 """The requests of a workload of the user's own: how clients draw them, and how a history has and checks them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The users' rules as checks and as evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Loads the rules, requests and model of a class and of a lab. This code runs in the process that does the checking."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import os

@@ -1,7 +1,5 @@
 """Chooses what a trace shows of the time after the faults. Most of its thousands of steps repeat earlier ones."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import islice, takewhile
 

@@ -3,8 +3,6 @@
 Only a task with deadlines depends on the clock.
 """
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, nullcontext, suppress

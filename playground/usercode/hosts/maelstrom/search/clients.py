@@ -4,8 +4,6 @@ Each stays with one server and waits for its reply as long as there are faults, 
 That is the most that a workload promises to a node, and a node may rely on all of it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from operator import attrgetter
 from random import Random

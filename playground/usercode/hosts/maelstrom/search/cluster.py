@@ -8,8 +8,6 @@ Every step has an exact time, at which the simulator can repeat it. A stall and 
 they can be entered afterwards.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Callable, Sequence
 from math import inf

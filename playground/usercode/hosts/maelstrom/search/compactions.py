@@ -4,8 +4,6 @@ A server that does this in two saves loses entries, or finds them at the wrong i
 majority had them, and that server then goes on with those who lack them. Misplaced ones show if the leader goes on.
 """
 
-from __future__ import annotations
-
 from playground.usercode.hosts.maelstrom.search.clients import WRITE
 from playground.usercode.hosts.maelstrom.search.driver import Driver
 from playground.usercode.hosts.maelstrom.search.host import Host

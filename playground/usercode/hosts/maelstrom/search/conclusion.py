@@ -1,7 +1,5 @@
 """The end of a trace: the facts that contradict each other, and the sentence that follows from them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

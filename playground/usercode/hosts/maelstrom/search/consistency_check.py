@@ -1,7 +1,5 @@
 """Checks the answers of a run of the search against the model of its workload. Both functions raise `Broken`."""
 
-from __future__ import annotations
-
 from algorithms.maelstrom.protocol import CONVERGENT
 from algorithms.units import MS, SECOND
 from playground.checks import Finding

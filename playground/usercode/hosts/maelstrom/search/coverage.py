@@ -1,7 +1,5 @@
 """Counts what the runs of a search contained, as the evidence of a pass."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

@@ -3,8 +3,6 @@
 Nothing here knows an algorithm. The `role` that a server reports only saves steps: it tells when an election is over.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial

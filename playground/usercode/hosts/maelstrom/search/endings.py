@@ -1,7 +1,5 @@
 """The exceptions that end a run of the search early."""
 
-from __future__ import annotations
-
 from playground.checks import Finding
 
 

@@ -1,7 +1,5 @@
 """The entries of a trace, and their layout as lines. An entry tells of one step, or of several in a row."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Sequence

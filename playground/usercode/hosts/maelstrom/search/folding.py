@@ -8,8 +8,6 @@ A fault that the failure needs and a step that a sentence names always keep thei
 steps of their own, so an entry that stands for several steps tells of all of theirs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain, groupby

@@ -4,8 +4,6 @@ A message is matched by its sender, its receiver and its type, because its conte
 edits. A step whose message does not exist yet is put off until it does: a fix such as a lock only changes the order.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import count

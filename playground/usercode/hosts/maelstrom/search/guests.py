@@ -1,7 +1,5 @@
 """Makes the guests of a search. For a class, a life is too short to pay for executing the user's file anew."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, nullcontext

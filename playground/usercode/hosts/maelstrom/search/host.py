@@ -1,7 +1,5 @@
 """What the search has in place of the simulator's node: one server with its timers and its disk."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec import Struct

@@ -4,8 +4,6 @@ This finds the leases that outlast a leader: those that are too long, that are c
 minority, and those that the followers do not honour or forget in a restart.
 """
 
-from __future__ import annotations
-
 from playground.usercode.hosts.maelstrom.search.clients import READ, WRITE
 from playground.usercode.hosts.maelstrom.search.driver import QUIET, Driver
 

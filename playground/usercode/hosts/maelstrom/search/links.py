@@ -4,8 +4,6 @@ A message that no step delivers is lost, and one that two steps deliver is a dup
 between a server and a service or itself, but those messages can be late and overtake each other like all others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from playground.usercode.hosts.maelstrom.search.plan import Tolerance

@@ -1,7 +1,5 @@
 """The steps of a run as plain data, with all that the simulator needs to repeat them."""
 
-from __future__ import annotations
-
 from algorithms.machine import Record
 from nodes.draws import POWER_LOSS
 from playground.usercode.hosts.maelstrom.client import Call

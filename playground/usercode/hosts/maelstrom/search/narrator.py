@@ -1,7 +1,5 @@
 """Watches a failing run once more, and notes for each turn what the server got and what that changed."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any

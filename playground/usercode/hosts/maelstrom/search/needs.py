@@ -3,8 +3,6 @@
 That says something about these steps only. Another run may reach the same bug with other faults.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable
 from functools import partial

@@ -3,8 +3,6 @@
 Each run draws its own rates, and leaves some kinds of faults out (swarm testing, Groce and others 2012).
 """
 
-from __future__ import annotations
-
 from playground.usercode.hosts.maelstrom.search.driver import Driver
 from playground.usercode.hosts.maelstrom.search.steps import Packet
 

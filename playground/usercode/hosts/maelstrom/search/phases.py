@@ -4,8 +4,6 @@ Once such a protocol has decided, nothing more can go wrong, so most attempts he
 see an answer in these runs; it takes a rule about the servers' attributes to notice a failure.
 """
 
-from __future__ import annotations
-
 from playground.usercode.hosts.maelstrom.search.driver import Driver
 
 

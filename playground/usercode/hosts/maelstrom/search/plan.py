@@ -1,7 +1,5 @@
 """What a search may do to a node. A plan is plain data, so that it can be sent to a worker or into a sandbox."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ Every message arrives at once, timers run out in their order, and clients try on
 demanded of a request from the time of the faults: its messages may be lost, and it is the client's job to ask again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from random import Random
 

@@ -4,8 +4,6 @@ Every move happens at the same microsecond as in the search, so a node that read
 same. The links between servers hold all messages, and a command delivers each one.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

@@ -4,8 +4,6 @@ This finds the bugs that need several leaders, coordinators or proposers in turn
 do rounds that are drawn independently, so each run keeps to one theme.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Collection, Iterable, Sequence
 from functools import partial

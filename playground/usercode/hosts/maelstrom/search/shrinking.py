@@ -3,8 +3,6 @@
 Removing a step changes the later messages, so a step names its message by the step that sent it and by its type.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import count

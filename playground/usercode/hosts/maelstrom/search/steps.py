@@ -1,7 +1,5 @@
 """What a run of the search consists of: steps, and the packets that they send and deliver."""
 
-from __future__ import annotations
-
 from typing import get_args
 
 from msgspec import Struct

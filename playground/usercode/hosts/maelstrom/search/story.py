@@ -1,7 +1,5 @@
 """Tells a failing run, as lines or as plain data: its steps, and then the facts that contradict each other."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import compress
 

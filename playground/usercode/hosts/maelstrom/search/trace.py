@@ -1,7 +1,5 @@
 """Numbers the steps of a failing run, and says for each what a server got, what it did, and which fault that was."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator
 from itertools import islice

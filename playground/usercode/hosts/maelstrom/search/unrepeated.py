@@ -1,7 +1,5 @@
 """Looks in a user's code for the reason why a failure did not repeat."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """A user's attributes and messages in few characters, and how they have changed."""
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Says who waits for what in a cluster that has stopped serving. Each sentence is a reading of one server."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 
 from playground.text import join_with_and

@@ -1,7 +1,5 @@
 """What the programs say that they have applied at each index."""
 
-from __future__ import annotations
-
 from playground.checks import Findings, Remark, Seen
 from playground.io import brief
 from playground.usercode.hosts.program.checks import SAME_APPLIED

@@ -20,8 +20,6 @@ the run that a finding points to. These settings have names that do not explain 
 All times are in microseconds of virtual time.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator

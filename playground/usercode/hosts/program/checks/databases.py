@@ -7,8 +7,6 @@ files in a temporary directory, as it would after a restart. The simulated disk 
 The file formats are those of sqlite.org/fileformat2.html.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Which faults are in effect, and since when a program has had the chance to recover."""
 
-from __future__ import annotations
-
 from nodes import faults
 from nodes.observation import Booted, Crashed, Injected, Observation
 

@@ -5,8 +5,6 @@ record is missing only if the process that handled it has ended, no running proc
 contains it. A record that the program itself has deleted, as in a rotation, is not missing.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 

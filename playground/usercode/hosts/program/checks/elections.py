@@ -1,7 +1,5 @@
 """Whether a cluster's elections come to an end, as its variables show."""
 
-from __future__ import annotations
-
 from collections import deque
 
 from algorithms.units import SECOND

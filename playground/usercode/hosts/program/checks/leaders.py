@@ -1,7 +1,5 @@
 """Who says that it leads which term."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from playground.checks import Findings, Lead

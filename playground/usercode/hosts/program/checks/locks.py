@@ -1,7 +1,5 @@
 """Who says that it holds which lock."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

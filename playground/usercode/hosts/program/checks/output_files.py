@@ -1,7 +1,5 @@
 """Finds record ids in the files that a program has written during one incarnation of its node."""
 
-from __future__ import annotations
-
 import zlib
 from collections import defaultdict
 from collections.abc import Collection, Iterable

@@ -4,8 +4,6 @@ Text delimits its ids. A binary format need not: the byte after an id may be any
 binary data is therefore ruled out only where it is part of another record's id.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """The records that were acknowledged and processed: is none lost, doubled or out of order?"""
 
-from __future__ import annotations
-
 from playground.checks import Findings
 from playground.io import brief
 from playground.usercode.hosts.program.checks import AT_MOST_ONCE, IN_ORDER

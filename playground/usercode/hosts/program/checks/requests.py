@@ -1,7 +1,5 @@
 """The calls of a client's `get`, `put`, `cas` and `append`, and how they have ended."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

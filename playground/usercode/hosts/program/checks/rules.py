@@ -1,7 +1,5 @@
 """A file of `@always` rules about the programs' variables. The referee is the one that classes have."""
 
-from __future__ import annotations
-
 from functools import lru_cache, partial
 
 from playground.checks import Findings, Seen

@@ -1,7 +1,5 @@
 """The settings with which a scenario states promises for a program that cannot be changed."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from typing import Literal

@@ -1,7 +1,5 @@
 """The signs of progress: things that must happen again and again, such as a line or an answered request."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from playground.io import brief

@@ -1,7 +1,5 @@
 """What a line of a program's output states: by a call of `cluster_playground.promises`, or by matching a pattern."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Turns the traces that programs have left into evidence: messages, output, crashes and tracebacks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from playground.checks import PEER_MESSAGE, Evidence, Remark, Seen

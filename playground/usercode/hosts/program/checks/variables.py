@@ -1,7 +1,5 @@
 """Follows the variables of all servers, and checks Raft's guarantees on them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace
