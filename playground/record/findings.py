@@ -81,7 +81,7 @@ def is_risk(finding: ServiceFinding) -> bool:
 def _impact_finding(record: ServiceRecord, impact: ServiceImpact) -> tuple[str, ...]:
     """Return the kind, the text and the metrics of the finding on outages, failed requests and latency."""
     if record.incidents.total_outages:  # No metric shows that partial outages have left nothing available.
-        return OUTAGES, impact.text()
+        return "total outage", impact.text()
     if record.incidents.outages:
         return OUTAGES, impact.text(), "longest_outage"
     if any(incident.work for incident in record.incidents.all):  # No metric covers work without requests.

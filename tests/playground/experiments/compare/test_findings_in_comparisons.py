@@ -54,7 +54,7 @@ def test_findings_without_a_metric_are_quoted():
 def test_a_total_outage_that_consists_of_partial_ones_is_quoted():
     steps = "at 2s remove node n3\nat 4100ms shut down n1 for 9300ms\nat 6100ms pause n4 for 8400ms"
     scenario = scenario_of(f"use production\n{steps}\nat 7400ms kill n5 for 9s\nwait 3s", 'services=["ring"]')
-    assert [finding.metrics for finding in check_findings(scenario) if finding.kind == "outages"] == [()]
+    assert [finding.metrics for finding in check_findings(scenario) if finding.kind == "total outage"] == [()]
 
 
 @pytest.mark.slow
