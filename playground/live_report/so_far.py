@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from playground.health import CLIENT_IDLE_TIME
 from playground.meters import LiveRecorder, Recorder
-from playground.record import FaultIndex, GroupRecord, Incident, Overview, RunRecord, group_records, incidents_of
+from playground.record import FaultIndex, GroupRecord, Incident, Overview, RunRecord, incidents_of, reporting_of
 from playground.report import Entry, Step, boundaries_of, entries_of, steps_of
 
 
@@ -53,7 +53,7 @@ def recent_steps(recorder: LiveRecorder, services: Sequence[str], most: int) -> 
 def incidents_since(recorder: LiveRecorder, service: str, since: int) -> list[Incident]:
     """Return the incidents that reach beyond the instant `since`, at a cost that hardly grows with the run."""
     experience = recorder.services[service].measurement.recent_experience(recorder.until, since - CLIENT_IDLE_TIME)
-    record = incidents_of(service, experience, recorder.fault_spans())
+    record = incidents_of(service, experience, FaultIndex(recorder.fault_spans(), service, experience.log.context))
     return [incident for incident in record.all if incident.period.until >= since]
 
 
@@ -113,7 +113,8 @@ def _with_recent_experiences(
 def groups_so_far(recorder: Recorder[Any], service: str, since: int) -> list[GroupRecord]:
     """Return the record of each group of a service. Only the outages from `since` on are used to explain its lag."""
     experience = recorder.services[service].measurement.recent_experience(recorder.until, since)
-    return group_records(experience, FaultIndex(recorder.fault_spans(), service, experience.log.context))
+    faults = FaultIndex(recorder.fault_spans(), service, experience.log.context)
+    return reporting_of(recorder.session.spec, service).groups(experience, faults)
 
 
 def record_since(record: GroupRecord, since: int) -> GroupRecord:

@@ -80,7 +80,6 @@ lazy from .findings import (
 )
 lazy from .incidents.building import incidents_of
 lazy from .incidents.fault_index import FaultIndex, repeated_faults
-lazy from .incidents.group_building import group_records
 lazy from .incidents.group_record import (
     GROUP,
     GroupIncident,
@@ -175,6 +174,7 @@ lazy from .service_record import (
     ServiceFinding,
     ServiceRecord,
     part_in,
+    reporting_of,
 )
 lazy from .topics import (
     TOPIC,
@@ -201,7 +201,7 @@ lazy from .weaknesses import (
     harm_of_check,
     may_fail_line,
 )
-lazy from .words.groups import dated_incidents, group_headline, unread_phrases
+lazy from .words.groups import group_title, unread_duration, unread_phrases
 lazy from .words.impact import MOST_TOPICS, ServiceImpact, topics_of, unaffected_sentences
 lazy from .words.labels import (
     AT_LEAST,
@@ -247,7 +247,9 @@ lazy from .words.moves import (
 lazy from .words.outages import NO_CAUSE, NOTICEABLE, extent_of, instant, main_phases, of_period, what_is_down
 lazy from .words.sentences import (
     RecordedOutages,
+    behind_words,
     format_unavailability,
+    held_back_words,
     of_held_back,
     of_misread,
     of_requests,

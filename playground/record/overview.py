@@ -18,7 +18,7 @@ from playground.record.end_state import EndState
 from playground.record.experience import Experience
 from playground.record.fault_spans import FaultSpan
 from playground.record.figures import ServiceFigures
-from playground.record.service_record import ServiceRecord
+from playground.record.service_record import ServiceRecord, reporting_of
 
 if TYPE_CHECKING:
     from playground.record.incidents.record import Incidents
@@ -59,8 +59,14 @@ class Overview(Record, frozen=True, dict=True, gc=True):
     def incidents(self) -> dict[str, Incidents]:
         """The record of each service's outages and degradations. It is built on first use, which a sweep avoids."""
         from playground.record.incidents.building import incidents_of
+        from playground.record.incidents.fault_index import FaultIndex
 
-        return {name: incidents_of(name, experience, self.faults) for name, experience in self.experiences.items()}
+        found = {}
+        for name, experience in self.experiences.items():
+            faults = FaultIndex(self.faults, name, experience.log.context)
+            groups = reporting_of(self.spec, name).groups(experience, faults)
+            found[name] = incidents_of(name, experience, faults)._replace(groups=groups)
+        return found
 
     def service(self, name: str, checks: Sequence[CheckResult] = ()) -> ServiceRecord:
         """Return one service's part. `checks` are those of the whole run."""

@@ -19,7 +19,10 @@ from playground.record.figures import ServiceFigures
 from playground.system_api import system_of
 
 if TYPE_CHECKING:
+    from playground.record.incidents.fault_index import FaultIndex
+    from playground.record.incidents.group_record import GroupIncident, GroupRecord
     from playground.record.incidents.record import Incidents
+    from playground.record.words.moves import Dated
 
 # The labels that shared code knows. Any other label names a part of a service, such as a topic or a zone.
 SERVICE = "service"
@@ -97,9 +100,14 @@ class ServiceRecord(NamedTuple):
     @property
     def reporting(self) -> Reporting:
         """What its system adds to reports."""
-        kind = next(service.kind for service in self.spec.services if service.name == self.name)
-        module = system_of(kind).reporting
-        return import_module(module).REPORTING if module else Reporting()
+        return reporting_of(self.spec, self.name)
+
+
+def reporting_of(spec: Spec, service: str) -> Reporting:
+    """Return what the system of a service adds to reports."""
+    kind = next(own.kind for own in spec.services if own.name == service)
+    module = system_of(kind).reporting
+    return import_module(module).REPORTING if module else Reporting()
 
 
 class Reporting:
@@ -111,6 +119,14 @@ class Reporting:
     """By kind of part: the names of its metrics for outage, loss and worst delay, with which a report starts."""
     key_legend: str = ""
     """The sentences that explain those metrics."""
+
+    def groups(self, experience: Experience, faults: FaultIndex) -> list[GroupRecord]:
+        """Build the record of each consumer group from its history."""
+        return []
+
+    def group_events(self, incidents: Sequence[GroupIncident]) -> Iterable[Dated]:
+        """Describe the group incidents of one step."""
+        return ()
 
     def metrics(self, service: ServiceRecord) -> Iterable[Metric]:
         """Return further metrics, in the order of a table. Each must have the label `service`."""

@@ -15,10 +15,10 @@ from playground.record import (
     MoveOptions,
     Overview,
     busiest_sentence,
-    dated_incidents,
     dated_moves,
     has_reassignment,
     instant,
+    reporting_of,
     step_sentences,
     transfer_sentences,
 )
@@ -84,7 +84,7 @@ class EventWriter:
             own = [takeover for takeover in group.takeovers if self._start_of_step_behind(takeover) in step.time]
             yield from _takeovers(group.group, own)
 
-        yield from dated_incidents(reaction.group_incidents)
+        yield from reporting_of(self._overview.spec, service).group_events(reaction.group_incidents)
         yield from dated_moves(figures, reaction.moves, reaction.time, self._options)
         if has_reassignment(reaction.moves):
             self._options = self._options._replace(is_reassignment_known=True)

@@ -11,8 +11,6 @@ depend on how a script divides a run into steps, so a command without effect cha
     latency         finds the times in which successful requests took clearly longer than usual
     ranking         the one order of severity
     group_record    the values for consumer groups: interruptions, lag, stalled commits, skipped and repeated records
-    group_building  makes those from each group's history
-    group_triggers  finds the action behind each
 
 The intervals and their causes come from playground/record/explain. Start with `record`, and then read `building`.
 """

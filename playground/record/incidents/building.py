@@ -18,7 +18,6 @@ from playground.record.figures import CausePhase, Period
 from playground.record.incidents.attribution import Attribution, attribute, combined
 from playground.record.incidents.degradations import adjoining_outage, degradations_of
 from playground.record.incidents.fault_index import FaultIndex, oldest_first
-from playground.record.incidents.group_building import group_records
 from playground.record.incidents.record import Incident, IncidentKind, Incidents, StaleRead
 from playground.record.measured.intervals import Interval
 from playground.record.measured.requests import Request
@@ -36,10 +35,9 @@ class _Encounter(NamedTuple):
     until: int
 
 
-def incidents_of(service: str, experience: Experience, spans: Sequence[FaultSpan]) -> Incidents:
-    """Build the record of a service from what its clients experienced, and from all fault spans of the run."""
-    builder = _Builder(service, experience, FaultIndex(spans, service, experience.log.context))
-    return builder.build()
+def incidents_of(service: str, experience: Experience, faults: FaultIndex) -> Incidents:
+    """Build the record of a service from what its clients experienced. Its system adds any consumer groups."""
+    return _Builder(service, experience, faults).build()
 
 
 class _Builder:
@@ -68,7 +66,7 @@ class _Builder:
         incidents.sort(key=lambda incident: (incident.period.since // self._threshold, incident.period.until))
         total_outages = list(_total_outages(outages, experience.log))
         stale_reads = [StaleRead(at, self._index.behind_stale_read(at)) for at in experience.stale_at]
-        return Incidents(incidents, stale_reads, group_records(experience, self._index), total_outages)
+        return Incidents(incidents, stale_reads, total_outages=total_outages)
 
     def _outage(self, group: IntervalGroup) -> Incident:
         attributions = []

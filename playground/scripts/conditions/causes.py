@@ -71,9 +71,9 @@ def _behind(call: Call, run: FullRecorder) -> Iterator[str]:
 
 def _recorded_outages(service: str, experience: Experience, run: FullRecorder) -> RecordedOutages:
     """Return the outages so far, as the table of a report lists them."""
-    from playground.record import incidents_of  # Imported lazily, since most conditions hold.
+    from playground.record import FaultIndex, incidents_of  # Imported lazily, since most conditions hold.
 
-    record = incidents_of(service, experience, run.fault_spans())
+    record = incidents_of(service, experience, FaultIndex(run.fault_spans(), service, experience.log.context))
     return {outage.period: outage.by_cause for outage in record.outages}
 
 

@@ -6,14 +6,15 @@ from helpers.measured import MS, SECOND, flowing, script
 from playground.health.group_history import Coordinator, GroupHistory, LaneState, Pause, Rebalance, Stretch
 from playground.health.holdings import Held, Shares
 from playground.io.errors import BadInput
-from playground.record.incidents.group_building import EPISODE_BREAK
 from playground.record.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord
-from playground.record.words.groups import group_headline, unread_phrases
+from playground.record.words.groups import unread_phrases
 from playground.record.words.moves import has_spare_consumers
 from playground.record.words.outages import instant
 from playground.report.headline import headline
 from playground.report.lanes import window_of
 from playground.systems.broker.narration.lag import CLAUSES
+from playground.systems.broker.reporting.group_incidents import EPISODE_BREAK
+from playground.systems.broker.reporting.group_sentences import group_headline
 from playground.text.phrases import at_least
 
 SHORT_RETENTION = ("retention.ms=1000", "segment.ms=500", "log.retention.check.interval.ms=500")

@@ -5,8 +5,9 @@ from helpers.measured import MS, SECOND, flowing, script
 
 from playground.health.group_history import LaneState, Pause
 from playground.record.incidents.group_record import GroupIncidentKind
-from playground.record.words.groups import group_headline, unread_phrases
+from playground.record.words.groups import unread_phrases
 from playground.report.strips import Strips
+from playground.systems.broker.reporting.group_sentences import group_headline
 from playground.systems.broker.state import backlog
 
 

@@ -5,7 +5,7 @@ from helpers.measured import MS, SECOND, script
 
 from playground.health.group_history import Change
 from playground.record.incidents.group_record import GroupIncidentKind
-from playground.record.words.groups import group_headline
+from playground.systems.broker.reporting.group_sentences import group_headline
 
 pytestmark = pytest.mark.slow
 

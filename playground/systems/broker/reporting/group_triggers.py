@@ -3,8 +3,7 @@
 from collections.abc import Sequence
 
 from playground.health import LONG, Change, CommitStall, FatalError, GroupHistory, LaneState, MemberEvent, Pause, Unread
-from playground.record.fault_spans import Trigger
-from playground.record.incidents.fault_index import FaultIndex
+from playground.record import FaultIndex, Trigger
 
 
 class GroupTriggers:

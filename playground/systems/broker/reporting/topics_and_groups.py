@@ -16,6 +16,10 @@ from playground.record import (
     REQUESTS,
     SERVICE,
     TOPIC,
+    Dated,
+    Experience,
+    FaultIndex,
+    GroupIncident,
     GroupIncidentKind,
     GroupRecord,
     Labels,
@@ -29,7 +33,6 @@ from playground.record import (
     by_holding,
     count_metric,
     declared_metric,
-    group_headline,
     has_open_pause,
     measure_of,
     range_metric,
@@ -38,6 +41,8 @@ from playground.record import (
     value_of,
     written,
 )
+from playground.systems.broker.reporting.group_incidents import group_records
+from playground.systems.broker.reporting.group_sentences import dated_incidents, group_headline
 from playground.systems.broker.topic_settings import TopicSettings
 from playground.text import join_with_and, listed
 
@@ -61,6 +66,12 @@ class BrokerReporting(Reporting):
         "Topics show lost writes and the slowest request. "
         "Groups show the time that a partition had no active consumer, skipped records, and lag."
     )
+
+    def groups(self, experience: Experience, faults: FaultIndex) -> list[GroupRecord]:
+        return group_records(experience, faults)
+
+    def group_events(self, incidents: Sequence[GroupIncident]) -> Iterator[Dated]:
+        return dated_incidents(incidents)
 
     def metrics(self, service: ServiceRecord) -> Iterator[Metric]:
         yield from _assignment_metrics(service)

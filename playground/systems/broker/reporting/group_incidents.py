@@ -22,12 +22,17 @@ from playground.health import (
     Pause,
     Unread,
 )
-from playground.record.experience import Experience
-from playground.record.fault_spans import Trigger
-from playground.record.incidents.fault_index import FaultIndex
-from playground.record.incidents.group_record import GroupIncident, GroupIncidentKind, GroupRecord, has_open_pause
-from playground.record.incidents.group_triggers import GroupTriggers
-from playground.record.measured.intervals import joined
+from playground.record import (
+    Experience,
+    FaultIndex,
+    GroupIncident,
+    GroupIncidentKind,
+    GroupRecord,
+    Trigger,
+    has_open_pause,
+    joined,
+)
+from playground.systems.broker.reporting.group_triggers import GroupTriggers
 
 EPISODE_BREAK = 300 * MS
 """Members act on a new assignment within this time of the end of its rebalance."""
