@@ -256,16 +256,24 @@ class HistoryRecorder:
         self._served = Spans(PAUSE)
         self._troubled = SendTimes(slow_threshold)
         self._failed = SendTimes(slow_threshold)
+        self._stalls = Spans(gap=1)
 
     def add(self, request: Request) -> None:
         """Take a request that has just ended."""
         began = request.began if request.kind is Kind.PLAIN else request.ended
         if request.is_troubled(self._slow_threshold):
             self._troubled.insert(began)
+            if request.is_served and self._has_stalled(began, request.ended):
+                self._stalls.add(began, request.ended)
         else:
             self._served.add(began, request.ended)
         if request.end is End.FAILED or request.end is End.UNKNOWN:
             self._failed.insert(began)
+
+    def _has_stalled(self, since: int, until: int) -> bool:
+        """Return whether nothing was served in this time, apart from the requests that were in flight at its start."""
+        last_served_at = self._served.all[-1][1] if self._served.all else 0
+        return last_served_at < min(since + self._slow_threshold, until - self._slow_threshold)
 
     def history(self, log: OutageLog, overdue: Sequence[Request]) -> RequestHistory:
         """The history with the service's outages, and with the `overdue` requests as slow ones."""
@@ -277,5 +285,6 @@ class HistoryRecorder:
             troubled=(*self._troubled.all, *waiting),
             failed=tuple(self._failed.all),
             slow_threshold=self._slow_threshold,
+            stalls=tuple(self._stalls.all),
         )
         return history.with_outages([*log.outages, *log.unasked], log)

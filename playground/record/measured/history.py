@@ -44,6 +44,8 @@ class RequestHistory(Struct, frozen=True):
     failed: tuple[Span, ...] = ()
     """The send times of the requests among those that ended with an error or a timeout."""
     slow_threshold: int = SLOW_THRESHOLD
+    stalls: tuple[Span, ...] = ()
+    """The waits of slow requests during which no other was served. Waiting clients may send nothing meanwhile."""
 
     def with_outages(self, intervals: Sequence[Interval], log: OutageLog) -> RequestHistory:
         """Shards, and reads and writes, fail and return a few requests apart. That makes no partial outage.
@@ -60,25 +62,25 @@ class RequestHistory(Struct, frozen=True):
     def slices(self, count: int, since: int, until: int) -> list[Quality]:
         """The worst of each of `count` equal slices, so that a short outage does not vanish."""
         found = [Quality.NOT_ASKED] * count
-        for quality, began, ended in self._from_best_to_worst():
-            first = (began - since) * count // (until - since)
-            last = (ended - since) * count // (until - since)
-            if quality is Quality.OUTAGE and ended < self.until and first < last:
-                last -= 1  # That slice has the answer which has ended it.
-            for place in range(max(0, first), min(count, last + 1)):
-                found[place] = quality
+        for quality, spans, ends_with_answer in self._from_best_to_worst():
+            for began, ended in spans:
+                first = (began - since) * count // (until - since)
+                last = (ended - since) * count // (until - since)
+                if ends_with_answer and ended < self.until and first < last:
+                    last -= 1  # That slice has the answer.
+                for place in range(max(0, first), min(count, last + 1)):
+                    found[place] = quality
         return _without_pauses(found, most=PAUSE * count // (until - since))
 
-    def _from_best_to_worst(self) -> Iterator[tuple[Quality, int, int]]:
-        by_quality = {
-            Quality.SERVED: self.served,
-            Quality.SLOW: self.troubled,
-            Quality.UNREAD: self.unread,
-            Quality.FAILED: self.failed,
-            Quality.PARTLY_DOWN: self.partly_down,
-            Quality.OUTAGE: self.outages,
-        }
-        return ((quality, *span) for quality, spans in by_quality.items() for span in spans)
+    def _from_best_to_worst(self) -> Iterator[tuple[Quality, Sequence[Span], bool]]:
+        """Yield each quality with its spans, and whether each of those ends with a successful response."""
+        yield Quality.SERVED, self.served, False
+        yield Quality.SLOW, self.troubled, False
+        yield Quality.SLOW, self.stalls, True
+        yield Quality.UNREAD, self.unread, False
+        yield Quality.FAILED, self.failed, False
+        yield Quality.PARTLY_DOWN, self.partly_down, False
+        yield Quality.OUTAGE, self.outages, True
 
 
 def _without_pauses(slices: Sequence[Quality], most: int) -> list[Quality]:

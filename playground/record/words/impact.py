@@ -166,9 +166,13 @@ class ServiceImpact:
         further = {interval.shard for outage in alongside for interval in outage.intervals}
         further -= {interval.shard for interval in worst.intervals}
         if further:
-            longest = max(it.length for outage in alongside for it in outage.intervals if it.shard in further)
+            intervals = [it for outage in alongside for it in outage.intervals if it.shard in further]
+            longest = max(interval.length for interval in intervals)
+            time = f" for up to {lasting(longest)}"
+            if any(interval.is_open for interval in intervals):
+                time = f"{', the worst' if len(further) > 1 else ''} for at least {at_least(longest)}"
             more = counted(len(further), f"more {self._figures.shard_noun}")
-            clause += f"; {more} {'was' if len(further) == 1 else 'were'} unavailable for up to {lasting(longest)}"
+            clause += f"; {more} {'was' if len(further) == 1 else 'were'} unavailable{time}"
         return f"{clause}{self._all_outages(period, len(alongside) if further else 1)}"
 
     def _all_outages(self, longest: Period, named: int) -> str:

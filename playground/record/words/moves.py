@@ -227,6 +227,8 @@ def _transfer(move: Move, time: range) -> str:
     subject = f"{planned:,} of {move.total:,} {move.kind.noun}"
     if move.is_open:
         verb = "is" if planned == 1 else "are"
+        if move.moved == planned:
+            return f"{subject} {verb} copied{way}, but the change has not completed"
         arrived = f"{move.moved:,} {'has' if move.moved == 1 else 'have'} arrived"
         return f"{subject} {verb} reassigned{way}, and {arrived} so far"
     text = f"{subject} {'moves' if planned == 1 else 'move'}{way} {_when(move, time)}"

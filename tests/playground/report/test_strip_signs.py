@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.scripted import script_run
+from msgspec.structs import replace
 
 from algorithms.units import MS
 from playground.record.measured.history import Quality, RequestHistory
@@ -52,3 +53,13 @@ def test_the_legend_of_all_signs_fits_in_a_report_of_80_columns():
 def test_a_strip_does_not_end_without_traffic_while_a_request_is_pending():
     pending = RequestHistory(until=1_000_000, served=((0, 500_000),), troubled=((700_000, 700_000),))
     assert pending.slices(10, 0, 1_000_000)[-1] is Quality.SLOW
+
+
+def test_a_stall_in_which_blocked_clients_send_nothing_is_not_drawn_as_served():
+    """A closed workload waits for its responses. Without an election, Raft serves nothing while its leader pauses."""
+    cluster = "set workload.kind=closed; set workload.think=5ms; set raft.election_timeout=1s"
+    overview = overview_of(f"{cluster}; wait 3s; pause leader for 300ms; wait 1s")
+    (pause,) = overview.faults
+    history = replace(overview.experiences["raft"].history, outages=(), partly_down=())
+    assert set(history.slices(10, pause.since + 20 * MS, pause.until)) == {Quality.SLOW}
+    assert set(history.slices(10, pause.until + 200 * MS, overview.until)) == {Quality.SERVED}
