@@ -72,16 +72,8 @@ class RequestPaths:
             self._known[key] = self._with_head_of_line_blocking(own)
         return self._known[key]
 
-    def on_routes(self, client: str, routes: Sequence[Route]) -> dict[str, Obstacle]:
-        """Return the worst obstacle for each shard of a client's `ServiceState.pending_routes` that has one."""
-        worst: dict[str, Obstacle] = {}
-        for route in routes:
-            obstacle = self._on_route(client, route)
-            if obstacle and (route.shard not in worst or worst[route.shard].delay < obstacle.delay):
-                worst[route.shard] = obstacle
-        return worst
-
-    def _on_route(self, client: str, route: Route) -> Obstacle | None:
+    def on_route(self, client: str, route: Route) -> Obstacle | None:
+        """Return the worst obstacle on one of a client's `ServiceState.pending_routes`; None if there is none."""
         servers = self._servers
         coordinator = route.coordinator
         if blockage := self._blockage(client, [(client, coordinator)], ()):

@@ -105,6 +105,7 @@ class Route(NamedTuple):
     replicas: tuple[str, ...]
     needed: int
     """How many of the `replicas` must respond."""
+    request_id: int
 
 
 class Heading(NamedTuple):

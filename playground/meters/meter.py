@@ -391,6 +391,7 @@ class ServiceMeter:
             shards=pending.shards,
             is_read=pending.is_read,
             topic=pending.topic,
+            obstacle=self._servers.request_obstacles.pop((pending.client, pending.number), None),
         )
         if self.counts(request):
             self._tally.add(request)
@@ -454,8 +455,17 @@ class ServiceMeter:
     def overdue(self, now: int) -> list[Request]:
         """Return the pending requests that are already slow, as if they ended `now`."""
         waiting = (
-            Request(own.client, own.began, now, End.WAITING, shards=own.shards, is_read=own.is_read, topic=own.topic)
-            for own in self.open.values()
+            Request(
+                client=own.client,
+                began=own.began,
+                ended=now,
+                end=End.WAITING,
+                shards=own.shards,
+                is_read=own.is_read,
+                topic=own.topic,
+                obstacle=self._servers.request_obstacles.get(key),
+            )
+            for key, own in self.open.items()
         )
         return list(filter(self.counts, waiting))
 

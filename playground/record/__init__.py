@@ -108,7 +108,7 @@ lazy from .measured.intervals import (
 lazy from .measured.latencies import Latencies, Percentile, percentile
 lazy from .measured.load import FULL, TICK, Congestion, LoadLog, PresentLoad, Sample
 lazy from .measured.moves import added_up, by_holding, expired_sessions, net_hand_overs, part_of
-lazy from .measured.requests import DEADLINE, End, Kind, OpenRequest, Request
+lazy from .measured.requests import DEADLINE, End, Kind, OpenRequest, Request, RouteObstacle
 lazy from .measured.service_context import MANY, SEVERAL, ServiceContext, TopicTraffic
 lazy from .measured.summary import (
     OutageLog,

@@ -95,9 +95,11 @@ def _is_brief_delay(incident: Incident) -> bool:
 def outage_table(overview: Overview, *, verbose: bool) -> OutageTable:
     """Build the table of a run. It is empty if the run had no incidents worth a row."""
     by_service = {}
+    brief_delays = {}
     for service, record in overview.incidents.items():
         incidents = [incident for incident in record.all if is_listed(incident, overview)]
         by_service[service] = [incident for incident in incidents if verbose or not _is_brief_delay(incident)]
+        brief_delays[service] = [incident for incident in incidents if not verbose and _is_brief_delay(incident)]
     quota = max(map(len, by_service.values()), default=0)
     while not verbose and quota > 1 and sum(min(quota, len(own)) for own in by_service.values()) > MOST_ROWS:
         quota -= 1
@@ -111,14 +113,21 @@ def outage_table(overview: Overview, *, verbose: bool) -> OutageTable:
         place = "" if has_one_service else f" in {overview.title_of(service)}"
         if totals := overview.incidents[service].total_outages:
             notes.append(f"Total outage{place}: {_times(totals)}.")
-        if omitted:
-            failed = counted(sum(len(incident.failed) for incident in omitted), "failed request")
-            notes.append(f"Not shown without -v: {counted(len(omitted), 'smaller incident')}{place}, with {failed}.")
+        if incidents and (hidden := omitted + brief_delays[service]):
+            count = counted(len(hidden), "smaller incident")
+            notes.append(f"Not shown without -v: {count}{place}, with {_affected_requests(hidden)}.")
         failures = [request for incident in incidents for request in incident.failed]
         if failures and overview.has_load:
             errors = join_with_and(error_counts(failures, _servers(service, overview)))
             notes.append(f"Failed requests{place}: {errors}.")
     return OutageTable(rows, notes, has_one_service)
+
+
+def _affected_requests(incidents: Sequence[Incident]) -> str:
+    failed = sum(len(incident.failed) for incident in incidents)
+    slow = sum(len(incident.slow) for incident in incidents)
+    parts = [counted(count, f"{state} request") for state, count in (("failed", failed), ("slow", slow)) if count]
+    return " and ".join(parts) or "no failed or slow requests"
 
 
 def _times(totals: Sequence[Period]) -> str:

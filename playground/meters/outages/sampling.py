@@ -11,6 +11,8 @@ from nodes.network import Link
 from nodes.world import World
 from playground.checks import client_of
 from playground.health import (
+    HOPS,
+    LONG,
     OVERLOADED,
     QUEUED,
     WHOLE,
@@ -28,7 +30,8 @@ from playground.health import (
     node_bottlenecks,
     queue_time,
 )
-from playground.record import Diagnosis
+from playground.model import first_attempt_of
+from playground.record import Diagnosis, RouteObstacle
 
 SAMPLE_INTERVAL = 200_000
 """Less than the shortest outage that only requests show. Sampling at every diagnosis would slow a run noticeably."""
@@ -159,6 +162,8 @@ class ObstacleSampler:
         self._timeline = timeline
         self.next_sample = 0
         """When the next sample is due."""
+        self.of_requests: dict[tuple[str, int], RouteObstacle] = {}
+        """The `Request.obstacle` of pending requests, by client and request id. Remove each when its request ends."""
         self._are_links_known = False
         self._has_cut_links = False
         self._degraded_links: list[Link] = []
@@ -192,10 +197,23 @@ class ObstacleSampler:
         obstacles = {}
         for client in filter(timeline.servers.runs, timeline.servers.clients):
             hops = timeline.kind.pending_hops(timeline, client)
-            obstacles[client] = self._paths.obstacles(client, hops)
-            if routes := timeline.kind.pending_routes(timeline, client):
-                obstacles[client] = obstacles[client] | self._paths.on_routes(client, routes)
+            own = obstacles[client] = dict(self._paths.obstacles(client, hops))
+            for route in timeline.kind.pending_routes(timeline, client):
+                if obstacle := self._paths.on_route(client, route):
+                    self._remember(client, route.request_id, RouteObstacle(obstacle.cause, obstacle.delay, now))
+                    if route.shard not in own or own[route.shard].delay < obstacle.delay:
+                        own[route.shard] = obstacle
         return obstacles
+
+    def _remember(self, client: str, request_id: int, found: RouteObstacle) -> None:
+        """Keep the first obstacle that can make a request slow, or a worse one that follows soon."""
+        slow_threshold = self._timeline.slow_threshold
+        if HOPS * found.delay < slow_threshold:
+            return
+        key = client, first_attempt_of(request_id)
+        known = self.of_requests.setdefault(key, found)
+        if found.delay > known.delay and found.at - known.at < LONG * slow_threshold:
+            self.of_requests[key] = found
 
     def _find_faulty_links(self) -> None:
         """List the links that have faults, so that a sample need not visit the others."""

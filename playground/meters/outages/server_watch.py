@@ -37,6 +37,7 @@ class ServerWatch:
     ) -> None:
         self._cache = DiagnosisCache(timeline)
         self._sampler = ObstacleSampler(timeline)
+        self.request_obstacles = self._sampler.of_requests
         self._on_change = on_change
         self._topic_of = timeline.kind.topic_of
         state = timeline.state()

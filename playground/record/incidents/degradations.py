@@ -3,6 +3,8 @@
 from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from algorithms.units import MS, SECOND
 from playground.health import CLIENT_IDLE_TIME, LONG, OVERLOADED, QUEUEING, WHOLE, Cause, Missing, Reason, common_cause
 from playground.record.experience import Experience
@@ -58,10 +60,12 @@ def _batches(
 ) -> Iterator[_Batch]:
     # An overload delays all shards alike, and has too many requests to ask for each shard.
     is_by_shard = experience.load is None
-    grouped: dict[tuple[str, bool, int, Hashable], list[Request]] = {}
+    grouped: dict[tuple[str, bool, int, Hashable, Cause | None], list[Request]] = {}
     for request in requests:
         shards = request.shards if is_by_shard else ()
-        grouped.setdefault((request.client, request.is_served, request.began // BATCH, shards), []).append(request)
+        cause = request.obstacle.cause if request.obstacle else None
+        key = request.client, request.is_served, request.began // BATCH, shards, cause
+        grouped.setdefault(key, []).append(request)
 
     for (client, *_), own in grouped.items():
         time = range(own[0].began, max(request.ended for request in own) + 1)
@@ -71,6 +75,10 @@ def _batches(
 
         faults: tuple[FaultSpan, ...] = ()
         if phase is not None:
+            is_on_own_link = any(client in (it.node, *it.peers) for it in phase.cause.missing)
+            if is_on_own_link and experience.log.context.has_routes:
+                # The link to the coordinator is slow, so a faster quorum would not have helped.
+                phase = replace(phase, cause=replace(phase.cause, unavailable=()))
             faults = attribute([phase], phase.since, phase.until, index).faults
         if not faults and (outage := adjoining_outage(time, outages)):
             faults = outage.faults
@@ -79,6 +87,8 @@ def _batches(
 
 def _waiting_phase(requests: Sequence[Request], client: str, time: range, experience: Experience) -> CausePhase | None:
     """Return what delayed these requests at first. A later obstacle counts only if no earlier one is known."""
+    if obstacle := requests[0].obstacle:  # The obstacles of its client and shard may be those of other requests.
+        return CausePhase(obstacle.cause, obstacle.at, obstacle.at + 1)
     shards = {shard for request in requests for shard in request.shards}
     shard = shards.pop() if len(shards) == 1 else WHOLE
     context = experience.log.context
@@ -160,5 +170,7 @@ def _is_minor(degradation: Incident, outages: Sequence[Incident]) -> bool:
         return False
     if count < (SEVERAL if period.phases and degradation.faults else MANY):
         return True
-    ends = [outage.period.until for outage in outages if outage.period.since <= period.since + CLIENT_IDLE_TIME]
+    # Requests that another fault delayed are not the edge of an outage.
+    related = [outage for outage in outages if {*degradation.faults} <= {*outage.faults}]
+    ends = [outage.period.until for outage in related if outage.period.since <= period.since + CLIENT_IDLE_TIME]
     return period.until <= max(ends, default=-CLIENT_IDLE_TIME) + CLIENT_IDLE_TIME

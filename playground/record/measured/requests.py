@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
-from playground.health import WHOLE
+from playground.health import WHOLE, Cause
 
 DEADLINE = SECOND
 """The deadline of the figure that every report has. A condition can ask for any other."""
@@ -53,6 +53,14 @@ class OpenRequest(NamedTuple):
         return [(shard, self.is_read) for shard in self.shards or (WHOLE,)]
 
 
+class RouteObstacle(NamedTuple):
+    """An `Obstacle` on the route of one request, and when it was sampled."""
+
+    cause: Cause
+    delay: int
+    at: int
+
+
 class Request(NamedTuple):
     """A request that has ended, or that counts as `WAITING` at the instant `ended`."""
 
@@ -68,6 +76,8 @@ class Request(NamedTuple):
     is_read: bool = False
     topic: str = ""
     """The topic that it names, if it has no `shards` because its client did not know the partitions yet."""
+    obstacle: RouteObstacle | None = None
+    """What delayed it at first, if the service has routes and a sample has found that."""
 
     @property
     def took(self) -> int:

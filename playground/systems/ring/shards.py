@@ -73,7 +73,7 @@ def pending_routes(world: World, service: ServiceSpec, client: str) -> list[Rout
             number = placed.range_of(placed.position(command.key))
             replicas = tuple(placed.preference_list_at(number, settings.n))
             needed = (command.quorum.r or settings.r) if request.is_read else (command.quorum.w or settings.w)
-            routes.append(Route(range_names(placed)[number], request.server, replicas, needed))
+            routes.append(Route(range_names(placed)[number], request.server, replicas, needed, request.request_id))
     return routes
 
 
