@@ -26,6 +26,13 @@ class Obstacle(NamedTuple):
     shared: Obstacle | None = None
     """If it blocks only the requests to some servers: the bottleneck of the quorum, which delays all others."""
 
+    @property
+    def quorum_delay(self) -> int:
+        """The delay of `shared`, if the quorum must pass it for lack of the servers that this names; otherwise 0."""
+        if self.shared and self.cause.nodes <= {absentee.node for absentee in self.shared.cause.unavailable}:
+            return self.shared.delay
+        return 0
+
 
 Obstacles = Mapping[str, Mapping[str, Obstacle]]
 """The worst obstacle by client and shard. `WHOLE` stands for all shards."""

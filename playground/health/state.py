@@ -423,15 +423,12 @@ class ServiceState:
 
     def servers_of(self, shard: str) -> list[str]:
         """Return the servers that requests to this shard wait for. `WHOLE` stands for any shard."""
-        return self.servers.names
+        return list(self.voters) or self.servers.names
 
     @property
     def spare_replicas(self) -> int:
         """How many of the `servers_of` a shard can be slow or missing without delaying its requests."""
-        if not self.voters:
-            return 0
-        quorum = len(self.voters) // 2 + 1
-        return len(self.servers) - quorum
+        return max(0, len(self.voters) - 1) // 2
 
     @classmethod
     def protocol_bottlenecks(cls, timeline: Past) -> Iterable[Bottleneck]:

@@ -78,6 +78,8 @@ class Timeline:
         """Of the leaders that have gone down, the one that had committed most, and its progress then."""
         self.name_timeout: Callable[[str, str], str] | None = None
         """Gives a setting and its value in words, from the setting's path and the client that it belongs to."""
+        self.marked_at = -1
+        """The time of the latest turn that changed a server's `mark`."""
         self._committed = 0
         self._marks: dict[str, object] = {}
         self._disturbed_at: int | None = None
@@ -129,6 +131,7 @@ class Timeline:
         mark = self._mark(self._nodes[seen.node].machines[self._service])
         if mark != self._marks.get(seen.node, False):
             self._marks[seen.node] = mark
+            self.marked_at = seen.at
             if seen.node == self.seat.leader:
                 self._disturbed_at = None  # If it has just stepped down, it worked until now.
             self.take()

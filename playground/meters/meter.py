@@ -181,8 +181,8 @@ class ServiceMeter:
             servers.disturb(seen)
             return self._abandon_if_stopped(seen)
 
-        if seen.at >= servers.next_look:
-            servers.refresh_diagnosis(seen.at)  # The periodic diagnosis.
+        if seen.at >= servers.next_look or (seen.at == self._timeline.marked_at and servers.has_outage):
+            servers.refresh_diagnosis(seen.at)  # Periodically, and when a change of leader may have ended a cause.
         if seen.node not in self._clients:
             return ()
 

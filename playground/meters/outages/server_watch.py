@@ -24,7 +24,7 @@ LOOK = 50_000
 
 
 class ServerWatch:
-    """Looks at the servers at fixed instants, and after each command that changes what they can do.
+    """Looks at the servers at fixed instants, at new leaders in an outage, and after a command that affects them.
 
     `on_change` gets the previous diagnosis and the time. The `ServiceContext` gets the congestion of `load`.
     """
@@ -66,6 +66,11 @@ class ServerWatch:
         """A cluster that is only starting has not gone down, so `down` and `unavailabilities` are empty until then."""
         self._before_faults: tuple[int, Diagnosis] | None = None
 
+    @property
+    def has_outage(self) -> bool:
+        """Whether any shard is down for writes in the latest diagnosis."""
+        return bool(self.context.diagnoses.latest.down_for_writes)
+
     def end_start(self, now: int) -> None:
         self._take(self._cache.diagnosis(), now)
         self.has_started = True
@@ -74,8 +79,9 @@ class ServerWatch:
     def refresh_diagnosis(self, now: int) -> None:
         self.next_look = now - now % LOOK + LOOK
         diagnosis = self._cache.diagnosis()
+        has_other_outages = diagnosis.down_for_writes != self.context.diagnoses.latest.down_for_writes
         self._take(diagnosis, now)
-        if now >= self._sampler.next_sample:
+        if now >= self._sampler.next_sample or has_other_outages:
             self.context.obstacles.add(self._sampler.sample(diagnosis), now)
 
     def disturb(self, seen: Observation) -> None:

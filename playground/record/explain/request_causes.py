@@ -78,14 +78,17 @@ def _obstacle_phases(
 
     An obstacle of the whole service may be on links that the shard does not use. It counts only if the shard has none
     of its own, and never with `is_exact`. With `prefers_shared`, a slow quorum outranks an unreachable server, which
-    explains neither an outage of all clients nor the many requests that other servers answer late.
+    explains neither an outage of all clients nor the many requests that other servers answer late. So does a quorum
+    that stalls without that server, since clients that keep to the leader try others only when it does not answer.
     """
+    stalling_delay = VERY_LONG * context.slow_threshold // HOPS
     of_shard: list[CausePhase] = []
     of_service: list[CausePhase] = []
     for part, obstacles in context.obstacles.between(time.start, time.stop):
         for client in clients:
             for key, worst in obstacles.get(client, {}).items():
-                shared = worst.shared if prefers_shared else None
+                is_search = not context.clients_take_turns and worst.quorum_delay >= stalling_delay
+                shared = worst.shared if prefers_shared or is_search else None
                 obstacle = shared if shared and HOPS * shared.delay >= wait else worst
                 if HOPS * obstacle.delay < wait:
                     continue

@@ -69,6 +69,35 @@ def test_two_slow_followers_of_three_servers_are_the_cause():
     assert (cause.reason, named(cause)) == (Reason.SLOW_DISK, {"n1", "n2", "n3"} - {run.session.state("raft").leader})
 
 
+def test_a_server_without_a_vote_does_not_stand_in_for_slow_followers():
+    run = played(f"{RAFT}disk all but leader slow 60ms\nadd node\nwait 3s", 1)
+    assert cause_for(run, "app1").reason is Reason.SLOW_DISK
+
+
+@pytest.mark.parametrize("added", ["", "add node\n"])
+def test_loss_between_the_last_two_voters_is_the_cause_and_not_the_dead_server_that_clients_then_try(added):
+    faults = f"seed 4937\n{RAFT}at 1500ms kill n3\n{added}at 3369ms isolate n2 for 700ms\n"
+    without_loss = Run(scenario_of(f"{faults}wait 3s")).play().figures()["raft"]
+    assert without_loss.periods[-1].until < 4_700 * MS
+
+    run = Run(scenario_of(f"{faults}at 3551ms lose n1 -- * 50%\nwait 2s")).play()
+    log = run.experiences()["raft"].log
+    for client in ("app1", "app2"):
+        cause = request_cause(log, client, 4_700 * MS, log.until)
+        assert (cause.reason, cause.unavailable) == (Reason.DEGRADED_LINK, (Missing("n3", "down"),))
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_an_election_is_the_cause_until_the_instant_at_which_it_is_won(seed):
+    run = played(f"seed {seed}\n{RAFT}kill leader\nwait 2s", 2)
+    (period,) = run.figures()["raft"].periods
+    election = period.phases[0]
+    assert (election.cause.reason, election.until) == (
+        Reason.LEADER_LOST,
+        run.session.timelines["raft"].elected[1].since,
+    )
+
+
 def test_a_slow_link_of_one_client_is_no_cause_for_another():
     run = played(f"{ETCD}slow app1 -- * 60ms\nwait 3s", 1)
     assert named(cause_for(run, "app1")) == {"app1"}
