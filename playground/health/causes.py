@@ -87,8 +87,6 @@ class Reason(StrEnum):
 
 OF_MISSING_ALONE = (Reason.CLIENT_CUT_OFF, Reason.TOO_FEW_IN_SYNC, Reason.NO_REPLICA, Reason.NO_REPLICA_IN_SYNC)
 """The reasons that hold for as long as their nodes are missing."""
-OF_BOTTLENECKS = (Reason.SLOW_DISK, Reason.SLOW_LEADER_DISK, Reason.SLOW_NODE, Reason.DEGRADED_LINK, Reason.BANDWIDTH)
-"""The reasons that delay requests without blocking them."""
 
 NO_SPACE = "out of disk space"
 OUT_OF_SYNC = "out of sync"

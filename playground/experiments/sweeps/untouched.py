@@ -92,7 +92,7 @@ def without_services(scenario: Scenario, names: Collection[str]) -> Scenario:
 
 
 def _would_ease(spec: Spec, names: Collection[str]) -> bool:
-    """Return whether these services lower the load of all in the settle phase, where stale reads still count."""
+    """Return whether these services lower the load of all in the settle phase, where checks can still fail."""
     session = Session(spec, seed=1, stops_at_boot=True)
     settlings = (session.system(name).checking.settling(session, name) for name in names)
     return any(isinstance(settling, NeverIdle) and settling.is_never_idle() for settling in settlings)
