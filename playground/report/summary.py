@@ -316,11 +316,11 @@ def _hint_remarks(end: EndState) -> tuple[str, ...]:
     if not stored:
         return ()
     stored_phrase = f"{counted(stored, 'hint')} stored"
+    cleared_at = end.recovery_finished_at.get("hints")
+    if cleared_at is None:  # Hints for one key are merged, so a count of the pending ones would be lower.
+        return stored_phrase, "none delivered"
     if pending := end.recovery_pending.get("hints", 0):
         return stored_phrase, f"{pending:,} undelivered at the end"
-    cleared_at = end.recovery_finished_at.get("hints")
-    if cleared_at is None:  # The servers that have them are down.
-        return stored_phrase, "none delivered"
     return stored_phrase, f"last delivered or expired at {instant(cleared_at)}"
 
 

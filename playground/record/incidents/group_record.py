@@ -51,10 +51,12 @@ class GroupIncident(NamedTuple):
     cause: str = ""
     """Why the `records` were skipped or repeated, as a clause, or the name of the `fatal_error`."""
     fatal_error: FatalError | None = None
+    longest_stall: int = 0
+    """The longest stall of one member's commits. The stalls of several overlap, so together they can take longer."""
 
     @property
     def length(self) -> int:
-        return self.until - self.since
+        return self.longest_stall or self.until - self.since
 
     @property
     def reassigned(self) -> dict[str, str]:

@@ -163,7 +163,7 @@ def test_hints_are_reported_as_delivered_only_after_their_node_is_back():
         (row,) = (row for row in results_of(RING + steps).summary if row.label == "replication")
         return " ".join(row.values["ring"].remarks)
 
-    assert "undelivered at the end" in remarks("at 1s kill n1\nwait 2s\n")
+    assert "none delivered" in remarks("at 1s kill n1\nwait 2s\n")
     returns = "at 1s kill n1 for 2s\nwait 2s\n"
     delivered_at = results_of(RING + returns).overview.end_states["ring"].recovery_finished_at["hints"]
     assert delivered_at >= 3 * SECOND

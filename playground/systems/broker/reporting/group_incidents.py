@@ -218,4 +218,5 @@ class _GroupBuilder:
                 lasts=any(stall.is_open for stall in own),
                 trigger=self._triggers.of_stall(own[0]),
                 members=sorted({stall.member for stall in own}),
+                longest_stall=max(stall.until - stall.since for stall in own),
             )

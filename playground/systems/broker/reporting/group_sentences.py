@@ -122,7 +122,8 @@ def _clause(incident: GroupIncident) -> str:
         what = f"is rejected by {group}, and stops" if fatal.is_rejection else f"leaves {group}, and stops"
         return f"{fatal.member} {what} consuming ({fatal.error}: {fatal.meaning})"
     if incident.kind is GroupIncidentKind.STALLED_COMMITS:
-        time = "until the end of the run" if incident.lasts else f"for {lasting(incident.length)}"
+        bound = "up to " if len(incident.members) > 1 else ""
+        time = "until the end of the run" if incident.lasts else f"for {bound}{lasting(incident.length)}"
         return f"In {group}, the offset commits of {listed(incident.members)} stall {time}"
 
     records = counted(incident.records, "record")

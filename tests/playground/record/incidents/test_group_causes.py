@@ -128,3 +128,22 @@ def test_a_rebalance_waits_for_a_paused_replica_of_the_offsets_until_the_shorter
     assert f"({shorter}:" in group.of_kind(GroupIncidentKind.LAG)[0].wait.cause
     # A leader checks its ISR only every half of `replica.lag.time.max.ms`.
     assert run_with(3_000).longest_unread - group.longest_unread == pytest.approx(1_500 * MS, rel=0.75)
+
+
+# ---------------------------------------------------------------- stalled commits
+
+STAGGERED_STALLS = """set services=["broker"]
+set nodes=3
+at 1500ms partition n2 n3 | rest for 3000ms
+at 2719ms slow n2 -- * 200ms
+at 3691ms partition n1 n3 | rest
+at 4342ms add node
+wait 2s"""
+
+
+def test_overlapping_stalls_are_as_long_as_the_longest_and_not_as_their_union():
+    _, result = script(STAGGERED_STALLS, seed=5177)
+    (group,) = result.overview.incidents["broker"].groups
+    (incident,) = group.of_kind(GroupIncidentKind.STALLED_COMMITS)
+    longest = max(stall.until - stall.since for stall in group.history.commit_stalls)
+    assert incident.length == longest < incident.until - incident.since
