@@ -79,6 +79,8 @@ class Period(Record, frozen=True):
     is_open: bool = False
     lasts: bool = False
     """Whether it went on at the last step. One that is only open may have ended after the clients gave up."""
+    is_earlier: bool = False
+    """Always False. JSON reports keep their fields."""
     phases: tuple[CausePhase, ...] = ()
     client: str = ""
     """The one that was not served, if others were."""
@@ -86,6 +88,8 @@ class Period(Record, frozen=True):
     """Whether any request met it."""
     pauses: int = 0
     """If it stands for a series of outages with late answers between them: how many those were."""
+    slow_shards: int = 0
+    """Always 0. JSON reports keep their fields."""
     has_all_asked: bool = False
     """Whether it has only some shards, but clients asked for no other, so that nothing was served."""
 
