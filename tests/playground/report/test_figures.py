@@ -68,7 +68,8 @@ def test_the_figures_agree_with_the_clients_history(seed):
         served = [one for one in asked if one.outcome == "ok" and one.ended_at <= end]
         assert (figures["requests"], figures["served"]) == (len(asked), len(served))
         assert f"{100 * len(served) // len(asked)}% of {len(asked)}" in report(result)
-        certain, possible = stale_bounds(history)
+        before_healing = [one for one in history if one.f != "get" or (one.ended_at or end + 1) <= end]
+        certain, possible = stale_bounds(before_healing)
         assert certain <= (figures["stale_reads"] or 0) <= (possible if service == "ring" else certain)
     logs = leading_replicas(run.session.world, "broker", "orders").values()
     kept = {record.value for replica in logs for batch in replica.log.batches for record in batch.records}
