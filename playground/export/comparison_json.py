@@ -95,9 +95,11 @@ def _figure(cell: Cell, column: Column) -> dict[str, Any]:
         return {}
     places = {"median": cell.median, "worst": cell.worst}
     readings = {name: reading for name, place in places.items() if (reading := cell.readings[place])}
-    return {name: reading.value for name, reading in readings.items()} | {
-        "worst_seed": column.runs[cell.worst].seed,
-        "repeat": repeat_of(column.runs[cell.worst]),
+    median_and_worst = {name: reading.value for name, reading in readings.items()}
+    worst_run = column.runs[cell.worst]
+    return median_and_worst | {
+        "worst_seed": worst_run.seed,
+        "repeat": repeat_of(worst_run),
         "at_least": [name for name, reading in readings.items() if reading.is_lower_bound],
         "values": [reading and reading.value for reading in cell.readings],
         "may_be_chance": cell.may_be_chance,

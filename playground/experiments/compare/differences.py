@@ -288,7 +288,8 @@ def answers_of(run: RunRecord) -> dict[str, ReportBlock]:
 
 def _answer_rows(columns: Sequence[Column]) -> Iterator[Row]:
     answers = [list(map(answers_of, column.runs)) for column in columns]
-    for label in dict.fromkeys(label for column in answers for run in column for label in run):
+    of_all_runs = [run for column in answers for run in column]
+    for label in dict.fromkeys(label for run in of_all_runs for label in run):
         cells = (_answer_cell([run.get(label) for run in column]) for column in answers)
         yield Row(label, {SERVICE: SHOWN}, visible(label), tuple(cells))
 
@@ -312,7 +313,8 @@ def violated_checks(run: RunRecord) -> list[str]:
 
 
 def _check_rows(columns: Sequence[Column]) -> Iterator[Row]:
-    for name in dict.fromkeys(name for column in columns for run in column.runs for name in violated_checks(run)):
+    runs = [run for column in columns for run in column.runs]
+    for name in dict.fromkeys(name for run in runs for name in violated_checks(run)):
         yield Row(name, {SERVICE: CHECK}, name, tuple(_check_cell(name, column.runs) for column in columns))
 
 

@@ -247,7 +247,7 @@ class Outages:
     def _widened(self, met: Sequence[Interval], down: Sequence[Interval]) -> Iterator[Interval]:
         """Extend each shard's outage to the time for which it was `down` while requests met the outages of others.
 
-        A shard that nobody asks is otherwise known to be down only while no request at all is served.
+        A shard without traffic is otherwise known to be down only while no request at all is served.
         """
         times = joined(times_of(met))
         starts = [time.start for time in times]

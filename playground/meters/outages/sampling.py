@@ -78,7 +78,7 @@ def diagnose(state: ServiceState) -> Diagnosis:
 
 
 def _disconnected(world: World, client: str, service: str) -> tuple[str, ...]:
-    """The servers to which a client has yet to reconnect, if it keeps a connection to each."""
+    """The servers to which a client has not reconnected yet, if it keeps a connection to each."""
     return getattr(client_of(world, client, service), "disconnected", ()) if world.transport is not None else ()
 
 
