@@ -120,35 +120,23 @@ class EachFault(Comparison):
     def _facts(self, verbose: bool) -> dict[str, Any]:
         survey = self._survey()
         report = FaultReport(survey, self._cure, Detail.FULL if verbose else Detail.USUAL)
+        stayed_down: list[dict[str, Any]] = []
+        kept_failing: list[dict[str, Any]] = []
+        kept_lagging: list[dict[str, Any]] = []
+        for effect in survey.harmful:
+            run = {"fault": str(effect.fault), "seed": effect.run.seed, "service": effect.service}
+            if effect.unavailabilities:
+                stayed_down.append({**run, "stoppages": effect.unavailabilities})
+            if effect.keeps_failing:
+                kept_failing.append({**run, "percent": effect.failing_percent})
+            kept_lagging += ({**run, "group": group} for group in effect.lagging_groups)
         return {
             "answer": survey.answer(),
             "assumptions": list(map(str, report.assumptions())),
             "rows": [row._asdict() for row in report.rows],
-            "stayed_down": [
-                {
-                    "fault": str(effect.fault),
-                    "seed": effect.run.seed,
-                    "service": effect.service,
-                    "stoppages": effect.unavailabilities,
-                }
-                for effect in survey.harmful
-                if effect.unavailabilities
-            ],
-            "kept_failing": [
-                {
-                    "fault": str(effect.fault),
-                    "seed": effect.run.seed,
-                    "service": effect.service,
-                    "percent": effect.failing_percent,
-                }
-                for effect in survey.harmful
-                if effect.keeps_failing
-            ],
-            "kept_lagging": [
-                {"fault": str(effect.fault), "seed": effect.run.seed, "service": effect.service, "group": group}
-                for effect in survey.harmful
-                for group in effect.lagging_groups
-            ],
+            "stayed_down": stayed_down,
+            "kept_failing": kept_failing,
+            "kept_lagging": kept_lagging,
             "cure": self._cure and self._cure.facts(),
             "watch": report.watch,
         }
