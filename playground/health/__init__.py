@@ -29,6 +29,7 @@ lazy from .causes import (
     CLOSED,
     DEGRADED,
     DISCONNECTED,
+    ELECTIONS,
     FENCED,
     NEW_REPLICA,
     NO_SPACE,
@@ -85,7 +86,7 @@ lazy from .holdings import (
 lazy from .lag_history import LagHistory, LagRecorder
 lazy from .member_changes import Caveat, ChangeStage, ChangeStatus, Obstacle
 lazy from .phases import LEAST_SHARE, SHORTEST, Phase, Phases
-lazy from .request_paths import Obstacles, RequestPaths
+lazy from .request_paths import VOTERS, Obstacles, RequestPaths
 lazy from .response import Response, Stage, degraded, done, response_of, stuck, working
 lazy from .servers import CUT_OFF, PARTLY_CUT_OFF, SPLIT, LinkGap, Servers, UnavailableNodes, degradation
 lazy from .slow_threshold import (

@@ -56,7 +56,7 @@ CLAUSES = {
     Reason.SLOW_LEADER_DISK: "the leader {names_are} blocked on disk I/O ({subject} per sync), which delays heartbeats",
     Reason.FULL_DISK: "{names_are} out of disk space and cannot persist writes",
     Reason.SLOW_NODE: "{names_are} slow to process messages ({subject} each)",
-    Reason.DEGRADED_LINK: "requests are delayed by {subject}{on_links}",
+    Reason.DEGRADED_LINK: "{traffic} are delayed by {subject}{on_links}",
     Reason.STILL_IN_TRANSIT: "the network has recovered, but delayed packets are still in transit{on_links}",
     Reason.BANDWIDTH: "messages are queued behind a bandwidth limit of {subject}{on_links}",
     Reason.FIRST_FETCH: "replication has not yet resumed{on_links} after a leader change",
@@ -78,8 +78,8 @@ STATE_LABELS = {
 """The displayed form of `Missing.state`, where it differs. The values appear in JSON and must not change."""
 
 
-def in_words(cause: Cause | None) -> str:
-    """The cause as a clause; empty if there is none."""
+def in_words(cause: Cause | None, *, traffic: str = "requests") -> str:
+    """Format the cause as a clause; empty if there is none. `traffic` names the messages that a link delays."""
     if cause is None:
         return ""
     missing = together(_states(cause.missing))
@@ -93,6 +93,7 @@ def in_words(cause: Cause | None) -> str:
         new_replicas=_new_replicas(cause.missing),
         on_links=_on_links(cause.missing),
         subject=cause.subject,
+        traffic=traffic,
         error=f" ({cause.subject})" if cause.subject else "",
         present=cause.present,
         total=cause.total,
@@ -106,7 +107,11 @@ def in_words(cause: Cause | None) -> str:
         clause += f", and there is no faster quorum because {together(_states(cause.unavailable))}"
     if cause.lacks_controller:
         clause += ", and the controller quorum is also lost"
-    return f"{clause} ({cause.timeout})" if cause.timeout else clause
+    if cause.timeout:
+        clause += f" ({cause.timeout})"
+    if cause.hindrance:
+        clause += f", while {in_words(cause.hindrance, traffic='votes')}"
+    return clause
 
 
 def state_label(state: str) -> str:

@@ -87,6 +87,8 @@ class Reason(StrEnum):
 
 OF_MISSING_ALONE = (Reason.CLIENT_CUT_OFF, Reason.TOO_FEW_IN_SYNC, Reason.NO_REPLICA, Reason.NO_REPLICA_IN_SYNC)
 """The reasons that hold for as long as their nodes are missing."""
+ELECTIONS = (Reason.ELECTION, Reason.LEADER_LOST, Reason.LEADER_DEPOSED, Reason.CONTROLLER_ELECTION)
+"""The reasons that an election ends."""
 
 NO_SPACE = "out of disk space"
 OUT_OF_SYNC = "out of sync"
@@ -132,6 +134,8 @@ class Cause(Record, frozen=True):
     """For an election: the number of its terms in which the votes were split."""
     unavailable: tuple[Missing, ...] = ()
     """For a slow replica: the replicas that would otherwise form a quorum without it."""
+    hindrance: Cause | None = None
+    """For an election: the slow or lossy nodes and links that no quorum of voters could avoid."""
 
     @property
     def nodes(self) -> set[str]:
@@ -181,10 +185,11 @@ def common_cause(causes: Iterable[Cause]) -> Cause:
             by_node.setdefault(absentee.node, Counter())[absentee] += counts[cause]
     missing = sorted(map(_common_absence, by_node.values()))
     split_votes = max(cause.split_votes for cause in alike)
-    unavailable = max(alike, key=counts.__getitem__).unavailable
+    commonest = max(alike, key=counts.__getitem__)
+    unavailable = commonest.unavailable
     gone = {absentee.node for absentee in unavailable}
     missing = [replace(absentee, peers=_without(absentee.peers, gone)) for absentee in missing]
-    return replace(rule, missing=tuple(missing), split_votes=split_votes, unavailable=unavailable)
+    return replace(commonest, missing=tuple(missing), split_votes=split_votes)
 
 
 def _without(peers: tuple[str, ...], gone: Collection[str]) -> tuple[str, ...]:
@@ -194,7 +199,7 @@ def _without(peers: tuple[str, ...], gone: Collection[str]) -> tuple[str, ...]:
 
 def rule_of(cause: Cause) -> Cause:
     """Return a cause without the nodes that it names, and without what it counts."""
-    return replace(cause, missing=(), split_votes=0, unavailable=())
+    return replace(cause, missing=(), split_votes=0, unavailable=(), hindrance=None)
 
 
 def _common_absence(counts: Counter[Missing]) -> Missing:

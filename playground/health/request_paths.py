@@ -36,6 +36,8 @@ class Obstacle(NamedTuple):
 
 Obstacles = Mapping[str, Mapping[str, Obstacle]]
 """The worst obstacle by client and shard. `WHOLE` stands for all shards."""
+VOTERS = "(voters)"
+"""Stands for a client in `Obstacles` during an election, with the obstacle that every candidate meets."""
 
 
 class _Quorum(NamedTuple):
@@ -98,6 +100,21 @@ class RequestPaths:
         on_path = [*self._by_nodes.get((client,), ()), *self._on_hop(client, coordinator)]
         quorum = self._quorum(route.replicas, len(route.replicas) - route.needed, coordinator)
         return self._worst(on_path, [quorum], "")
+
+    def of_election(self, state: ServiceState) -> Obstacle | None:
+        """Return the obstacle of the candidate with the fastest quorum; None if some candidate has no obstacle."""
+        voters = state.voters
+        missing = self._servers.missing(voters)
+        present = [name for name in voters if name not in missing]
+        spare = sum(state.has_quorum(present[count:]) for count in range(1, len(present)))
+        found = []
+        for candidate in present:
+            own = self._by_nodes.get((candidate,), ())
+            obstacle = self._worst(own, [self._quorum(present, spare, candidate)], "")
+            if obstacle is None:
+                return None
+            found.append(obstacle)
+        return min(found, key=lambda obstacle: obstacle.delay, default=None)
 
     def _with_head_of_line_blocking(self, obstacles: dict[str, Obstacle]) -> dict[str, Obstacle]:
         """Extend each obstacle to the other shards of its leader, whose requests share one TCP connection with it."""

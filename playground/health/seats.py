@@ -23,7 +23,8 @@ class Seat:
         self.former = ""
         """The server from which the present leader took over; empty if it is the first, or has followed itself."""
         self.changes = 0
-        """How often another server took over."""
+        """How often another server was assigned, even if it could not work as the leader."""
+        self._assigned = ""
         self.longest_gap = 0
         """The longest time from one leader to the next. The wait for the first does not count."""
         self.why = ""
@@ -42,11 +43,16 @@ class Seat:
         self.former = ""
         if leader and self.last not in ("", leader):
             self.former = self.last
-            self.changes += 1
         self.leader = leader
         self.last = leader or self.last
         self.since = at
         self.why = ""
+
+    def assign(self, leader: str) -> None:
+        """Note that the metadata name this running server as the leader; an empty name changes nothing."""
+        if leader and self._assigned not in ("", leader):
+            self.changes += 1
+        self._assigned = leader or self._assigned
 
     def time_vacant(self, now: int) -> int:
         """The total time without a leader."""

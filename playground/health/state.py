@@ -281,6 +281,11 @@ class ServiceState:
         return {}
 
     @property
+    def isolated_leaders(self) -> Mapping[Any, str]:
+        """The assigned leader of each shard for which `shard_leaders` has none, if that server runs."""
+        return {}
+
+    @property
     def has_stuck_shards(self) -> bool:
         """Whether some or all shards cannot take writes, despite an occasional success. The `status` explains why."""
         return False

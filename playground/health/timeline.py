@@ -196,10 +196,12 @@ class Timeline:
         if not state.leader:
             self.seat.why = state.why_leaderless or self.seat.why
         shards = state.shard_leaders
+        isolated = state.isolated_leaders
         for shard, leader in shards.items():
             if shard not in self.shards:
                 self.shards[shard] = Seat(now)
             self.shards[shard].give(leader, now if leader else lost_at)
+            self.shards[shard].assign(leader or isolated.get(shard, ""))
         if len(shards) < len(self.shards):
             self.shards = {shard: self.shards[shard] for shard in shards}
 

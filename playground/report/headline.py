@@ -235,8 +235,11 @@ def _leader_outcome(overview: Overview) -> Iterator[str]:
 
 def _data_outcome(services: Sequence[ServiceFigures]) -> Iterator[str]:
     moves = [move for figures in services for move in figures.moves if move.kind.is_data and move.gained]
-    if any(move.is_open and move.pending for move in moves):
+    unfinished = {move.kind for move in moves if move.is_open and move.pending}
+    if Held.COPIES in unfinished:
         yield "Data was still moving when the run ended."
+    elif unfinished:  # Its replicas may all have caught up.
+        yield "A reassignment was still in progress when the run ended."
     elif any(move.is_open for move in moves):
         yield "All data had been copied when the run ended, but the change had not completed."
     elif moves:

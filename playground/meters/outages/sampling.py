@@ -15,6 +15,7 @@ from playground.health import (
     LONG,
     OVERLOADED,
     QUEUED,
+    VOTERS,
     WHOLE,
     Bottleneck,
     Cause,
@@ -203,6 +204,9 @@ class ObstacleSampler:
                     self._remember(client, route.request_id, RouteObstacle(obstacle.cause, obstacle.delay, now))
                     if route.shard not in own or own[route.shard].delay < obstacle.delay:
                         own[route.shard] = obstacle
+        is_electing = timeline.kind.has_leaders and not timeline.seat.leader
+        if bottlenecks and is_electing and (obstacle := self._paths.of_election(timeline.state())):
+            obstacles[VOTERS] = {WHOLE: obstacle}
         return obstacles
 
     def _remember(self, client: str, request_id: int, found: RouteObstacle) -> None:

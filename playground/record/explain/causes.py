@@ -14,6 +14,7 @@ from playground.health import (
     CLIENT_IDLE_TIME,
     CUT_OFF,
     DISCONNECTED,
+    ELECTIONS,
     OVERLOADED,
     WHOLE,
     Cause,
@@ -21,7 +22,7 @@ from playground.health import (
     Reason,
     common_cause,
 )
-from playground.record.explain.request_causes import with_obstacles
+from playground.record.explain.request_causes import election_obstacle, with_obstacles
 from playground.record.figures import CausePhase, Outage
 from playground.record.measured.diagnosis import Diagnosis
 from playground.record.measured.intervals import Interval
@@ -58,15 +59,18 @@ def phases_of(interval: Interval, context: ServiceContext, clients: Collection[s
 
 def all_phases_of(interval: Interval, context: ServiceContext, clients: Collection[str]) -> list[CausePhase]:
     """Return the `phases_of` an outage, together with the slow disks, nodes and links that explain the rest of it."""
-    phases = [_with_split_votes(phase, context) for phase in phases_of(interval, context, clients)]
+    phases = [_with_course_of_election(phase, context) for phase in phases_of(interval, context, clients)]
     return with_obstacles(phases, interval, context, clients)
 
 
-def _with_split_votes(phase: CausePhase, context: ServiceContext) -> CausePhase:
-    if phase.cause.reason not in (Reason.ELECTION, Reason.LEADER_LOST, Reason.LEADER_DEPOSED):
+def _with_course_of_election(phase: CausePhase, context: ServiceContext) -> CausePhase:
+    """Add what has prolonged an election: split votes, and any obstacle that lasted for a good part of it."""
+    if phase.cause.reason not in ELECTIONS:
         return phase
-    count = sum(phase.since <= at < phase.until for at in context.split_votes)
-    return replace(phase, cause=replace(phase.cause, split_votes=count))
+    split_votes = sum(phase.since <= at < phase.until for at in context.split_votes)
+    obstacle = election_obstacle(context, range(phase.since, phase.until))
+    hindrance = obstacle.cause if obstacle and obstacle.length >= LEAST_SHARE * phase.length else None
+    return replace(phase, cause=replace(phase.cause, split_votes=split_votes, hindrance=hindrance))
 
 
 def _has_reconnected(cut_off: set[str], diagnosis: Diagnosis) -> bool:

@@ -2,7 +2,18 @@
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
-from playground.health import CLIENT_IDLE_TIME, HOPS, LONG, VERY_LONG, WHOLE, Cause, Reason, common_cause, rule_of
+from playground.health import (
+    CLIENT_IDLE_TIME,
+    HOPS,
+    LONG,
+    VERY_LONG,
+    VOTERS,
+    WHOLE,
+    Cause,
+    Reason,
+    common_cause,
+    rule_of,
+)
 from playground.record.figures import CausePhase
 from playground.record.measured.intervals import Interval, gaps_in, joined, times_of
 from playground.record.measured.service_context import ServiceContext
@@ -62,6 +73,13 @@ def with_obstacles(
             gaps += gaps_in(gap, [range(phase.since, phase.until)])
             shortest_gap = LONG * context.slow_threshold
     return sorted(found, key=lambda phase: phase.since)
+
+
+def election_obstacle(context: ServiceContext, election: range) -> CausePhase | None:
+    """Return the main obstacle of the voters in this time, if it is severe enough to explain an election so long."""
+    wait = min(len(election), VERY_LONG * context.slow_threshold)
+    samples = list(_obstacle_phases(context, [VOTERS], WHOLE, election, wait, prefers_shared=False))
+    return _longest_phase(samples) if samples else None
 
 
 def _obstacle_phases(

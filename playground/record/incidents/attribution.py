@@ -66,6 +66,8 @@ def attribute(phases: Sequence[CausePhase], since: int, until: int, index: Fault
         for fault in faults:
             needed_for[fault] += max(0, end - start)
     opening = changes[0][1][-1:] if changes else ()
+    if changes and phases[0].cause.reason is Reason.LEADER_UNKNOWN:  # It names no node, and no cause precedes it.
+        opening = tuple(index.behind_leader_change(phases[0].since)) or opening
     return Attribution(needed_for, until - since, opening)
 
 

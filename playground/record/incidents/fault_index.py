@@ -169,10 +169,12 @@ class FaultIndex:
         for absentee in (*cause.missing, *cause.unavailable):
             for fault in self._holding(absentee, cause, at):
                 nodes_held.setdefault(fault, set()).add(absentee.node)
+        if cause.hindrance:
+            nodes_held |= {fault: set() for fault in self.behind(cause.hindrance, at) if fault not in nodes_held}
         if cause.reason in (Reason.OVERLOAD, Reason.RETRY_OVERLOAD, Reason.FULL_QUEUES):
             nodes_held |= {fault: set() for fault in self._raised_loads(at)}
         if cause.reason is Reason.FIRST_FETCH:
-            nodes_held |= {fault: set() for fault in self._behind_leader_change(at)}
+            nodes_held |= {fault: set() for fault in self.behind_leader_change(at)}
         if cause.reason is Reason.CLIENT_CUT_OFF and self._is_sharded:
             nodes_held |= {fault: set() for client in cause.missing for fault in self._stops_within_reach(client, at)}
 
@@ -249,7 +251,7 @@ class FaultIndex:
                 links.append(link)
         return entry._replace(places=links)
 
-    def _behind_leader_change(self, at: int) -> list[FaultSpan]:
+    def behind_leader_change(self, at: int) -> list[FaultSpan]:
         """Return the last fault that stopped or cut off a node, if it is recent enough to have moved a leader."""
         recent = [fault for fault, part in self._entries if part.is_blocking and 0 <= at - part.since <= HANDOVER_TIME]
         return sorted(recent, key=_age)[-1:]

@@ -229,6 +229,8 @@ def _transfer(move: Move, time: range) -> str:
         verb = "is" if planned == 1 else "are"
         if move.moved == planned:
             return f"{subject} {verb} copied{way}, but the change has not completed"
+        if move.kind is Held.REPLICAS:  # A replica may have caught up, while its reassignment waits for the ISR.
+            return f"{subject} {verb} reassigned{way}, and the reassignment of {move.pending:,} has not completed"
         arrived = f"{move.moved:,} {'has' if move.moved == 1 else 'have'} arrived"
         return f"{subject} {verb} reassigned{way}, and {arrived} so far"
     text = f"{subject} {'moves' if planned == 1 else 'move'}{way} {_when(move, time)}"

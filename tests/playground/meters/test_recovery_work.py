@@ -2,7 +2,8 @@
 
 from types import SimpleNamespace
 
-from helpers.measured import MS, turn
+import pytest
+from helpers.measured import MS, script, turn
 
 from algorithms.machine import Save
 from algorithms.placement.ring import Member
@@ -11,6 +12,7 @@ from algorithms.ring.table import Ring
 from algorithms.ring.versions import NOTHING
 from nodes.faults import Kill
 from nodes.observation import Injected
+from playground.health import Held
 from playground.meters.recovery import RecoveryWork
 from playground.record.fault_spans import Removal
 from playground.system_api.registry import system_of
@@ -51,6 +53,22 @@ def test_the_first_election_is_no_recovery():
 def test_the_changes_of_leaders_of_all_shards_are_added_up():
     shards = {"a": SimpleNamespace(changes=2), "b": SimpleNamespace(changes=3)}
     assert Watched("broker", shards=shards).work.counts()["leader-changes"] == 5
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "steps",
+    [
+        "seed 9778; at 1s kill n2 n5 for 1s; at 2500ms hold n5 -> * for 2s; wait 4s",
+        "seed 1; at 1s kill n1 n2; wait 3s",
+        "seed 2; at 1s partition n1 n2 | rest for 2s; at 2200ms pause n3 for 2s; wait 5s",
+    ],
+)
+def test_the_leader_changes_are_those_that_the_moves_list(steps):
+    _, result = script(f'set services=["broker"]; {steps}'.replace("; ", "\n"), seed=None)
+    figures = result.figures["broker"]
+    handovers = [handover for move in figures.moves if move.kind is Held.LEADERS for handover in move.hand_overs]
+    assert figures.recovery["leader-changes"] == sum(it.new not in ("", it.old) for it in handovers) > 0
 
 
 def test_a_removal_lasts_from_the_first_server_that_knows_of_it_to_the_first_that_knows_of_the_return():

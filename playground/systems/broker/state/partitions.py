@@ -173,10 +173,15 @@ class PartitionState(ServiceState):
             for awaited, partitions in waiting.items()
         )
 
-    @property
+    @cached_property
     def shard_leaders(self) -> dict[TopicPartition, str]:
         gone = self.gone if self.leader else self.servers.missing(list(self.image.brokers))
         return {record.partition: "" if record.leader in gone else record.leader for record in self.partitions}
+
+    @property
+    def isolated_leaders(self) -> dict[TopicPartition, str]:
+        assigned = {key: self.image.partitions[key].leader for key, leader in self.shard_leaders.items() if not leader}
+        return {key: leader for key, leader in assigned.items() if self.servers.runs(leader)}
 
     @property
     def voters(self) -> tuple[str, ...]:

@@ -73,6 +73,29 @@ def test_an_election_counts_its_split_votes():
     assert cause.split_votes == after.term - before.term - 1 > 1
 
 
+@slow
+@pytest.mark.parametrize("hindrance", ["lose follower -- * 60%", "slow follower -- * 120ms", "disk follower slow 1s"])
+@pytest.mark.parametrize(("nodes", "is_needed"), [(3, True), (5, False)])
+def test_an_election_needs_the_fault_of_a_voter_only_if_no_quorum_can_avoid_that_voter(hindrance, nodes, is_needed):
+    steps = f"at 1s {hindrance} for 3s; at 1500ms kill leader; wait 3s"
+    _, result = run_of(f'seed 2; set services=["raft"]; set nodes={nodes}; {steps}')
+    outage = next(outage for outage in result.overview.incidents["raft"].outages if outage.faults)
+    assert (outage.faults[0].since == SECOND) == is_needed
+    assert outage.trigger.fault.verb == "kill"
+    assert (causes(outage)[0].hindrance is not None) == is_needed
+
+
+@slow
+def test_a_controller_election_needs_the_latency_between_the_last_two_voters():
+    steps = "at 1500ms pause n1 for 3s; at 1557ms slow n2 -- * 200ms; wait 2s"
+    found = incidents(f'seed 8941; set services=["broker"]; set nodes=3; {steps}')
+    elections = [
+        cause for incident in found for cause in causes(incident) if cause.reason is Reason.CONTROLLER_ELECTION
+    ]
+    assert elections
+    assert all(cause.hindrance.nodes == {"n2"} for cause in elections)
+
+
 def test_candidates_without_a_quorum_do_not_split_a_vote():
     run, _ = run_of('set services=["raft"]; set raft.pre_vote=false; wait 1s; partition n1 n2 | n3 n4 | n5; wait 2s')
     assert not [at for at in run.session.timelines["raft"].split_votes if SECOND < at < 3 * SECOND]

@@ -142,7 +142,7 @@ def test_partial_outages_that_leave_no_range_available_are_a_total_outage():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", cases(slow=[1, 14, 27, 415, 416], long=range(200, 240)))
+@pytest.mark.parametrize("seed", cases(slow=[1, 14, 27, 239, 415, 416], long=range(200, 239)))
 def test_no_outage_is_older_than_its_first_fault_and_no_request_is_served_in_a_total_one(seed):
     _, result = script(overlapping_script(seed), seed=seed)
     for service, record in result.overview.incidents.items():
