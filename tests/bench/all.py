@@ -38,6 +38,7 @@ BENCHES = (
     "idle.py",
     "startup.py",
     "chaos_script.py",
+    "growth.py",
     "screen.py",
     "in_browser.py",
     "travel.py",

@@ -113,7 +113,20 @@ VIEWS = {
 BREAKPOINTS = ("break on violation", "break when leader(raft) changes")
 
 
-class Measured(PlaygroundApp):
+class Painting(PlaygroundApp):
+    """The app without a terminal. It still renders each frame, which Textual would leave out."""
+
+    def __init__(self, screen: MainScreen) -> None:
+        super().__init__(screen)
+        self.painted = asyncio.Event()
+
+    def _display(self, screen: Screen[object], renderable: RenderableType | None) -> None:
+        if isinstance(renderable, CompositorUpdate):
+            renderable.render_segments(self.console)
+            self.painted.set()
+
+
+class Measured(Painting):
     """The app of a newcomer. `worked` is the processor time that its world has taken between the frames."""
 
     def __init__(self, speed: float | None) -> None:
@@ -121,7 +134,7 @@ class Measured(PlaygroundApp):
         run = new_cluster_run(spec, 1, AUTOMATIC if speed is None else pace(spec, config))
         super().__init__(MainScreen(run, config))
         self.main.start_when_ready(coached=True)
-        self.worked, self.painted = 0.0, asyncio.Event()
+        self.worked = 0.0
         self._work, run.work = run.work, self._counted  # type: ignore[method-assign]
 
     def _counted(self, seconds: float) -> bool:
@@ -130,12 +143,6 @@ class Measured(PlaygroundApp):
             return self._work(seconds)
         finally:
             self.worked += process_time() - began
-
-    def _display(self, screen: Screen[object], renderable: RenderableType | None) -> None:
-        """Without a terminal, Textual would leave this step out."""
-        if isinstance(renderable, CompositorUpdate):
-            renderable.render_segments(self.console)
-            self.painted.set()
 
 
 @asynccontextmanager
