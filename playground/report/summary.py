@@ -317,10 +317,10 @@ def _hint_remarks(end: EndState) -> tuple[str, ...]:
         return ()
     stored_phrase = f"{counted(stored, 'hint')} stored"
     cleared_at = end.recovery_finished_at.get("hints")
-    if cleared_at is None:  # Hints for one key are merged, so a count of the pending ones would be lower.
+    if cleared_at is None:
         return stored_phrase, "none delivered"
-    if pending := end.recovery_pending.get("hints", 0):
-        return stored_phrase, f"{pending:,} undelivered at the end"
+    if pending := end.recovery_pending.get("hints", 0):  # A node merges its hints for one replica of a key.
+        return stored_phrase, f"undelivered for {counted(pending, 'replica')} at the end"
     return stored_phrase, f"last delivered or expired at {instant(cleared_at)}"
 
 
