@@ -88,8 +88,9 @@ def is_listed(incident: Incident, overview: Overview) -> bool:
 
 
 def _is_brief_delay(incident: Incident) -> bool:
-    """Return whether it only delayed a few requests, which the headline and the request table show well enough."""
-    return incident.kind is IncidentKind.DEGRADATION and len(incident.slow) == len(incident.requests) < MANY
+    """Return whether it only delayed a few requests briefly, which the request table shows well enough."""
+    is_few = incident.kind is IncidentKind.DEGRADATION and len(incident.slow) == len(incident.requests) < MANY
+    return is_few and all(request.took < SECOND for request in incident.requests)
 
 
 def outage_table(overview: Overview, *, verbose: bool) -> OutageTable:

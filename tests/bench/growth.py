@@ -101,7 +101,8 @@ def command(line: str, size: Size) -> None:
     try:
         playground()
     except SystemExit as stop:
-        assert stop.code in (0, 1), f"playground {line} has exit code {stop.code}"
+        if stop.code not in (0, 1):
+            raise
 
 
 async def trio_test(size: Size) -> None:

@@ -182,7 +182,8 @@ class ShardOutages:
         if not self._context.is_sharded:
             return False
         slow = [client for (client, _), began in own.open.items() if now - began >= self._slow_threshold]
-        return len(slow) >= SEVERAL and {*self._users(now)} <= {*slow}
+        fewest = 1 if self._down is None else SEVERAL  # One client alone sends few requests to a shard.
+        return len(slow) >= fewest and {*self._users(now)} <= {*slow}
 
     def _outage_of(self, part: Part, own: _Unserved, now: int, is_open: bool) -> Iterator[Interval]:
         if not own.open and own.last_end == own.since and not own.bad:  # Its only request was served at once.

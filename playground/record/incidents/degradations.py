@@ -1,5 +1,6 @@
 """Groups the requests that failed or were slow outside all outages into incidents. Times are microseconds."""
 
+from bisect import bisect_left
 from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 
@@ -16,7 +17,7 @@ from playground.record.incidents.attribution import attribute
 from playground.record.incidents.fault_index import FaultIndex
 from playground.record.incidents.record import Incident, IncidentKind
 from playground.record.measured.requests import End, Request
-from playground.record.measured.service_context import MANY, SEVERAL
+from playground.record.measured.service_context import MANY, SEVERAL, ServiceContext
 
 BATCH = 250 * MS
 """A client's requests within this time share one search for their cause, because an overload has thousands."""
@@ -37,7 +38,7 @@ def degradations_of(
 ) -> Iterator[Incident]:
     """Yield an incident for each series of these `requests` that depends on the same faults."""
     by_faults: dict[tuple[FaultSpan, ...], list[_Batch]] = {}
-    for batch in _batches(requests, experience, outages, index):
+    for batch in _with_faults_of_neighbours(list(_batches(requests, experience, outages, index))):
         by_faults.setdefault(batch.faults, []).append(batch)
 
     for faults, batches in by_faults.items():
@@ -85,6 +86,19 @@ def _batches(
         yield _Batch(own, phase, faults)
 
 
+def _with_faults_of_neighbours(batches: Sequence[_Batch]) -> Iterator[_Batch]:
+    """Give a batch for which no sample shows a cause the faults that the batches before and after it share."""
+    explained = [batch for batch in batches if batch.faults]
+    starts = [batch.requests[0].began for batch in explained]
+    for batch in batches:
+        place = bisect_left(starts, batch.requests[0].began)
+        if batch.phase is None and not batch.faults and 0 < place < len(explained):
+            before, after = explained[place - 1 : place + 1]
+            if before.faults == after.faults and starts[place] - starts[place - 1] <= LONGEST_PAUSE:
+                batch = batch._replace(faults=before.faults)
+        yield batch
+
+
 def _waiting_phase(requests: Sequence[Request], client: str, time: range, experience: Experience) -> CausePhase | None:
     """Return what delayed these requests at first. A later obstacle counts only if no earlier one is known."""
     if obstacle := requests[0].obstacle:  # The obstacles of its client and shard may be those of other requests.
@@ -96,8 +110,23 @@ def _waiting_phase(requests: Sequence[Request], client: str, time: range, experi
     beginning = range(time.start, min(time.stop, requests[-1].began + LONG * experience.slow_threshold))
     phase = waiting_phase(context, [client], shard, [beginning], are_served=are_served)
     if phase is None and beginning != time:
-        return waiting_phase(context, [client], shard, [time], are_served=are_served)
+        phase = waiting_phase(context, [client], shard, [time], are_served=are_served)
+    if phase is None and not are_served:
+        return _crash_during(time, context)
     return phase
+
+
+def _crash_during(time: range, context: ServiceContext) -> CausePhase | None:
+    """Return the servers that stopped while a request was pending. It may have failed before any sample saw it."""
+    at = next((at for at in context.struck_at if at in time), None)
+    if at is None:
+        return None
+    before = context.diagnoses.at(at - 1)
+    for _, after in context.diagnoses.between(at, at + CLIENT_IDLE_TIME):  # An idle service is diagnosed rarely.
+        stopped = {*after.refusing} - {*before.refusing}
+        if missing := tuple(absentee for absentee in after.missing if absentee.node in stopped):
+            return CausePhase(Cause(Reason.OWN_SERVER_LOST, missing), at, at + 1)
+    return None
 
 
 def _overload_in(time: range, experience: Experience) -> CausePhase | None:

@@ -118,6 +118,8 @@ def _format_under_replication(period: UnderReplication, figures: ServiceFigures,
     where = _one_of(nodes) if len(nodes) <= FEW else f"at least one of {len(nodes):,} nodes"
     verb = "is" if period.count == 1 else "are"
     if not period.is_open:
+        if period.widened_at > period.since:  # The count is the peak.
+            subject = f"Up to {subject}"
         return f"{subject} {verb} missing a replica on {where} for {lasting(period.length)}."
     text = f"{subject} {verb} still missing a replica on {where}"
     down = figures.spread.down if figures.spread else ()

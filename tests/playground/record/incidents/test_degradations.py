@@ -5,8 +5,10 @@ from functools import cache
 import pytest
 from helpers.measured import scenario_of
 
+from algorithms.units import SECOND
 from nodes.observation import Turn
-from playground.report.outage_table import outage_table
+from playground.record import MANY
+from playground.report.outage_table import faults_text, outage_table
 from playground.runner.run import Run
 
 pytestmark = pytest.mark.slow
@@ -67,3 +69,26 @@ def test_the_table_counts_the_slow_requests_of_the_rows_that_it_omits():
     table = outage_table(overview, verbose=False)
     assert [row.faults for row in table.rows if row.service == "ring"] == [LIMIT]
     assert any(f" {len(lost)} slow" in note for note in table.notes)
+
+
+def test_a_request_that_a_crash_fails_before_any_sample_counts_under_the_fault_behind_the_crash():
+    overview, _ = played(f"{CASSANDRA}at 1s disk n1 fail\nwait 2s", 7485)
+    (incident,) = (incident for incident in overview.incidents["ring"].all if incident.failed)
+    assert commands(incident) == ["disk n1 fail"]
+    assert [phase.cause.nodes for phase in incident.period.phases] == [{"n1"}]
+
+
+def test_all_slow_requests_in_the_midst_of_a_single_fault_count_under_it():
+    overview, _ = played("at 1s lose * -- * 15% for 2s\nwait 2s", 6777)
+    (incident,) = overview.incidents["ring"].all
+    assert len(incident.slow) == overview.figures["ring"].slow
+
+
+def test_the_table_omits_no_incident_with_a_request_that_took_a_second():
+    steps = "at 1500ms isolate n4 for 1500ms\nat 2241ms slow n5 -- * 200ms for 3s\nat 2724ms isolate n3 for 700ms"
+    overview, _ = played(f'set services=["ring"]\n{steps}\nwait 2s', 5563)
+    incidents = overview.incidents["ring"].all
+    long = [incident for incident in incidents if any(request.took >= SECOND for request in incident.requests)]
+    assert any(len(incident.requests) < MANY for incident in long)
+    rows = outage_table(overview, verbose=False).rows
+    assert {faults_text(incident) for incident in long} <= {row.faults for row in rows}

@@ -98,6 +98,19 @@ def test_a_service_that_none_of_its_clients_can_reach_is_unavailable():
     assert result.figures["raft"].longest_outage == pytest.approx(2 * SECOND, abs=100 * MS)
 
 
+@pytest.mark.slow
+def test_a_response_from_another_shard_does_not_end_the_outage_of_a_client():
+    steps = "use production\nat 1s cut app1 -- n1 for 2500ms\nwait 3s"
+    _, result = script(steps, BROKER, "nodes=3", "workload.rate=4", seed=6767)
+    experience = result.overview.experiences["broker"]
+    served = [request for request in experience.requests if request.client == "app1" and request.is_served]
+    intervals = experience.log.of_clients["app1"]
+    assert len(intervals) == 2, "n1 leads two partitions."
+    for interval in intervals:
+        ends = [request.ended for request in served if interval.shard in request.shards]
+        assert interval.until == min(end for end in ends if end > interval.since)
+
+
 def test_a_client_that_is_cut_off_does_not_prolong_the_outage_of_a_shard():
     looks = {0: servers("a"), 500: servers(isolated=["c2"])}
     asks = [Ask(0, 700, End.FAILED), Ask(600, 3_000, End.FAILED, client="c2"), *healthy(3_000)]
