@@ -9,6 +9,7 @@ or `lingering` finds that an earlier step has caused it. Times are microseconds 
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -196,11 +197,9 @@ def _reactions_from(
         own_reactions[place] = summaries.reaction(place, lost_at)._replace(moves=moves[place])
     _attribute_overloads(own_reactions, own_boundaries)
 
-    reactions = {}
+    reactions = {touching[place]: reaction for place, reaction in own_reactions.items()}
     for number in range(first, len(boundaries)):
-        if number in touching:
-            reactions[number] = own_reactions[touching.index(number)]
-        else:
+        if number not in reactions:
             reactions[number] = _untouched(experience, boundaries[number].at)
     return reactions
 
@@ -265,30 +264,70 @@ def _figures_of(
     )
 
 
+@dataclass
+class _Part:
+    """The parts of a service's record that concern one step."""
+
+    incidents: list[Incident] = field(default_factory=list)
+    of_groups: list[GroupIncident] = field(default_factory=list)
+    stale_at: list[int] = field(default_factory=list)
+    others: list[Incident] = field(default_factory=list)
+    """The incidents of other steps that reach into its time, or whose requests do."""
+    other_lags: list[GroupIncident] = field(default_factory=list)
+    contributed: list[Incident] = field(default_factory=list)
+    """The outages of other steps that also need one of its faults."""
+
+
 class _Summaries:
     """Divides the experience and the incidents of one service among the steps that can affect it."""
 
     def __init__(self, experience: Experience, record: Incidents, boundaries: Sequence[Boundary], end: int) -> None:
         self._experience = experience
-        self._boundaries = boundaries
         self._times = times_between(boundaries, end)
         self._has_several_groups = len(record.groups) > 1
-        self._group_incidents = [(self._step_of(it.trigger, it.since), it) for it in record.of_groups]
-        self._incidents = [
-            (self._step_of(incident.trigger, incident.period.since), incident) for incident in record.all
-        ]
-        self._stale_at: dict[int, list[int]] = {}
+        self._starting: dict[FaultSpan, int] = {}
+        self._ending: dict[FaultSpan, int] = {}
+        for place, boundary in reversed(list(enumerate(boundaries))):
+            self._starting |= dict.fromkeys(boundary.faults, place)
+            self._ending |= dict.fromkeys(boundary.ended, place)
+
+        self._parts = [_Part() for _ in boundaries]
+        for incident in record.all:
+            self._add(incident)
+        for of_group in record.of_groups:
+            own = self._step_of(of_group.trigger, of_group.since)
+            self._parts[own].of_groups.append(of_group)
+            for place in self._steps_during(of_group.since, of_group.until) if of_group.impact.lag else ():
+                if place != own:
+                    self._parts[place].other_lags.append(of_group)
         for read in record.stale_reads:
-            self._stale_at.setdefault(self._step_of(read.trigger, read.at), []).append(read.at)
+            self._parts[self._step_of(read.trigger, read.at)].stale_at.append(read.at)
+
+    def _add(self, incident: Incident) -> None:
+        own = self._step_of(incident.trigger, incident.period.since)
+        self._parts[own].incidents.append(incident)
+
+        since = min([incident.period.since, *(request.began for request in incident.requests)])
+        until = max([incident.period.until, *(request.ended for request in incident.requests)])
+        for place in self._steps_during(since, until):
+            if place != own:
+                self._parts[place].others.append(incident)
+        if incident.is_outage:
+            for place in {self._starting.get(fault, own) for fault in incident.faults} - {own}:
+                self._parts[place].contributed.append(incident)
+
+    def _steps_during(self, since: int, until: int) -> range:
+        first = bisect_left(self._times, since, key=lambda time: time.stop)
+        return range(first, bisect_right(self._times, until, key=lambda time: time.start))
 
     def _step_of(self, trigger: Trigger | None, at: int) -> int:
         """Return the step that has the trigger, or else the step at the instant `at`."""
         if trigger is not None:
             at = trigger.at
             is_partial_end = trigger.is_end and at < trigger.fault.until
-            for place, boundary in enumerate(() if is_partial_end else self._boundaries):
-                if trigger.fault in (boundary.ended if trigger.is_end else boundary.faults):
-                    return place
+            steps = self._ending if trigger.is_end else self._starting
+            if not is_partial_end and trigger.fault in steps:
+                return steps[trigger.fault]
         return max(0, bisect_right(self._times, at, key=lambda time: time.start) - 1)
 
     def reaction(self, place: int, lost_at: Sequence[int]) -> Reaction:
@@ -296,25 +335,22 @@ class _Summaries:
         experience = self._experience
         slow_threshold = experience.slow_threshold
         time = self._times[place]
-        own = [incident for step, incident in self._incidents if step == place]
-        others = [incident for step, incident in self._incidents if step != place]
+        part = self._parts[place]
+        own = part.incidents
         outages = [incident for incident in own if incident.is_outage]
 
         requests = self._prompt_requests(time)
         requests += (request for incident in own if not incident.is_outage for request in incident.requests)
-        stale_at = self._stale_at.get(place, [])
-        faults = self._boundaries[place].faults
-        inherited = [incident for incident in others if incident.period.since < time.start < incident.period.until]
-        of_others = (request for incident in others for request in incident.requests)
+        inherited = [other for other in part.others if other.period.since < time.start < other.period.until]
+        of_others = (request for incident in part.others for request in incident.requests)
         has_older_waits = any(request.began < time.start < request.ended - slow_threshold for request in of_others)
-        contributed = [it for it in others if it.is_outage and any(fault in it.faults for fault in faults)]
 
         # A command follows the turns of its instant.
         lost = [at for at in lost_at if time.start < at <= time.stop]
         elected = [leadership for leadership in experience.elected if time.start < leadership.since <= time.stop]
-        of_groups = [incident for step, incident in self._group_incidents if step == place]
+        of_groups = part.of_groups
         return Reaction(
-            figures=_figures_of(experience, requests, outages, len(stale_at)),
+            figures=_figures_of(experience, requests, outages, len(part.stale_at)),
             failed_in_outages=[request for outage in outages for request in outage.failed],
             lost=lost,
             elected=elected,
@@ -322,14 +358,14 @@ class _Summaries:
             behind=[it.wait for it in of_groups if it.wait and it.kind is GroupIncidentKind.LAG],
             held_back=[it.wait for it in of_groups if it.wait and it.kind is GroupIncidentKind.HELD_BACK],
             has_requests=time.start >= experience.forgotten_until,
-            is_harmed_already=self._is_harmed_by(others, place),
+            is_harmed_already=self._is_harmed_by_others(place),
             has_older_waits=has_older_waits,
             time=time,
             back_at=_back_at(inherited, time),
             load=load_in(experience.load, time) if experience.load else StepLoad(),
             incidents=own,
-            stale_at=stale_at,
-            contributed=contributed,
+            stale_at=part.stale_at,
+            contributed=part.contributed,
             unassigned=sum(not pause.successor for incident in of_groups for pause in incident.pauses),
             group_incidents=of_groups,
             has_several_groups=self._has_several_groups,
@@ -343,17 +379,17 @@ class _Summaries:
         slow_threshold = self._experience.slow_threshold
         return [request for request in requests[first:last] if not request.is_troubled(slow_threshold)]
 
-    def _is_harmed_by(self, others: Sequence[Incident], place: int) -> bool:
+    def _is_harmed_by_others(self, place: int) -> bool:
         """Return whether the incidents of other steps, or their stale reads, reach into the time of this step."""
         time = self._times[place]
+        part = self._parts[place]
         since = time.start + self._experience.slow_threshold
-        if any(incident.period.since < time.stop and since <= incident.period.until for incident in others):
+        if any(incident.period.since < time.stop and since <= incident.period.until for incident in part.others):
             return True
         stale_at = self._experience.stale_at
         if bisect_left(stale_at, time.start) < bisect_left(stale_at, time.stop):
             return True
-        of_groups = (incident for step, incident in self._group_incidents if step != place and incident.impact.lag)
-        return any(incident.since < time.stop and since < incident.until for incident in of_groups)
+        return any(incident.since < time.stop and since < incident.until for incident in part.other_lags)
 
 
 def _back_at(inherited: Sequence[Incident], time: range) -> int | None:

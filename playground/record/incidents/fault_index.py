@@ -5,6 +5,7 @@ Matching the two by state, place and time is exact where a guess from the names 
 rest` names n3 too, and `kill n1 n2` still names n1 after its restart.
 """
 
+from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -123,16 +124,19 @@ class FaultIndex:
             span for span in spans if span.is_command and span.touches(service) and span not in self._repeats
         ]
         self._entries: list[tuple[FaultSpan, FaultPart]] = []
+        self._parts: dict[FaultSpan, list[FaultPart]] = {}
         self._by_node: dict[str, list[_Entry]] = {}
         self._found: dict[tuple[Cause, int], tuple[FaultSpan, ...]] = {}
         for span in spans:
             if span.parts and span.touches(service):
                 self._add(span, service)
+        self._instants = sorted({at for _, part in self._entries for at in (part.since, part.until)})
 
     def _add(self, span: FaultSpan, service: str) -> None:
         fault = self._repeats.get(span, span) if span.is_command else self._origin_of_halt(span)
         for part in span.parts:
             self._entries.append((fault, part))
+            self._parts.setdefault(fault, []).append(part)
             places: dict[str, list[Place]] = {}
             for place in part.places:
                 if part.target is not Target.SERVICE or place[1] == service:
@@ -155,8 +159,7 @@ class FaultIndex:
 
     def changes_in(self, since: int, until: int) -> list[int]:
         """Return the instants within this time at which a part of some fault started or ended, in order."""
-        instants = {at for _, part in self._entries for at in (part.since, part.until)}
-        return sorted(at for at in instants if since < at < until)
+        return self._instants[bisect_right(self._instants, since) : bisect_left(self._instants, until)]
 
     def behind(self, cause: Cause, at: int) -> tuple[FaultSpan, ...]:
         """Return the faults that a cause needs at this instant, oldest first."""
@@ -195,7 +198,7 @@ class FaultIndex:
 
     def _stopped_by(self, faults: Collection[FaultSpan], at: int) -> set[str]:
         """Return the nodes whose processes these faults keep stopped at this instant."""
-        parts = [part for fault, part in self._entries if fault in faults and part.since <= at < part.until]
+        parts = [part for fault in faults for part in self._parts.get(fault, ()) if part.since <= at < part.until]
         stops = [part for part in parts if (part.target, part.harm) == (Target.PROCESS, Harm.STOPS)]
         return {place[0] for part in stops for place in part.places}
 
@@ -281,8 +284,7 @@ class FaultIndex:
 
         An incident can start up to `margin` before its action, with a request that was in flight.
         """
-        parts = [part for owner, part in self._entries if owner is fault]
-        end = max((part.until for part in parts), default=fault.until)
+        end = max((part.until for part in self._parts.get(fault, ())), default=fault.until)
         if fault.since + margin < fault.until <= end <= since:
             return Trigger(fault, fault.until, is_end=True)
         return Trigger(fault, fault.since)
