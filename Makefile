@@ -108,11 +108,8 @@ docs: $(VENV)/.installed-docs
 	@echo build/docs/index.html
 
 # All benchmarks take over an hour. Some of them: make bench ONLY='startup "memory --seconds 60"'
-# The targets for speed-ups refer to the commit BEFORE; BEFORE= leaves those rows out.
-BEFORE ?= f575810
-
 bench: $(VENV)/.installed-bench
-	$(BIN)/python tests/bench/all.py $(ONLY) --before '$(BEFORE)'
+	$(BIN)/python tests/bench/all.py $(ONLY)
 
 # Commit B against commit A, also with ONLY: make bench-compare A=HEAD~5 B=HEAD
 A ?= HEAD~1

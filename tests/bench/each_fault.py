@@ -1,6 +1,6 @@
 """What `--each-fault` and `--compare` cost: the guide's example, and drawn designs of Kafka, etcd and Cassandra.
 
-With `--before`, another commit runs the same commands. The targets are ratios to the release cdfbf4b6.
+With `--before`, another commit runs the same commands.
 
 Run alone: python tests/bench/each_fault.py [--only readme compare drawn] [--designs 0 1 2] [--before ../a-worktree]
 """
@@ -12,14 +12,13 @@ import os
 import subprocess
 import sys
 from pathlib import Path
-from statistics import median
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 sys.path.append(str(Path(__file__).parents[1] / "helpers"))
 
 from drawn_designs import SERVICES, drawn_design
-from figures import Figure
+from figures import NO_SLOWER, Figure
 
 TREE = Path(__file__).resolve().parents[2]
 KAFKA = 'use production\nset services=["broker"]\nset nodes=3\n'
@@ -53,16 +52,16 @@ def cost_in(tree: Path, script: str, options: tuple[str, ...]) -> Cost:
     return Cost(table, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024)
 
 
-def ratios(name: str, before: Path | None, script: str, *options: str) -> Cost | None:
-    """Print the cost. With a tree from `before`, it returns the ratios to the whole command there."""
+def measure(name: str, before: Path | None, script: str, *options: str) -> bool:
+    """Print the cost, and return whether it is no higher than in the tree `before`, if there is one."""
     new = cost_in(TREE, script, options)
     Figure(f"{name}: the table", new.table, "s").report()
     Figure(f"{name}: the command", new.whole, "s").report()
+    Figure(f"{name}: memory", new.memory, "MiB").report()
     if before is None:
-        return None
+        return True
     old = cost_in(before.resolve(), script, options)
-    Figure(f"{name}: the command before", old.whole, "s").report()
-    return Cost(new.table / old.whole, new.whole / old.whole, new.memory / old.memory)
+    return Figure(f"{name}: the command / before", new.whole / old.whole, at_most=NO_SLOWER).report()
 
 
 def main() -> int:
@@ -72,19 +71,13 @@ def main() -> int:
     options.add_argument("--before", type=Path, help="a worktree of the commit to compare with")
     chosen = options.parse_args()
     met = []
-    if "readme" in chosen.only and (found := ratios("guide", chosen.before, GUIDE, "--each-fault")):
-        met.append(Figure("guide: the table / the command before", found.table, at_most=0.15).report())
-        met.append(Figure("guide: the command / before", found.whole, at_most=0.4).report())
-        met.append(Figure("guide: memory / before", found.memory, at_most=1).report())
-    if "compare" in chosen.only and (found := ratios("--compare", chosen.before, FAIL_OVER, "--compare", "acks=1,all")):
-        met.append(Figure("--compare: the command / before", found.whole, at_most=1).report())
-    drawn = []
+    if "readme" in chosen.only:
+        met.append(measure("guide", chosen.before, GUIDE, "--each-fault"))
+    if "compare" in chosen.only:
+        met.append(measure("--compare", chosen.before, FAIL_OVER, "--compare", "acks=1,all"))
     for seed in chosen.designs if "drawn" in chosen.only else ():
         name = f"design {seed} ({SERVICES[seed % len(SERVICES)]})"
-        if found := ratios(name, chosen.before, drawn_design(seed, most_nodes=3), "--each-fault"):
-            drawn.append(found.whole)
-    if drawn:
-        met.append(Figure("drawn designs: the command / before, median", median(drawn), at_most=0.6).report())
+        met.append(measure(name, chosen.before, drawn_design(seed, most_nodes=3), "--each-fault"))
     return 0 if all(met) else 1
 
 

@@ -9,6 +9,8 @@ from typing import NamedTuple
 
 FILE = "BENCH_FIGURES"  # The screen would refuse a name with PLAYGROUND_ as an unknown setting.
 """The environment variable with the file that collects the figures, a line of JSON each."""
+NO_SLOWER = 1.1
+"""The highest ratio of a cost to its cost in another commit that noise explains."""
 
 
 class Figure(NamedTuple):

@@ -15,7 +15,6 @@ import subprocess
 import sys
 from collections import defaultdict
 from collections.abc import Callable
-from contextlib import suppress
 from pathlib import Path
 from statistics import median
 from time import process_time
@@ -67,8 +66,7 @@ def cost(run: LiveRun, key: str, node: str = "n1", service: str = "raft", line: 
     controls.selection.configure_mock(node=node, service=service)
     controls.view.picked_event.return_value = line
     view = Viewpoint(("ring", "raft", "broker"), node, service)
-    with suppress(AttributeError):  # An older tree has no table whose cell could choose another service.
-        view.is_tile_chosen = True
+    view.is_tile_chosen = True
     controls.view.viewpoint = view
     controls.view.still.return_value = Board().take(run, view)
     controls.voice.attempt = lambda action: action()

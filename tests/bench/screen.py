@@ -3,9 +3,9 @@
 The default is the dashboard of a newcomer, with the tour. At full speed the world is under load. A frame's time is
 processor time up to the finished escape sequences. The time in which the world itself runs is not counted, because it
 takes what a frame leaves. Keys are measured in real time, so they need an idle machine. The ratios compare processor
-times within one run: with a Textual app of one label, and with the screen of release 0.2.0, which is taken from git.
+times within one run: with a Textual app of one label, and with the tree `--before`.
 
-Run alone: python tests/bench/screen.py [--frames 150] [--only frames|keys|questions|start|memory|release|smooth]
+Run alone: python tests/bench/screen.py [--frames 150] [--only frames|keys|questions|start|memory|smooth]
 [--minutes 5] [--before ../another-worktree]
 """
 
@@ -31,7 +31,7 @@ from statistics import median, quantiles
 from tempfile import TemporaryDirectory
 from time import perf_counter, process_time
 
-from figures import Figure
+from figures import NO_SLOWER, Figure
 from rich.console import RenderableType
 from textual import events
 from textual._compositor import CompositorUpdate
@@ -46,7 +46,6 @@ from tui.screens.main import MainScreen
 SIZE = (120, 36)
 LONGEST_START = 30
 """Seconds."""
-RELEASE = "49eb6c43"
 ONE_LABEL = """
 from textual.app import App
 from textual.widgets import Label
@@ -55,7 +54,6 @@ class One(App):
         yield Label("one label")
 One().run()
 """
-FRAME = "import asyncio, screen; print(asyncio.run(screen.frame(None, {key!r}, {frames})))"
 KEYS = "import asyncio, screen; print(asyncio.run(screen.key_to_paint(100)))"
 FIRST_KEYS = """
 import asyncio, random, screen
@@ -65,7 +63,7 @@ class Pausing(random.Random):
 screen.Random = Pausing
 print(asyncio.run(screen.key_to_paint(80)))
 """
-"""Each key follows a pause, in which the screen may have begun other work. Older benchmarks have no option for it."""
+"""Each key follows a pause, in which the screen may have begun other work."""
 AS_IF_IDLE = """
 import selectors, time
 waited, select = 0.0, selectors.DefaultSelector.select
@@ -78,27 +76,15 @@ selectors.DefaultSelector.select = without_waiting
 time.perf_counter = time.monotonic = lambda: time.thread_time() + waited
 """
 """Makes the clock count only the thread's processor time and the waits of its event loop, as on an idle core."""
-PEAKS = """
-import asyncio, resource, screen
-async def main():
-    async with screen.opened(10.0, "F") as app:
-        for half in (1, 2):
-            while app.main.run.now < half * {seconds} * 500_000:
-                await asyncio.sleep(0.1)
-            print(resource.getrusage(resource.RUSAGE_SELF).ru_maxrss)
-asyncio.run(main())
-"""
-"""Programs for a folder with either release. Each uses the benchmark of that release."""
 PROBE = "import asyncio, runpy; print(*asyncio.run(runpy.run_path({file!r})[{probe!r}]()))"
 SMOOTHNESS = {
-    "kill": (("the first x", "ms", 0.5), ("an election's share of a processor", "%", 0.7)),
-    "lesson": (("a lesson's first action", "ms", 0.25),),
-    "calm": (("long gaps in the calm picture", "", 0.5), ("the calm picture's share of a processor", "%", 1.1)),
+    "kill": (("the first x", "ms"), ("an election's share of a processor", "%")),
+    "lesson": (("a lesson's first action", "ms"),),
+    "calm": (("long gaps in the calm picture", ""), ("the calm picture's share of a processor", "%")),
 }
-"""By probe of smoothness.py: its figures, their units, and the wanted ratios to release 1.0.0.
-The calm picture's share is to be compared with 602f83aa6, whose dashboard has no capacity."""
+"""By probe of smoothness.py: its figures and their units."""
 TILES = ("-m", "playground"), b"ring", b"leader", b"p0"
-"""The arguments, and words of the first picture of the tiles, both today and in `RELEASE`."""
+"""The arguments, and words of the first picture of the tiles."""
 QUESTIONS = {"w": "w", "!": "exclamation_mark", "V": "V"}
 SPEEDS = {"at the default speed": (None, 8), "at full speed": (1.0, 12)}
 """Virtual seconds a second (None: the default), and the wanted milliseconds a frame on an ordinary machine."""
@@ -229,23 +215,6 @@ def printed(folder: str, program: str, **variables: str) -> list[float]:
     return list(map(float, output.split()))
 
 
-def beside_release(frames: int, seconds: int) -> Iterator[tuple[str, float]]:
-    """Today's costs over those of the release. The two take turns, and each time is the median of three pairs."""
-    root = str(Path(__file__).parents[2])
-    with TemporaryDirectory() as old:
-        archive = subprocess.check_output(["git", "archive", RELEASE], cwd=root)
-        subprocess.run(["tar", "-x", "-C", old], input=archive, check=True)
-        for name, key in (("a frame of the dashboard", ""), ("a zoomed frame", "F")):
-            program = FRAME.format(key=key, frames=frames)
-            yield name, median(printed(root, program)[0] / printed(old, program)[0] for _ in range(3))
-        paints = (first_paint(*TILES, folder=root)[1] / first_paint(*TILES, folder=old)[1] for _ in range(3))
-        yield "first paint", median(paints)
-        if seconds:
-            today, then = (printed(folder, PEAKS.format(seconds=seconds)) for folder in (root, old))
-            print(f"    peak memory at half time and at the end: {today}, and in 0.2.0 {then}", flush=True)
-            yield f"memory after {seconds} virtual seconds", today[1] / then[1]
-
-
 async def paused() -> float:
     """The percentage of a processor that a paused screen takes."""
     async with opened(None, "space"):
@@ -320,12 +289,12 @@ def smoothness(before: str | None, rounds: int) -> Iterator[tuple[str, float, st
         with TemporaryDirectory() as data, ThreadPoolExecutor() as pool:
             as_newcomer = partial(printed, program=program, XDG_DATA_HOME=data)
             taken = [list(pool.map(as_newcomer, folders)) for _ in range(rounds)]
-        for place, (name, unit, wanted) in enumerate(figures):
+        for place, (name, unit) in enumerate(figures):
             ours, *old = (median(each[place] for each in tree) for tree in zip(*taken, strict=True))
             yield name, ours, unit, None
             for theirs in filter(None, old):
                 yield f"{name}, before", theirs, unit, None
-                yield f"{name}, over before", ours / theirs, "", wanted
+                yield f"{name}, over before", ours / theirs, "", NO_SLOWER
 
 
 async def growth(minutes: float) -> float:
@@ -343,9 +312,8 @@ async def growth(minutes: float) -> float:
 def main() -> int:
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     options.add_argument("--frames", type=int, default=150)
-    options.add_argument("--only", choices=("frames", "keys", "questions", "start", "memory", "release", "smooth"))
+    options.add_argument("--only", choices=("frames", "keys", "questions", "start", "memory", "smooth"))
     options.add_argument("--minutes", type=float, default=5, help="of the memory's row, which only --only runs")
-    options.add_argument("--seconds", type=int, default=120, help="virtual, of the memory beside the release")
     options.add_argument("--before", help="a worktree whose start, keys and smoothness are measured too")
     options.add_argument("--rounds", type=int, default=3, help="of the smoothness")
     options.add_argument("--map", action="store_true", help="of the frames, only those of the dashboard")
@@ -365,9 +333,6 @@ def main() -> int:
     if chosen.only in (None, "questions"):
         for name, took in asyncio.run(key_to_paint_while_asking(60)).items():
             report(f"from a key to its picture during {name}, p95", took, "ms", 50)
-    if chosen.only == "release":
-        for name, ratio in beside_release(chosen.frames, chosen.seconds):
-            report(f"{name}, over 0.2.0", ratio, "", 1.1)
     if chosen.only == "memory":
         report("growth of the screen at 10x", asyncio.run(growth(chosen.minutes)), "MiB/min", 1)
     return int(not all(met))

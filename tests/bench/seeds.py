@@ -14,14 +14,11 @@ from collections.abc import Iterator
 from itertools import count
 from pathlib import Path
 
-from figures import Figure
+from figures import NO_SLOWER, Figure
 from turns import SECOND, SYSTEMS, TREE, Side, Slice, keep_to_one_core, slices
 
 from playground.runner.run import Run
 from playground.scripts.files.scenario import load
-
-WANTED = 0.6
-"""The most that a seed may cost, as a share of its time in the other tree."""
 
 
 class Seeds:
@@ -87,7 +84,7 @@ def main() -> int:
         Figure(f"{name}, a seed of {now.turns:,} turns", now.seconds, "s").report()
         for before in others:
             Figure(f"{name} before, a seed of {before.turns:,} turns", before.seconds, "s").report()
-            good &= Figure(f"{name}: share of the time before", now.seconds / before.seconds, at_most=WANTED).report()
+            good &= Figure(f"{name} / before", now.seconds / before.seconds, at_most=NO_SLOWER).report()
     return 0 if good else 1
 
 

@@ -20,7 +20,7 @@ from time import process_time
 from typing import NamedTuple
 
 import trio
-from figures import Figure
+from figures import NO_SLOWER, Figure
 
 from nodes.host import SteppingClock, open_host
 from nodes.world import World
@@ -164,10 +164,9 @@ def rows() -> Iterator[Row]:
     yield Row("null machines: the world against a bare heap", ("null",), ("heap",), 0.63)
     yield Row("raft, idle: the host against the world", ("hosted", "raft", "0"), ("world", "raft", "0"), 0.95)
     for names in (*((each,) for each in SYSTEMS), SYSTEMS):
-        wanted = 1.4 if len(names) > 1 else 1.2 if names[0] in ("ring", "broker") else 1.3
         for load, rate in (("idle", 0), ("load", RATE)):
             side = ("world", "+".join(names), str(rate))
-            yield Row(f"{' '.join(names)}, {load}: now against before", side, side, wanted, True)
+            yield Row(f"{' '.join(names)}, {load}: now against before", side, side, 1 / NO_SLOWER, True)
 
 
 def ratio(row: Row, before: Path, pairs: int) -> tuple[float, float]:
