@@ -13,7 +13,6 @@ lazy from .so_far import (
     incidents_since,
     overview_so_far,
     recent_steps,
-    record_since,
     record_so_far,
     step_entry,
 )

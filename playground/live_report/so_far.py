@@ -50,11 +50,11 @@ def recent_steps(recorder: LiveRecorder, services: Sequence[str], most: int) -> 
     return RecentSteps(steps, {boundary.at for boundary in boundaries if not boundary.has_effect})
 
 
-def incidents_since(recorder: LiveRecorder, service: str, since: int) -> list[Incident]:
+def incidents_since(recorder: LiveRecorder, service: str, since: int) -> Sequence[Incident]:
     """Return the incidents that reach beyond the instant `since`, at a cost that hardly grows with the run."""
     experience = recorder.services[service].measurement.recent_experience(recorder.until, since - CLIENT_IDLE_TIME)
     record = incidents_of(service, experience, FaultIndex(recorder.fault_spans(), service, experience.log.context))
-    return [incident for incident in record.all if incident.period.until >= since]
+    return record.since(since).all
 
 
 def step_entry(recorder: LiveRecorder, services: Sequence[str], service: str, at: int) -> Entry | None:
@@ -115,12 +115,3 @@ def groups_so_far(recorder: Recorder[Any], service: str, since: int) -> list[Gro
     experience = recorder.services[service].measurement.recent_experience(recorder.until, since)
     faults = FaultIndex(recorder.fault_spans(), service, experience.log.context)
     return reporting_of(recorder.session.spec, service).groups(experience, faults)
-
-
-def record_since(record: GroupRecord, since: int) -> GroupRecord:
-    """Return a group's record without the incidents and pauses that had ended before the instant `since`."""
-    incidents = []
-    for incident in record.incidents:
-        if incident.until >= since:
-            incidents.append(incident._replace(pauses=[pause for pause in incident.pauses if pause.until >= since]))
-    return record._replace(incidents=incidents)

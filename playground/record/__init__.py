@@ -90,7 +90,7 @@ lazy from .incidents.group_record import (
 )
 lazy from .incidents.latency import LatencyRise, latency_rises
 lazy from .incidents.ranking import COMMIT_DISCOUNT, Impact, Weight, total_impact
-lazy from .incidents.record import Incident, IncidentKind, Incidents, worst_first
+lazy from .incidents.record import Incident, IncidentKind, Incidents, record_since, worst_first
 lazy from .measured.diagnosis import MOST_DIAGNOSES, ClientTimeout, Diagnoses, Diagnosis, ObstacleLog
 lazy from .measured.history import PAUSE, Quality, RequestHistory, Spans, spans_of
 lazy from .measured.intervals import (

@@ -49,6 +49,8 @@ class Overview(Record, frozen=True, dict=True, gc=True):
     """The state of each service's servers at the instant `until`."""
     commands: tuple[Intervention, ...] = ()
     """The recorded commands, to which the `place` of a fault refers."""
+    since: int = 0
+    """The start of the time that the `figures` cover. An incident in progress by then keeps its whole length."""
 
     @cached_property
     def products(self) -> dict[str, str]:
@@ -65,7 +67,7 @@ class Overview(Record, frozen=True, dict=True, gc=True):
         for name, experience in self.experiences.items():
             faults = FaultIndex(self.faults, name, experience.log.context)
             groups = reporting_of(self.spec, name).groups(experience, faults)
-            found[name] = incidents_of(name, experience, faults)._replace(groups=groups)
+            found[name] = incidents_of(name, experience, faults)._replace(groups=groups).since(self.since)
         return found
 
     def service(self, name: str, checks: Sequence[CheckResult] = ()) -> ServiceRecord:
@@ -73,7 +75,8 @@ class Overview(Record, frozen=True, dict=True, gc=True):
         figures = replace(self.figures[name], title=self.title_of(name))
         own = [check for check in checks if check.service == name]
         experience = self.experiences[name]
-        return ServiceRecord(name, self.spec, figures, experience, self.incidents[name], self.end_states[name], own)
+        end = self.end_states[name]
+        return ServiceRecord(name, self.spec, figures, experience, self.incidents[name], end, own, self.since)
 
     def has_requests(self, service: str) -> bool:
         """Return whether clients sent requests to a service, under the faults if there were any."""
@@ -103,5 +106,5 @@ class Overview(Record, frozen=True, dict=True, gc=True):
         """Whether the longest outage began with the first request, and so is no reaction to a fault."""
         outage = self.figures[service].outage
         requests = self.experiences[service].requests
-        is_first = outage is not None and outage.since == requests[0].began
+        is_first = outage is not None and bool(requests) and outage.since == requests[0].began
         return is_first and all(requests[0].began < fault.since for fault in self.faults)

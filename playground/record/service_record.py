@@ -96,6 +96,8 @@ class ServiceRecord(NamedTuple):
     end: EndState
     checks: Sequence[CheckResult] = ()
     """Its own checks; empty for a run in progress."""
+    since: int = 0
+    """The start of the time that it covers."""
 
     @property
     def reporting(self) -> Reporting:

@@ -135,7 +135,8 @@ class _Baseline:
     def effect(self, now: int) -> Effect:
         """Return what the clients have got since then."""
         # The first screen needs nothing of the reports.
-        from playground.live_report import groups_so_far, incidents_since, record_since
+        from playground.live_report import groups_so_far, incidents_since
+        from playground.record import record_since
 
         service = self._service
         meter = service.meter

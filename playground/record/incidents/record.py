@@ -129,6 +129,26 @@ class Incidents(NamedTuple):
         of_groups = [incident.impact for incident in self.of_groups]
         return total_impact([*of_incidents, *of_groups, Impact(errors=len(self.stale_reads))])
 
+    def since(self, at: int) -> Incidents:
+        """Return the record without what had ended before this instant."""
+        if not at:
+            return self
+        return Incidents(
+            all=[incident for incident in self.all if incident.period.until >= at],
+            stale_reads=[read for read in self.stale_reads if read.at >= at],
+            groups=[record_since(group, at) for group in self.groups],
+            total_outages=[period for period in self.total_outages if period.until >= at],
+        )
+
+
+def record_since(record: GroupRecord, since: int) -> GroupRecord:
+    """Return a group's record without the incidents and pauses that had ended before the instant `since`."""
+    incidents = []
+    for incident in record.incidents:
+        if incident.until >= since:
+            incidents.append(incident._replace(pauses=[pause for pause in incident.pauses if pause.until >= since]))
+    return record._replace(incidents=incidents)
+
 
 def worst_first(incidents: Sequence[Incident]) -> list[Incident]:
     """Sort incidents by their severity. Of equal ones, the earlier comes first."""

@@ -6,9 +6,9 @@ Each cluster is run again as the lesson expects it, so the drawing does not depe
 from collections.abc import Iterator
 from contextlib import closing
 
-from playground.live_report import groups_so_far, record_since
+from playground.live_report import groups_so_far
 from playground.meters import second_run
-from playground.record import GroupIncidentKind, GroupRecord
+from playground.record import GroupIncidentKind, GroupRecord, record_since
 from playground.report import Panel, as_text, paint_lanes
 from playground.teaching.lessons.lesson import Lesson
 from playground.teaching.lessons.scene import scene_at

@@ -60,7 +60,8 @@ def news_of(scene: Scene) -> list[GroupNews]:
     histories = recorder.services[scene.spec.name].groups.histories(None)
     if not any(_may_have_news(history, scene.world.now) for history in histories):
         return []
-    from playground.live_report import groups_so_far, record_since  # A calm group needs no record.
+    from playground.live_report import groups_so_far  # A calm group needs no record.
+    from playground.record import record_since
 
     records = groups_so_far(recorder, scene.spec.name, scene.world.now - RECENT)
     news = []
