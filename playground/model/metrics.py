@@ -13,6 +13,12 @@ from playground.model.forms import NUMBER, Question
 SERVICE_OR_TOPIC = "SERVICE | TOPIC"
 """The placeholder in the form of a question that can also be limited to one topic."""
 
+# The metrics that a question "what if" can be about. The dashboard needs their names before it loads any experiment.
+IMBALANCE = "imbalance"
+REPLICAS_MOVED = "replicas_moved"
+THROUGHPUT = "throughput"
+UNREAD_TIME = "unread_total"
+
 
 class Unit(Enum):
     """What kind of number a figure is. A time is microseconds in JSON, ms in conditions, and seconds in Python."""
