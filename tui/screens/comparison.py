@@ -59,6 +59,8 @@ class HistoryFrame(NamedTuple):
 
     picture: Picture
     event: str
+    run: Replay
+    """The replay that the picture shows. Advancing it makes the picture obsolete."""
 
     def marking(self, own_key: str) -> HistoryFrame:
         """Return this frame with the mark of the user's own key, if there is one."""
@@ -131,7 +133,7 @@ class Side(NamedTuple):
         # The viewpoint lists two tiles, so that a small screen omits the same details as it does on the dashboard.
         picture = Board().take(run, Viewpoint(tiles=(service, service), service=service))
         event = f"{last_line.at / 1e6:.3f} {sentence(last_line)}" if last_line else ""
-        return HistoryFrame(picture, event)
+        return HistoryFrame(picture, event, run)
 
 
 def glimpses(sides: Sequence[Side], at: int, service: str) -> list[HistoryFrame]:

@@ -28,7 +28,10 @@ SIGNS = {
     "underscore": "_", "colon": ":", "apostrophe": "'", "question_mark": "?",
 }  # fmt: skip
 NAMED = ("enter", "escape", "backspace", "tab", "shift+tab", *MOVES, "left", "right")
-SHOWN = {"esc": "escape", "↑": "up", "↓": "down", "←": "left", "→": "right", "pgup": "pageup", "pgdn": "pagedown"}
+SHOWN = {
+    "esc": "escape", "↑": "up", "↓": "down", "←": "left", "→": "right", "pgup": "pageup", "pgdn": "pagedown",
+    "space": " ",
+}  # fmt: skip
 """Keys by their names in the footer."""
 SMALLEST = Size(40, 14)
 
