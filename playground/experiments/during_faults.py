@@ -11,6 +11,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
+from playground.experiments.significance import AVAILABILITY, MEDIAN_LATENCY, UNSERVED
 from playground.record import (
     CLIENT,
     DURING,
@@ -31,9 +32,6 @@ SHORTEST_WINDOW = SECOND
 
 Windows = Mapping[str, Sequence[range]]
 """By service: the times in which a fault was active (us), in order."""
-UNSERVED = "unserved"
-AVAILABILITY = "availability"
-MEDIAN_LATENCY = "latency_p50"
 CLIENT_IMPACT = (AVAILABILITY, MEDIAN_LATENCY, "latency_p99")
 """The metrics that every comparison reports. The latencies are also fields of `RequestStats`."""
 

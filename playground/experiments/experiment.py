@@ -1,7 +1,8 @@
 """Runs several variants of a scenario under the same seeds, and keeps the record of each run.
 
-`--compare`, `--seeds`, `--each-fault`, `diff`, `blame` and the comparison in a walkthrough are all experiments. They
-differ in their variants, and in how they present the records. `significance` decides which differences are real.
+`--compare`, `--seeds`, `--each-fault`, `diff`, `blame`, the dashboard's what-if and the comparison in a walkthrough are
+all experiments. They differ in their variants, and in how they present the records. `significance` decides which
+differences are real.
 """
 
 from __future__ import annotations
@@ -71,11 +72,13 @@ class Experiment:
 
     def run(self, jobs: int = 1, on_progress: Callable[[int], None] = lambda _: None) -> list[Column]:
         """Run everything on this machine, and return the `columns`. `on_progress` gets the number of finished runs."""
-        from playground.io import spread
-
         tasks = [(place, seed) for seed in self.seeds for place in range(len(self.variants))]
         work = partial(_run_task, self.variants, self._run_scenario)
-        results = spread(work, tasks, min(jobs, len(tasks)))
+        results: Iterator[SeedResult] = map(work, tasks)
+        if jobs > 1:
+            from playground.io import spread  # A browser cannot import the modules for processes.
+
+            results = spread(work, tasks, min(jobs, len(tasks)))
         for count, ((place, _), result) in enumerate(zip(tasks, results, strict=True), 1):
             self._store(place, result)
             on_progress(count)

@@ -1,4 +1,4 @@
-"""Decides whether a difference between runs is real, and whether it is large.
+"""Decides whether a difference between runs is real, whether it is large, and which is the gravest.
 
 Any change of a setting also changes who happens to win the next election. So variants run under the same seeds, and a
 difference is clear only if chance is unlikely to explain it. With a single seed, only a large one counts.
@@ -7,7 +7,31 @@ difference is clear only if chance is unlikely to explain it. With a single seed
 from collections.abc import Sequence
 from math import comb
 
-from playground.record import Metric
+from algorithms.units import MS
+from playground.health import NEVER_READ, READ_TWICE, SLOW_THRESHOLD
+from playground.model import THROUGHPUT, UNREAD_TIME
+from playground.record import FAILED, OUTAGE, STILL_DOWN, Metric
+
+AVAILABILITY = "availability"
+CEILING = "ceiling"
+DOWNTIME = "downtime"
+"""The time of the outages, added up over the `whole` number of shards."""
+LAG = "unread_for"
+MEDIAN_LATENCY = "latency_p50"
+OVERLOAD = "overloaded_for"
+REBALANCE_TIME = "rebalance_time"
+UNSERVED = "unserved"
+
+HARM = ("lost_writes", NEVER_READ, READ_TWICE, "stale_reads")
+"""One run in which these are above 0 proves that a design allows them, so they are never put down to chance."""
+DAMAGE = ("lost_writes", NEVER_READ, STILL_DOWN, "stale_reads")
+"""The metrics that can rule a design out, the gravest first."""
+_GRAVEST_FIRST = (
+    *DAMAGE,
+    *(CEILING, OVERLOAD, REBALANCE_TIME, THROUGHPUT),
+    *(AVAILABILITY, OUTAGE, DOWNTIME, FAILED, UNSERVED),
+    *("moved_share", UNREAD_TIME),
+)
 
 LARGE = 1.25
 """The ratio of two values above which their difference is worth reporting, unless it may be chance."""
@@ -19,17 +43,41 @@ FAR_RATIO = 2
 """With fewer seeds, two variants clearly differ if every run of one is at least so many times as bad as any other's."""
 FAR_GAP = 3
 """With three seeds, they also differ if the gap between their ranges is so many times as wide as either range."""
+LARGE_THROUGHPUT = 1.05
+"""Takes the place of `LARGE`, because the throughput of a saturated server depends little on chance."""
+LEAST_LAG = 300 * MS
+LEAST_COUNT = 5
+_LEAST = {DOWNTIME: SLOW_THRESHOLD, UNREAD_TIME: 100 * MS, LAG: LEAST_LAG, MEDIAN_LATENCY: 2 * MS}
+"""By so much a time must differ between two single runs, besides its ratio. A count needs `LEAST_COUNT`."""
 _UNENDED = 1e18
 """Ranks a lower bound above any value. It is finite, so that the difference of two is 0."""
-_SUCCESS_RATES = ("availability", "served_in_time")
+_SUCCESS_RATES = (AVAILABILITY, "served_in_time")
 
 Readings = Sequence[Metric | None]
 """One metric under one variant, for each seed; None where it was not measured."""
 
 
-def differ_much(one: float, other: float, least: float = 0) -> bool:
-    """Return whether two values differ by a `LARGE` ratio, and by at least the amount `least`."""
-    return abs(one - other) >= least and max(one, other) > LARGE * min(one, other)
+def gravity(name: str) -> int:
+    """Return the place of a metric among equally certain differences, from 0 for the gravest."""
+    return _GRAVEST_FIRST.index(name) if name in _GRAVEST_FIRST else len(_GRAVEST_FIRST)
+
+
+def differ_much(one: float, other: float, ratio: float = LARGE) -> bool:
+    """Return whether two values differ by more than this ratio."""
+    return max(one, other) > ratio * min(one, other)
+
+
+def differ_in_one_run(one: Metric, other: Metric) -> bool:
+    """Return whether a single run of each variant differs so much that a sentence may claim it."""
+    lower, upper = sorted((one, other), key=lambda metric: metric.size)
+    if lower.is_lower_bound:  # What has not ended could still reach the other value.
+        return False
+    if one.name in (*HARM, DOWNTIME) and not lower.value:
+        return bool(upper.value)
+    if one.name == THROUGHPUT:
+        return differ_much(lower.size, upper.size, LARGE_THROUGHPUT)
+    gap = (upper.size - lower.size) * (lower.whole or 1)
+    return gap >= _LEAST.get(one.name, LEAST_COUNT) and differ_much(lower.size, upper.size)
 
 
 def clearly_differ(one: Readings, other: Readings) -> bool:

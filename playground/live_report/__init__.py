@@ -1,12 +1,13 @@
 """Builds the record of a run that is on the screen, so that the dashboard can show what its report would state.
 
-`so_far` reads the live recorder while the run is in progress. At the last step, `ending` takes what is needed from the
-run, and `conclusion` runs it again with all checks.
+`so_far` reads the live recorder while the run is in progress, and `since` does so for the time after a fault. At the
+last step, `ending` takes what is needed from the run, and `conclusion` runs it again with all checks.
 """
 
 # mypy: implicit-reexport
 lazy from .conclusion import Conclusion, conclude
 lazy from .ending import Ending
+lazy from .since import Interim, record_between
 lazy from .so_far import (
     count_actions,
     groups_so_far,

@@ -1,6 +1,6 @@
 """What an answer of the key `W` costs after some simulated seconds of the dashboard, for several faults.
 
-With `--before`, another commit answers the same questions about the same runs, and the figures of both are compared.
+With `--before`, another commit answers the same questions about the same runs, and their sentences are compared.
 
 Run alone: python tests/bench/what_if.py [--seconds 30] [--only NAME...] [--before ../another-worktree]
 """
@@ -28,7 +28,6 @@ from tui.live.last_fault import last_fault
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import ready_cluster_run
 from tui.live.what_if import WhatIf, suggestions
-from tui.systems.what_if import Question
 
 TREE = Path(__file__).resolve().parents[2]
 TILES = ("ring", "raft", "broker")
@@ -46,20 +45,10 @@ FAULTS = {
     "long": {0.1: PARTITION, 0.9: "heal"},
 }
 """The commands of each run, by the share of its time that has passed."""
-ASKED = ("words", "settings", "service", "count")
-OF_THE_EFFECT = ("since", "length", "outage", "unread")
-COUNTS = ("served", "slow", "lost_writes", "stale_reads", "recovery")
 
 
-def compared(effect: Any) -> dict[str, Any]:
-    """The figures that both commits have. Up to 0.9.0, an effect holds its counts itself, with 0 for "not counted"."""
-    counts = getattr(effect, "figures", effect)
-    own = {field: getattr(effect, field) for field in OF_THE_EFFECT}
-    return own | {field: getattr(counts, field) or 0 for field in COUNTS}
-
-
-def answers(name: str, seconds: float, asked: list[Any] | None) -> list[dict[str, Any]]:
-    """Play a run as the screen does, and answer the `asked` questions, or else those that it offers."""
+def answers(name: str, seconds: float) -> list[dict[str, Any]]:
+    """Play a run as the screen does, and answer the questions that it offers."""
     spec = varied(named_cluster("dashboard", "the benchmark"), READS)  # Unlike the default cluster, it never changes.
     run = ready_cluster_run(spec, 1, AUTOMATIC)
     for share, command in FAULTS[name].items():
@@ -69,14 +58,11 @@ def answers(name: str, seconds: float, asked: list[Any] | None) -> list[dict[str
     run.update_branch()
     offered = suggestions(run, WhatIf(spec), last_fault(run.session.interventions, spec), TILES)
     found = []
-    for question in offered if asked is None else msgspec.convert(asked, list[Question]):
+    for question in offered:
         began = process_time()
         answer = answer_to(question, varied(spec, question.settings), run.session, run.branches, TILES)
         took = process_time() - began
-        figures = [compared(effect) for effect in answer.effects]
-        found.append(
-            {"question": {field: getattr(question, field) for field in ASKED}, "took": took, "figures": figures}
-        )
+        found.append({"settings": question.settings, "took": took, "sentence": answer.sentence})
     run.close()
     return found
 
@@ -85,16 +71,6 @@ def answers_in(tree: Path, *arguments: object) -> list[dict[str, Any]]:
     """The `answers` of the code in this tree."""
     command = [sys.executable, __file__, "--answer", json.dumps(arguments)]
     return json.loads(subprocess.check_output(command, env={**os.environ, "PYTHONPATH": str(tree)}))
-
-
-def differing(new: dict[str, Any], old: dict[str, Any]) -> str:
-    """The figures in which two answers differ; empty for none."""
-    pairs = list(zip(new["figures"], old["figures"], strict=True))
-    if any(one["length"] != other["length"] for one, other in pairs):
-        return "covers another time"
-    return ", ".join(
-        f"{key} {one[key]}, was {other[key]}" for one, other in pairs for key in one if one[key] != other[key]
-    )
 
 
 def main() -> int:
@@ -109,23 +85,24 @@ def main() -> int:
         return 0
     times, ratios, same = [], [], 0
     for name in chosen.only:
-        found = answers_in(TREE, name, chosen.seconds, None)
-        asked = [each["question"] for each in found]
-        before = answers_in(chosen.before, name, chosen.seconds, asked) if chosen.before else []
-        for place, new in enumerate(found):
+        found = answers_in(TREE, name, chosen.seconds)
+        before = answers_in(chosen.before, name, chosen.seconds) if chosen.before else []
+        for new in found:
             times.append(new["took"])
-            line = f"  {name:10}{new['question']['settings'][0][:44]:46}{new['took']:5.2f} s"
-            if before:
-                old = before[place]
+            line = f"  {name:10}{new['settings'][0][:44]:46}{new['took']:5.2f} s"
+            if old := next((old for old in before if old["settings"] == new["settings"]), None):
                 ratios.append(new["took"] / old["took"])
-                same += not differing(new, old)
-                line += f" / {old['took']:5.2f} s = {ratios[-1]:.2f}  {differing(new, old)}"
+                line += f" / {old['took']:5.2f} s = {ratios[-1]:.2f}"
+                if new["sentence"] == old["sentence"]:
+                    same += 1
+                else:
+                    line += f"\n    now: {new['sentence']}\n    was: {old['sentence']}"
             print(line, flush=True)
     Figure("an answer, median", median(times), "s").report()
     if ratios:
         Figure("an answer / before, median", median(ratios)).report()
         Figure("an answer / before, worst", max(ratios)).report()
-        Figure(f"the same figures, of {len(ratios)}", same, "answers").report()
+        Figure(f"the same sentence, of {len(ratios)}", same, "answers").report()
     return 0
 
 

@@ -6,19 +6,19 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from algorithms.units import SECOND
 from playground.cluster import title_of
+from playground.experiments import LEAST_LAG
+from playground.experiments.what_if import Difference, Topic, amounts_of, most_paused_group
 from playground.io import visible
-from playground.record import Quality, RequestHistory
+from playground.model import THROUGHPUT
+from playground.record import FAILED, Quality, RequestHistory, ServiceRecord
 from playground.report import Panel, paint_lanes, window_of
 from playground.text import lasting
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.dashboard.request_strip import draw_history, draw_legend
 from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import wrapped
-from tui.live.answering import Answer
-from tui.live.contrast import LEAST_UNREAD
-from tui.live.effects import Effect
+from tui.live.answering import RUNS, Answer
 from tui.systems.what_if import LastFault, Question
 from tui.tiles.lanes import draw_lanes
 
@@ -31,7 +31,6 @@ MOST_ROWS = 4
 MOST_LANES = 7
 """With more, the window would not fit into 24 rows."""
 
-RUNS = ("original", "what if")
 BEFORE = 8
 """The strips begin before the fault, by this part of the time that they show after it."""
 
@@ -44,11 +43,10 @@ def draw_answer(canvas: Canvas, answer: Answer) -> int:
     inner = _inside(canvas)
     y = 2 + draw_sentence(inner.part(0, 2, inner.width, inner.height), answer) + 1
     chart = inner.part(0, y, inner.width, inner.height)
-    main = answer.differences[0] if answer.differences else None
     if panels := lane_panels(answer):
         y += draw_lanes(chart, paint_lanes(panels, chart.width, MOST_LANES))
-    elif main is not None and main.sizes is not None:
-        y += _draw_bars(chart, answer.question, main.sizes, main.amounts)
+    elif answer.stated and not _shows_in_strips(answer.stated[0]) and answer.stated[-1].name != FAILED:
+        y += _draw_bars(chart, answer.question, answer.stated[0])
     else:
         y += _draw_strips(chart, answer)
     if answer.question.note:
@@ -75,12 +73,10 @@ def lane_panels(answer: Answer) -> list[Panel]:
 
     Both panels have the fault in the same column, although it may have come later in the new run.
     """
-    old, new = answer.effects
-    others = {record.name: record for record in new.groups}
-    pairs = [(record, others[record.name]) for record in old.groups if record.name in others]
-    if not pairs or not answer.is_about_consumers:
+    old, new = answer.runs
+    records = most_paused_group(answer.runs)
+    if not records or not answer.is_about_consumers:
         return []
-    records = max(pairs, key=lambda pair: max(record.longest_unread for record in pair))
     runs = list(zip(run_names(answer.question), records, (old.since, new.since), strict=True))
 
     after = 0
@@ -90,12 +86,19 @@ def lane_panels(answer: Answer) -> list[Panel]:
     if not after:
         return []
     before = min(after // BEFORE, old.since, new.since)
-    group = f" ({visible(records[0].name)})" if len(pairs) > 1 else ""
+    group = f" ({visible(records[0].name)})" if len(new.incidents.groups) > 1 else ""
     return [Panel(title + group, record, range(since - before, since + after)) for title, record, since in runs]
 
 
-def _draw_bars(canvas: Canvas, question: Question, sizes: tuple[float, float], amounts: tuple[str, str]) -> int:
+def _shows_in_strips(difference: Difference) -> bool:
+    """Return whether it is about requests or records that wait, which a strip shows better than a bar."""
+    return difference.topic in (Topic.WAITING, Topic.READING) and difference.name != THROUGHPUT
+
+
+def _draw_bars(canvas: Canvas, question: Question, difference: Difference) -> int:
     """Draw a bar for each run, on one scale that starts at zero. Return how many rows they take."""
+    sizes = [metric.size for metric in difference]
+    amounts = amounts_of(difference)
     values = question.values if canvas.width >= WIDE else ("", "")
     left = len(RUNS[0]) + 2 + _room_for(values)
     room = max(0, canvas.width - left - _room_for(amounts))
@@ -120,21 +123,23 @@ def _draw_strips(canvas: Canvas, answer: Answer) -> int:
     """Both strips have the fault in the same column, although it may have come later in the new run."""
     is_wide = canvas.width >= WIDE
     values = answer.question.values if is_wide else ("", "")
-    amounts = answer.differences[0].amounts if answer.differences and is_wide else ("", "")
+    amounts = ["", ""]
+    if is_wide and answer.stated and not _shows_in_strips(answer.stated[0]):
+        amounts = amounts_of(answer.stated[0])
     left = len(RUNS[0]) + 2 + _room_for(values)
     width = canvas.width - left - _room_for(amounts)
-    after = _time_shown(answer)
+    after = answer.time_shown
     before = after // BEFORE if answer.fault.words else 0
     seen: set[Quality] = set()
-    for place, effect in enumerate(answer.effects):
+    for place, run in enumerate(answer.runs):
         y = 1 + 2 * place
         color = _draw_run_name(canvas, y, place, values[place])
-        history = _with_unread(effect) if answer.is_about_reading else effect.history
-        span = (effect.since - before, effect.since + after)
+        history = _with_unread(run) if answer.is_about_reading else run.experience.history
+        span = (run.since - before, run.since + after)
         seen |= draw_history(canvas.part(left, y, width, 1), history, *span)
         canvas.text(left + width + 2, y, amounts[place], color, bold=True)
     _draw_axis(canvas.part(left, 0, width, 1), answer.fault, before, after)
-    draw_legend(canvas.part(0, 5, canvas.width, 1), left, seen, [effect.history for effect in answer.effects])
+    draw_legend(canvas.part(0, 5, canvas.width, 1), left, seen, [run.experience.history for run in answer.runs])
     return 6
 
 
@@ -143,17 +148,10 @@ def _room_for(texts: Sequence[str]) -> int:
     return max(map(len, texts)) + 2 if any(texts) else 0
 
 
-def _time_shown(answer: Answer) -> int:
-    """Whole seconds after the fault: all that was watched, unless the waits that matter were over much sooner."""
-    watched = min(effect.length for effect in answer.effects)
-    last = max((until for _, until in answer.troubles), default=watched)
-    return min(watched, (last * 3 // 2 // SECOND + 1) * SECOND)
-
-
-def _with_unread(effect: Effect) -> RequestHistory:
+def _with_unread(run: ServiceRecord) -> RequestHistory:
     """The history with the shorter waits of consumers too, since the answer is about them."""
-    waits = ((wait.since, wait.until) for wait in effect.unread if wait.length >= LEAST_UNREAD)
-    return replace(effect.history, unread=tuple(waits))
+    waits = ((wait.since, wait.until) for wait in run.experience.unread if wait.length >= LEAST_LAG)
+    return replace(run.experience.history, unread=tuple(waits))
 
 
 def _draw_axis(row: Canvas, fault: LastFault, before: int, after: int) -> None:

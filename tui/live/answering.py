@@ -7,7 +7,7 @@ that the user can go on in.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import pairwise
 
@@ -17,26 +17,27 @@ from algorithms.units import SECOND
 from playground.cluster import Session
 from playground.config import time_to_settle
 from playground.debugger.time_travel import Branch, Branches, Repetition
+from playground.experiments import Experiment, Variant
+from playground.experiments.what_if import Contrast, Difference, Topic, outages_of, pauses_of, sentence_of
 from playground.health import Pause, Unread
 from playground.io import measure_progress
 from playground.model import Spec
-from playground.record import Outage, Weight
-from tui.live.contrast import LEAST_UNREAD, Difference, Topic, differences, longest_unread, sentence
-from tui.live.effects import Effect, PostFaultRun
+from playground.record import Period, RunRecord, ServiceRecord, worst_first
+from playground.scripts.files import Scenario
 from tui.live.last_fault import last_fault
+from tui.live.post_fault_run import PostFaultRun
 from tui.live.what_if import concerned
-from tui.systems.what_if import Count, FaultKind, LastFault, Question
+from tui.systems.what_if import FaultKind, LastFault, Question
 
 SHORTEST = 2 * SECOND
 LONGEST = 6 * SECOND
 """For how long both runs go on after the fault, if their timeouts are short."""
 SHORTEST_EPISODE = 4 * SECOND
 """A shorter one is played on, because clients retry for seconds before a request fails."""
-SOON = SECOND // 2
-"""The time after a fault at which both runs are shown, unless an outage suggests a better one."""
+RUNS = ("original", "what if")
 
-Effects = tuple[Effect, Effect]
-"""In the user's run, and in the one with other settings."""
+Source = Callable[[int], RunRecord]
+"""Returns the record of a run up to so long after its fault."""
 
 
 class Answer(Struct, frozen=True):
@@ -47,43 +48,38 @@ class Answer(Struct, frozen=True):
     branch: Branch
     repetition: Repetition
     service: str
-    effects: Effects
-    differences: list[Difference]
+    runs: Sequence[ServiceRecord]
+    """The time since the fault in the user's run, and in the one with other settings."""
+    stated: Sequence[Difference]
+    """The differences in the `sentence`."""
     sentence: str
     is_same_fault: bool
     """False if the fault was impossible under the other settings, or has become another kind of fault."""
 
     @property
-    def troubles(self) -> list[tuple[int, int]]:
-        """The longest wait of each run that had one, counted from its fault."""
-        found = []
-        for effect in self.effects:
-            wait: Pause | Unread | Outage | None = effect.outage
-            if self.is_about_reading:
-                wait = max(effect.pauses, key=lambda pause: pause.length, default=None) or longest_unread(effect)
-            if wait is not None:
-                found.append((max(0, wait.since - effect.since), wait.until - effect.since))
-        return found
-
-    @property
     def is_about_reading(self) -> bool:
         """Whether the main difference is one for consumers, who send no requests that could wait."""
-        return bool(self.differences) and self.differences[0].topic is Topic.READING
+        return bool(self.stated) and self.stated[0].topic is Topic.READING
 
     @property
     def is_about_consumers(self) -> bool:
         """Whether the main difference is one for consumers, or else there is none after a consumer's fault."""
-        return self.is_about_reading or (not self.differences and self.fault.kind is FaultKind.CONSUMER)
+        return self.is_about_reading or (not self.stated and self.fault.kind is FaultKind.CONSUMER)
 
     @property
-    def telling_moment(self) -> int:
-        """How long after the fault the runs look most different: one has recovered, and the other still waits."""
-        if not (troubles := self.troubles):
-            return SOON
-        began, ended = max(troubles, key=lambda span: span[1])
-        recovered = max((until for _, until in troubles if until < ended), default=began)
-        first = max(began, recovered)
-        return first + min((ended - first) // 2, SOON)
+    def time_shown(self) -> int:
+        """Whole seconds after the fault: all that was watched, unless the waits that matter were over much sooner."""
+        watched = min(run.experience.history.until - run.since for run in self.runs)
+        ends = []
+        for run in self.runs:
+            waits: Sequence[Pause | Unread] = pauses_of(run) or run.experience.unread
+            wait: Pause | Unread | Period | None = max(waits, key=lambda wait: wait.length, default=None)
+            if not self.is_about_reading:
+                wait = next((outage.period for outage in worst_first(outages_of(run))), None)
+            if wait is not None:
+                ends.append(wait.until - run.since)
+        last = max(ends, default=watched)
+        return min(watched, (last * 3 // 2 // SECOND + 1) * SECOND)
 
 
 def answer_to(question: Question, spec: Spec, session: Session, branches: Branches, shown: Sequence[str]) -> Answer:
@@ -99,7 +95,7 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
         fault = question.episode.fault
     since = old.end if fault.kind is FaultKind.NONE else fault.at
     longest = _longest_watch(question, fault, old, spec)
-    known = _known_effect(question, since, longest)
+    known = _known_record(question, since, longest)
     repetition = repeat()
     # The threshold follows from a cluster's latency. With its own, a slower run would have fewer slow requests.
     for name in services:
@@ -121,15 +117,12 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
             _pass_repeated_fault(run, repetition, since)
     repeated = last_fault(repetition.session.interventions, spec)
 
-    if known:
-        effects = {name: (known, effect) for name, effect in other.after(longest).items()}
-    elif question.episode or question.watch_for:
-        effects = _both(runs, longest)
-    else:
-        effects = _watch(runs, longest, question.count)
-    found = {name: differences(*pair, question.count) for name, pair in effects.items()}
-    service = max(services, key=lambda name: found[name][0].weight if found[name] else Weight.NOTHING)
-    conclusion = sentence(*effects[service], found[service])
+    sources = [lambda _: known, other.record_after] if known else [run.record_after for run in runs]
+    compare = partial(_contrasts, (old.spec, spec), sources, services, question.metric)
+    contrasts = compare(longest) if question.episode or question.watch_for else _watch(compare, longest)
+    differing = (contrast for contrast in contrasts if contrast.differences)
+    contrast = min(differing, key=lambda contrast: contrast.differences[0].rank, default=contrasts[0])
+    conclusion = sentence_of(contrast)
     if omitted := repetition.omitted_faults:
         conclusion = f'No conclusion is possible, because "{omitted[0]}" could not be executed in the new run.'
     return Answer(
@@ -137,9 +130,9 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
         fault=fault,
         branch=old,
         repetition=repetition,
-        service=service,
-        effects=effects[service],
-        differences=[] if omitted else found[service],
+        service=contrast.old.name,
+        runs=contrast.runs,
+        stated=[] if omitted else contrast.stated,
         sentence=conclusion,
         is_same_fault=repeated.kind in (fault.kind, last_fault(old.interventions, old.spec).kind),
     )
@@ -150,19 +143,17 @@ def _longest_watch(question: Question, fault: LastFault, old: Branch, spec: Spec
     if fault.kind is FaultKind.NONE:
         return max(SHORTEST, question.watch_for)
     if question.episode:
-        return max(SHORTEST_EPISODE, question.episode.history.until - fault.at)
+        return max(SHORTEST_EPISODE, question.episode.time.stop - fault.at)
     until_mended = old.interventions[-1].at - fault.at + SHORTEST
     if question.watch_for:
         return max(until_mended, question.watch_for)
     return max(until_mended, time_to_settle(old.spec, LONGEST), time_to_settle(spec, LONGEST))
 
 
-def _known_effect(question: Question, since: int, length: int) -> Effect | None:
-    """The effect in the user's run, if a tile has counted just this time."""
+def _known_record(question: Question, since: int, length: int) -> RunRecord | None:
+    """Return the record of the user's run, if a tile has counted just this time."""
     episode = question.episode
-    if episode is None or (episode.cost.since, episode.history.until) != (since, since + length):
-        return None
-    return Effect(since, episode.history, episode.cost.figures, incidents=episode.incidents)
+    return episode.record if episode and episode.time == range(since, since + length) else None
 
 
 def _share_played(runs: Sequence[PostFaultRun], end: int, trial: Repetition | None) -> float:
@@ -195,28 +186,28 @@ def _instant_in(new: Branch, fault: LastFault, old: Branch) -> int:
     return repeated.at if repeated.kind is fault.kind else fault.at + new.end - old.end
 
 
-def _watch(runs: Sequence[PostFaultRun], longest: int, count: Count | None) -> dict[str, Effects]:
+def _watch(compare: Callable[[int], list[Contrast]], longest: int) -> list[Contrast]:
     """Go on until the runs have differed and both have come to rest, or for the `longest` time."""
     times = range(SHORTEST - SECOND, longest + SECOND, SECOND)
-    for earlier, effects in pairwise(_both(runs, time) for time in times):
-        found = [difference for both in effects.values() for difference in differences(*both, count)]
+    for earlier, contrasts in pairwise(map(compare, times)):
+        found = [difference for contrast in contrasts for difference in contrast.differences]
         # A fault can take seconds to show, and a mere difference in latency is there without it.
         has_shown = any(difference.topic is not Topic.LATENCY for difference in found)
-        pairs = (pair for name in effects for pair in zip(earlier[name], effects[name], strict=True))
-        if has_shown and all(_is_at_rest(*pair, count) for pair in pairs):
+        if has_shown and all(map(Contrast.is_at_rest, contrasts, earlier, strict=True)):
             break
-    return effects
+    return contrasts
 
 
-def _both(runs: Sequence[PostFaultRun], time: int) -> dict[str, Effects]:
-    old, new = (run.after(time) for run in runs)
-    return {name: (old[name], new[name]) for name in old}
+def _contrasts(
+    specs: Sequence[Spec], sources: Sequence[Source], services: Sequence[str], metric: str, time: int
+) -> list[Contrast]:
+    """Run both variants until so long after their faults, and compare each service."""
+    variants = []
+    for heading, spec, source in zip(RUNS, specs, sources, strict=True):
+        variants.append(Variant(heading, Scenario.of_spec(spec), partial(_play, source, time)))
+    columns = Experiment(variants).run()
+    return [Contrast(columns, service, metric) for service in services]
 
 
-def _is_at_rest(earlier: Effect, effect: Effect, count: Count | None) -> bool:
-    """Whether the waits have ended, and the recovery that was asked about has taken place by the time of `earlier`."""
-    if effect.is_still_down or effect.is_still_paused:
-        return False
-    if any(wait.is_open and wait.length >= LEAST_UNREAD for wait in effect.unread):
-        return False
-    return count is None or 0 < earlier.count(count.kind) == effect.count(count.kind)
+def _play(source: Source, time: int, _seed: int) -> RunRecord:
+    return source(time)

@@ -6,9 +6,10 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
+from playground.model import THROUGHPUT
 from playground.record import FULL
 from tui.live.live import LiveRun
-from tui.systems.what_if import SERVED_REQUESTS, FaultKind, LastFault, Question
+from tui.systems.what_if import FaultKind, LastFault, Question
 
 MORE_NODES = 2
 """Two keep the number of voters odd."""
@@ -56,7 +57,7 @@ def _more_nodes(run: LiveRun, service: str) -> Iterator[Question]:
         settings=(f"nodes={more}",),
         values=(counted(size, "node"), f"{more} nodes"),
         service=service,
-        count=SERVED_REQUESTS,
+        metric=THROUGHPUT,
         watch_for=UNTIL_FULL,
     )
 
@@ -73,6 +74,6 @@ def _no_retries(run: LiveRun, service: str) -> Iterator[Question]:
             settings=(setting,),
             values=(counted(retries, "retry", "retries"), "no retry"),
             service=service,
-            count=SERVED_REQUESTS,
+            metric=THROUGHPUT,
             watch_for=UNTIL_RETRIES,
         )

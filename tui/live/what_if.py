@@ -130,13 +130,13 @@ def _questions(run: LiveRun, fault: LastFault, service: str) -> Iterator[Questio
 
 
 def _seen_episode(run: LiveRun, service: str, cost: Cost) -> SeenEpisode:
-    from playground.live_report import incidents_since  # The first screen needs nothing of the reports.
+    from playground.live_report import record_between  # The first screen needs nothing of the reports.
 
-    watched = run.monitor.services[service]
     # An episode can begin with an action that is no fault, such as a change of the load.
     first = first_fault(run.session.interventions, run.session.spec, cost.since)
-    history = replace(watched.recorder.measurement.history(run.now), until=run.monitor.episode.until or run.now)
-    return SeenEpisode(first, cost, history, incidents_since(run.recorder, service, cost.since))
+    until = run.monitor.episode.until or run.now
+    record = record_between(run.recorder, {service: cost.figures}, cost.since, until)
+    return SeenEpisode(first, record, range(cost.since, until))
 
 
 def concerned(one: Spec, other: Spec, shown: Sequence[str]) -> list[str]:

@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from enum import Enum, auto
+from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
 from playground.model import ServiceSpec
-from playground.record import Cost, Incident, RequestHistory
 
-# The counts that are no recovery work: the replicas that moved, the imbalance after that, and the unread partitions.
-MOVED = "moved"
-FULLEST = "fullest"
-STOPPED = "stopped"
+if TYPE_CHECKING:
+    from playground.record import RunRecord
 
 
 class FaultKind(Enum):
@@ -64,28 +61,13 @@ class Situation(Struct, frozen=True):
         return self.leader in self.fault.servers
 
 
-class Count(Struct, frozen=True):
-    """A `kind` of recovery in the service's figures, or a count of moves. `noun` and `verb` follow its number."""
-
-    kind: str
-    noun: str
-    verb: str = "are needed"
-
-
-MOVED_COPIES = Count(MOVED, "replicas", "move")
-STOPPED_PARTITIONS = Count(STOPPED, "partitions", "stop")
-"""How many partitions a consumer group stops reading, and for how long."""
-SERVED_REQUESTS = Count("served", "requests")
-"""What full servers get done in a second."""
-
-
 class SeenEpisode(Struct, frozen=True):
-    """What a service's tile shows of the latest episode. That began with `fault`, and lasts to the end of `history`."""
+    """What a service's tile shows of the latest episode, which began with `fault`."""
 
     fault: LastFault
-    cost: Cost
-    history: RequestHistory
-    incidents: Sequence[Incident] = ()
+    record: RunRecord
+    time: range
+    """The time that the `record` covers (us)."""
 
 
 class Question(Struct, frozen=True):
@@ -97,8 +79,8 @@ class Question(Struct, frozen=True):
     """What is changed, in a word or two: as it is, and as it would be."""
     service: str = ""
     """The one that the answer is about; empty for the one that differs most."""
-    count: Count | None = None
-    """What it is about, if that is not what the clients get."""
+    metric: str = ""
+    """The name of the metric that it is about, if that is not what the clients get."""
     is_about_stale_reads: bool = False
     """Its answer must cover the `episode` in which the user has seen them."""
     episode: SeenEpisode | None = None

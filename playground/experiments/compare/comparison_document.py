@@ -9,7 +9,7 @@ from playground.experiments.compare.comparison_layout import stacked_settings
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import CHECK, Row
 from playground.experiments.compare.review import Subject, for_review
-from playground.experiments.during_faults import AVAILABILITY
+from playground.experiments.significance import AVAILABILITY
 from playground.record import OUTAGE
 from playground.report import GROUPS, assumption_list, lanes_drawing
 from playground.text import (

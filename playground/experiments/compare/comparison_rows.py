@@ -6,16 +6,30 @@ from itertools import permutations
 from playground.experiments.compare.differences import (
     BALANCE_ROWS,
     CLIENT_OUTAGE,
-    HARM,
     OF_A_MOVE,
     SHOWN,
     WHOLE_RUN,
     Row,
 )
-from playground.experiments.during_faults import AVAILABILITY, CLIENT_IMPACT, MEDIAN_LATENCY, UNSERVED
+from playground.experiments.during_faults import CLIENT_IMPACT
 from playground.experiments.experiment import Column
-from playground.experiments.significance import FEWEST_SEEDS, LARGE, VERY_LARGE, differ_much
-from playground.health import LONG_UNREAD, NEVER_READ, READ_TWICE
+from playground.experiments.significance import (
+    AVAILABILITY,
+    CEILING,
+    DAMAGE,
+    FEWEST_SEEDS,
+    HARM,
+    LAG,
+    LARGE,
+    MEDIAN_LATENCY,
+    OVERLOAD,
+    REBALANCE_TIME,
+    UNSERVED,
+    VERY_LARGE,
+    differ_much,
+    gravity,
+)
+from playground.health import LONG_UNREAD, READ_TWICE
 from playground.model import OF_LOAD
 from playground.record import (
     DURING,
@@ -39,11 +53,7 @@ from playground.record import (
 from playground.report import COPIED_KEYS
 
 BUSIEST = "busiest_share"
-LAG = "unread_for"
-CEILING = "ceiling"
-OVERLOAD = "overloaded_for"
 SHED = "shed_requests"
-REBALANCE_TIME = "rebalance_time"
 OBJECTIVES = ("served_in_time", "outage_count", "total_outage")
 """These have a row only if they add something in some run."""
 REPEATED_BY_GROUPS = (LAG, "peak_lag", READ_TWICE, "rebalances", "partitions_stopped")
@@ -64,21 +74,6 @@ MOST_CLIENTS = 3
 """Of more clients than this, only the best and the worst get a row."""
 DESCRIBES = {SHARDS_DOWN: OUTAGE, RANGES: "imbalance", "even_share": "moved_share"}
 """The rows that stand right below another, which they describe."""
-DAMAGE = ("lost_writes", NEVER_READ, STILL_DOWN, "stale_reads")
-"""The figures that can rule a design out, the gravest first."""
-LEADING = (
-    *DAMAGE,
-    CEILING,
-    OVERLOAD,
-    REBALANCE_TIME,
-    "throughput",
-    "availability",
-    OUTAGE,
-    FAILED,
-    "moved_share",
-    "unread_total",
-)
-"""Among equally certain differences, these figures begin their service's block, in this order."""
 
 
 class RowChoice:
@@ -134,9 +129,9 @@ class RowChoice:
     def _rank(self, row: Row) -> tuple[bool, bool, int]:
         """First the clear differences, then those that may be chance, then what is equal."""
         figure = row.name if row.part or row.fault_metric else row.figure
-        place = LEADING.index(figure) if figure in LEADING else len(LEADING)
+        place = gravity(figure)
         if row.part:  # The totals of the service come before their division.
-            place = max(place, LEADING.index(OUTAGE))
+            place = max(place, gravity(OUTAGE))
         if row.figure == BUSIEST and self.tells_of_scale(row):
             return False, False, place
         if row.figure == CEILING:  # Designs that can take the same load differ in what an overload does to them.

@@ -12,18 +12,14 @@ from playground.cluster import StepWarning
 from playground.experiments.compare.comparison_lanes import ComparedLanes, compared_lanes
 from playground.experiments.compare.comparison_rows import (
     BUSIEST,
-    CEILING,
-    LAG,
-    OVERLOAD,
-    REBALANCE_TIME,
     SHARED,
     RowChoice,
     has_full_copies,
     telling_rows,
 )
 from playground.experiments.compare.differences import FaultRows, Row, differences
-from playground.experiments.during_faults import AVAILABILITY
 from playground.experiments.experiment import Column
+from playground.experiments.significance import AVAILABILITY, CEILING, LAG, OVERLOAD, REBALANCE_TIME
 from playground.health import NEVER_READ, READ_TWICE
 from playground.io import visible
 from playground.record import (

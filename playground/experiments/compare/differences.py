@@ -11,8 +11,7 @@ from statistics import median_low
 from typing import NamedTuple
 
 from playground.experiments.experiment import Column
-from playground.experiments.significance import clearly_differ
-from playground.health import NEVER_READ, READ_TWICE
+from playground.experiments.significance import HARM, clearly_differ
 from playground.io import visible
 from playground.record import (
     CLIENT,
@@ -46,8 +45,6 @@ SHOWN = "show"
 LASTING_HARM = "lasting-harm"
 """The `rule` of the verdicts that `--each-fault` adds to a run's checks."""
 CLIENT_OUTAGE = "outage_of_"
-HARM = ("lost_writes", NEVER_READ, READ_TWICE, "stale_reads")
-"""One run in which these are above 0 proves that a design allows them, so they are never put down to chance."""
 OF_A_MOVE = ("moved_share", "even_share", "receivers")
 BALANCE_ROWS = (
     *OF_A_MOVE,

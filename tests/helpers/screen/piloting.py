@@ -56,7 +56,8 @@ def newcomer(spec: Spec | None = None) -> PlaygroundApp:
 
 def without_frames(app: PlaygroundApp) -> PlaygroundApp:
     """The app, in which no frame lets time pass, even while it is not paused."""
-    app.main.config = app.main.playback._config = replace(app.main.config, frames=0.001)
+    config = replace(app.main.config, frames=0.001)
+    app.main.config = app.main.controls.config = app.main.playback._config = config
     return app
 
 

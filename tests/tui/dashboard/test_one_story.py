@@ -20,8 +20,8 @@ from playground.report.results import results_of
 from playground.report.strips import Strips
 from playground.runner.run import played
 from tui.filming.replay import Replay
-from tui.live.effects import PostFaultRun
 from tui.live.pace import UNLIMITED, Pace
+from tui.live.post_fault_run import PostFaultRun
 from tui.live.runs import go_to_result, new_cluster_run, scenario_run_for_viewer
 from tui.screens.comparison import Side
 
@@ -66,10 +66,10 @@ def assert_same_in_what_if(run, overview):
     since = run.session.interventions[0].at
     again = PostFaultRun.of_branch(run.branches.current, run.session.seed, since, list(overview.figures))
     again.pass_fault(since)
-    for name, effect in again.after(run.now - since).items():
+    for name, own in again.record_after(run.now - since).overview.experiences.items():
         experience = overview.experiences[name]
-        assert counted(effect.figures) == counted(figures_between(experience, since, run.now + 1))
-        assert effect.history == experience.history
+        assert counted(own.figures) == counted(figures_between(experience, since, run.now + 1))
+        assert own.history == experience.history
 
 
 def assert_same_result(conclusion, result):

@@ -156,7 +156,7 @@ def test_raft_serves_fewer_requests_with_more_nodes_and_more_without_retries():
     assert more_nodes.question.words == "Raft had 7 nodes instead of 5"
     assert more_nodes.sentence.startswith("Throughput is lower")
     assert no_retries.sentence.startswith("Throughput is higher")
-    assert no_retries.effects[1].load.served == pytest.approx(80 / 1.6, rel=0.1)
+    assert no_retries.stated[0].new.value == pytest.approx(80 / 1.6, rel=0.1)
 
 
 def test_keyframes_share_the_samples_of_the_load():

@@ -110,7 +110,7 @@ def test_acks_all_saves_a_lost_write_although_later_faults_have_followed(board):
     offered, *_ = suggestions(run, WhatIf(SPEC), fault, ("raft", "broker"))
     for found in (answer_of(run, offered), asked(run, "acks=all")):
         assert found.fault.kind is FaultKind.PARTITION
-        assert [effect.figures.lost_writes for effect in found.effects] == [1, 0]
+        assert [own.figures.lost_writes for own in found.runs] == [1, 0]
 
 
 @pytest.mark.slow
@@ -120,7 +120,7 @@ def test_a_count_is_drawn_in_proportion(board):
     canvas = Canvas.blank(WIDTH, 20, Look(), {})
     draw_answer(canvas, found)
     ring, modulo = (row.count("█") for row in canvas.page.chars if "█" in row)
-    before, after = (effect.reassigned_replicas()[0] for effect in found.effects)
+    before, after = (metric.value for metric in found.stated[0])
     assert before < after
     assert ring == pytest.approx(modulo * before / after, abs=1)
 

@@ -9,6 +9,7 @@ from algorithms.broker.declared_topics import read_topics
 from algorithms.broker.settings import BrokerSettings
 from algorithms.units import SECOND
 from playground.io import write_duration
+from playground.model import UNREAD_TIME
 from playground.system_api import for_all_clients
 from playground.systems.broker import (
     COOPERATIVE,
@@ -21,7 +22,7 @@ from playground.systems.broker import (
     protocol_of,
 )
 from playground.text import lasting
-from tui.systems.what_if import STOPPED_PARTITIONS, FaultKind, Question, Situation
+from tui.systems.what_if import FaultKind, Question, Situation
 
 LONG_SESSION = 2 * SECOND
 LABELS = {EAGER: "eager", COOPERATIVE: "cooperative", KIP_848: "KIP-848"}
@@ -113,14 +114,14 @@ def _other_rebalances(situation: Situation) -> Iterator[Question]:
         if protocol != present:
             settings = (f"{name}.{KEY}={protocol}",)
             values = (LABELS[present], LABELS[protocol])
-            yield Question(words[protocol], settings, values, count=STOPPED_PARTITIONS)
+            yield Question(words[protocol], settings, values, metric=UNREAD_TIME)
 
     slow = client.revoke_time + 2 * SECOND
     yield Question(
         words="a consumer took 2 s longer to release its partitions",
         settings=(f"{name}.client.revoke_time={write_duration(slow)}",),
         values=(lasting(client.revoke_time), lasting(slow)),
-        count=STOPPED_PARTITIONS,
+        metric=UNREAD_TIME,
     )
 
 

@@ -6,7 +6,8 @@ from collections.abc import Iterator
 
 from algorithms.machine import counted
 from algorithms.ring.settings import RingSettings
-from tui.systems.what_if import FULLEST, MOVED_COPIES, Count, FaultKind, Question, Situation
+from playground.model import IMBALANCE, REPLICAS_MOVED
+from tui.systems.what_if import FaultKind, Question, Situation
 
 MANY_TOKENS = 128
 
@@ -68,7 +69,7 @@ def _modulo(situation: Situation) -> Question:
         words=f"keys were placed by hash mod n instead of on {situation.title}",
         settings=(f"{name}.placement=modulo", f"{name}.initial_tokens=[]"),
         values=("ring", "hash mod n"),
-        count=MOVED_COPIES,
+        metric=REPLICAS_MOVED,
         note=f"This replay places {_settings(situation).buckets} buckets of keys by mod n. The event log's value for "
         "mod n is calculated for each key, so it can differ.",
     )
@@ -85,7 +86,7 @@ def _other_tokens(situation: Situation) -> Question:
         words=f"each node had {counted(tokens, 'hashed token')} on {situation.title}",
         settings=(f"{name}.virtual_nodes={tokens}", f"{name}.initial_tokens=[]"),
         values=(present, counted(tokens, "token")),
-        count=Count(FULLEST, "of the mean"),
+        metric=IMBALANCE,
     )
 
 
@@ -95,7 +96,7 @@ def _one_copy(situation: Situation) -> Question:
         words=f"{situation.title} kept only one replica of each key",
         settings=(f"{name}.n=1", f"{name}.r=1", f"{name}.w=1"),
         values=(f"{_settings(situation).n} replicas", "1 replica"),
-        count=MOVED_COPIES,
+        metric=REPLICAS_MOVED,
     )
 
 
@@ -105,7 +106,7 @@ def _more_copies(situation: Situation) -> Question:
         words=f"{situation.title} kept {copies + 2} replicas of each key",
         settings=(f"{situation.service.name}.n={copies + 2}",),
         values=(f"{copies} replicas", f"{copies + 2} replicas"),
-        count=MOVED_COPIES,
+        metric=REPLICAS_MOVED,
     )
 
 

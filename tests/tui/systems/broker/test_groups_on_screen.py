@@ -138,10 +138,11 @@ def test_an_answer_has_the_pauses_that_each_run_shows_when_it_is_watched_from_it
     canvas = Canvas.blank(WIDTH, 30, Look(), {})
     assert draw_answer(canvas, answer) <= 24
     if action == "add consumer":  # A third consumer takes a third of the partitions.
-        assert "2 partitions stop instead of 6" in answer.sentence
-    for panel, recording, effect in zip(lane_panels(answer), recordings, answer.effects, strict=True):
+        assert answer.sentence.startswith("2 of 6 partitions unread")
+        assert "instead of all 6 unread" in answer.sentence
+    for panel, recording, own in zip(lane_panels(answer), recordings, answer.runs, strict=True):
         replay = Replay(recording.spec, recording.seed)
-        play_again(replay.session, recording, effect.history.until)
+        play_again(replay.session, recording, own.experience.history.until)
         (group,) = groups_so_far(replay.recorder, "broker", 0)
         assert unread_times(panel.pauses) == unread_times(group.pauses)
         assert panel.record.history.lag.peak(panel.time) == group.history.lag.peak(panel.time) > 0
