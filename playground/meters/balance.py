@@ -127,10 +127,6 @@ class BalanceMeter:
 
     # ------------------------------------------------------------ reading
 
-    def moves_since(self, since: int) -> list[Move]:
-        """The moves that have begun from then on, and have ended. It reads no server, so a frame can afford it."""
-        return [move for moves in self._moves.values() for move in moves if move.since >= since]
-
     def holdings(self) -> list[Holding]:
         """Who holds what now."""
         present = (finder.holding for finder, _ in self._next_finders(self._world.now))

@@ -30,13 +30,6 @@ class Latencies:
         if not is_answered:
             self._unanswered[took] += 1
 
-    def without(self, earlier: Latencies) -> Latencies:
-        """Return the latencies that have been added since `earlier` was copied from these."""
-        added = Latencies()
-        added._counts = self._counts - earlier._counts
-        added._unanswered = self._unanswered - earlier._unanswered
-        return added
-
     def percentiles(self, percents: Sequence[float], waits: Iterable[int] = ()) -> list[Percentile] | None:
         """The value for each of `percents`, with the `waits` of open requests. None if there is no latency."""
         still_open = Counter(waits)

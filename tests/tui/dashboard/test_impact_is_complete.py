@@ -164,7 +164,7 @@ async def test_the_removal_of_a_dead_node_counts_for_the_kill_and_not_for_a_late
     async with app.run_test(size=(120, 36)) as pilot:
         await act(app, pilot, ("escape 3 x", 1_500), ("n", 6_000))
         monitor = app.main.run.monitor
-        join, removal = (move.moved for move in monitor.recorder.services["ring"].balance.moves_since(0))
+        join, removal = (move.moved for move in monitor.recorder.services["ring"].balance.fields()["moves"])
         assert [count_in(cell_text(row, "ring"), "replicas moved") for row in rows_of(app)] == [removal, join]
 
 
