@@ -215,7 +215,6 @@ lazy from .words.labels import (
     legend_width,
     measure_of,
     numbers_of,
-    outage_time,
     percent_text,
     time_range,
     value_of,

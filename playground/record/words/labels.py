@@ -3,12 +3,11 @@
 from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any, NamedTuple
 
-from algorithms.units import SECOND
-from playground.health import SHORTEST, Unread
+from playground.health import SHORTEST
 from playground.model import DECLARED, OF_LOAD, Figure, Unit
-from playground.record.figures import Outage, ServiceFigures
+from playground.record.figures import ServiceFigures
 from playground.record.measured.history import Quality, RequestHistory
-from playground.text import at_least, in_tenths, lasting
+from playground.text import at_least, lasting
 
 AT_LEAST = "≥ "
 FURTHER = 1.5
@@ -27,7 +26,6 @@ SIGNS = {
 }
 """The sign of each quality and its meaning, in the order of a legend."""
 _SHORT_MEANINGS = {Quality.PARTLY_DOWN: "partly down", Quality.OUTAGE: "down"}
-TENTH = SECOND // 10
 
 
 class Measure(NamedTuple):
@@ -150,11 +148,6 @@ def percent_text(count: int, total: int) -> str:
     if count and not percent:
         return "<1%"
     return f"{min(percent, 99) if count < total else percent}%"
-
-
-def outage_time(time: Outage | Unread) -> str:
-    """Its length as in a report. While it grows, it is rounded down to tenths of a second, and so keeps its unit."""
-    return in_tenths(time.length - time.length % TENTH) if time.is_open else lasting(time.length)
 
 
 def are_only_late(figures: ServiceFigures) -> bool:
