@@ -1,64 +1,65 @@
-"""Tests what a report blames, by running again without it. It reads the sentences, as a user does."""
+"""Tests what a record blames for a consumer group's lag, skipped records and duplicates, by running without it."""
 
-import re
 from random import Random
-from typing import NamedTuple
 
-from msgspec.structs import replace
-
+from helpers.true_reports import faults_by_nodes
 from playground.health.backlog import NEVER_READ, READ_TWICE
-from playground.language import faults_of, parse
-from playground.record.words.sentences import of_lag, of_misread
-from playground.runner.run import Run
+from playground.record.incidents.group_record import GroupIncidentKind
+from playground.runner.leaving_out import Rerun
 
 MUCH_SMALLER = 0.25
 SERVERS = ("n1", "n2", "n3", "n4", "n5")
-OF_LINKS = re.compile(r"links? |split|cut off|cannot (reach|hear|talk)")
-OF_MANY = re.compile(r"\d+ more|split|(\d+|all) links|no (server|node|broker|voter) (is running|runs)|every server")
+METRICS = {
+    GroupIncidentKind.LAG: "unread_for",
+    GroupIncidentKind.SKIPPED: NEVER_READ,
+    GroupIncidentKind.DUPLICATES: READ_TWICE,
+}
+"""The metric that adds up each kind of incident. `true_reports` tests the causes of outages."""
 
 
-class Harm(NamedTuple):
-    """What one sentence tells of. `size` gives its amount in a run."""
-
-    sentence: str
-    size: object
-
-
-def harms_of(run):
-    """The sentences on each service's consumers. `true_reports` tests the causes of outages."""
-    for service, figures in run.figures().items():
-        for sentence in of_lag(service, figures):
-            yield Harm(sentence, _figure(service, "unread_for"))
-        for kind in (NEVER_READ, READ_TWICE):
-            yield from (Harm(sentence, _figure(service, kind)) for sentence in of_misread(service, figures, kind))
+def incidents_by_metric(run):
+    """By service and metric: the incidents of its consumer groups."""
+    found = {}
+    for service, record in run.with_overview(run.result()).incidents.items():
+        for incident in record.of_groups:
+            if incident.kind in METRICS:
+                found.setdefault((service, METRICS[incident.kind]), []).append(incident)
+    return found
 
 
-def _figure(service, name):
-    return lambda run: getattr(run.figures(service)[service], name) or 0
+def blamed_faults(incident, faults):
+    """The faults of the nodes that the incident's cause names, or else its trigger."""
+    if cause := incident.wait and incident.wait.why:
+        nodes = {name for missing in cause.missing for name in (missing.node, *missing.peers)}
+        return {span for span, targets in faults.items() if targets & nodes}
+    return {span for span in faults if incident.trigger and span.place == incident.trigger.fault.place}
 
 
-def is_blamed(command, sentence):
-    """Whether the sentence names a node that the command acts on, in words that fit that kind of fault."""
-    if command.is_request:
-        return False
-    cause = sentence.split(": ", 2)[-1]
-    named = set(re.findall(r"\b[a-z]+\d+\b", cause))
-    for fault in faults_of(parse(command.text)):
-        if hasattr(fault, "groups") or hasattr(fault, "source"):
-            ends = {fault.source, fault.target} if hasattr(fault, "source") else named
-            if OF_LINKS.search(cause) and (OF_MANY.search(cause) or ends & named):
-                return True
-        elif hasattr(fault, "node") and (fault.node in named or re.search(r"\d+ more|no \w+ (is running|runs)", cause)):
-            return True
-    return False
+def causes_of(incidents):
+    return {incident.wait.cause if incident.wait else incident.cause for incident in incidents}
 
 
-def without(recording, sentence):
-    """The run without the commands that the sentence blames; None if it blames none."""
-    kept = tuple(command for command in recording.interventions if not is_blamed(command, sentence))
-    if kept == recording.interventions:
-        return None
-    return Run.of(replace(recording, interventions=kept)).play()
+def surviving_harm(run):
+    """The services and metrics whose harm stays without the blamed faults, although no other fault takes their place.
+
+    Another has taken it if what stays has other causes. It must then go once all faults are left out.
+    """
+    faults = faults_by_nodes(run)
+    for (service, metric), incidents in incidents_by_metric(run).items():
+        blamed = {span for incident in incidents for span in blamed_faults(incident, faults)}
+        if not blamed:
+            continue
+        limit = MUCH_SMALLER * size_of(run, service, metric)
+        again, _ = Rerun.of(run, tuple(blamed)).play()
+        if size_of(again, service, metric) <= limit:
+            continue
+        has_same_cause = causes_of(incidents) & causes_of(incidents_by_metric(again).get((service, metric), ()))
+        if has_same_cause or size_of(Rerun.of(run, tuple(faults)).play()[0], service, metric) > limit:
+            yield service, metric
+
+
+def size_of(run, service, metric):
+    return getattr(run.figures(service)[service], metric) or 0
 
 
 def random_script(seed):

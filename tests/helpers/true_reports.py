@@ -51,8 +51,7 @@ def wrongly_blamed(run):
     Another has taken it if what stays has a cause that misses other nodes, or in another way, or has no cause at all.
     It must then go once the other faults are left out too.
     """
-    end = run.recording_before_settling.until
-    faults = {span_of(given, end): _nodes_of(given) for given in run.given_commands() if given.is_fault}
+    faults = faults_by_nodes(run)
     runs = {}
 
     def stays(without, service, period, phase):
@@ -76,6 +75,12 @@ def _has_same_cause(run, service, phase):
     periods = run.experiences(service)[service].figures.periods
     alike = (other for period in periods for other in period.phases if other.cause.is_like(phase.cause))
     return any(min(other.until, phase.until) - max(other.since, phase.since) > phase.length / 2 for other in alike)
+
+
+def faults_by_nodes(run):
+    """Each fault of the run, with the nodes that it is aimed at."""
+    end = run.recording_before_settling.until
+    return {span_of(given, end): _nodes_of(given) for given in run.given_commands() if given.is_fault}
 
 
 def _nodes_of(given):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from contextlib import closing
 from pathlib import Path
 
@@ -131,9 +130,8 @@ class Walker:
             self.screen.playback.update_frame_timer()
         await self.reader.pilot.pause()
 
-    @property
-    def scene(self):
-        return int(re.search(r"(\d+) of \d+", self.screen.view.parts["header"].plain)[1])
+    def is_at_scene(self, number):
+        return f" {number} of " in self.screen.view.parts["header"].plain
 
     def reads(self, step):
         """Whether all words of the step are on the screen, in their order."""
@@ -152,9 +150,9 @@ async def test_the_page_turns_only_after_its_last_step_has_been_seen(size, key, 
         await walker.press("n")
         assert all(words in shown(reader.pilot.app) for words in ("enter Next step", "b Back", "esc Skip"))
         for step in steps:
-            assert (walker.reads(step), walker.scene) == (True, 2), step
+            assert (walker.reads(step), walker.is_at_scene(2)) == (True, True), step
             await walker.press(key)
-        assert (walker.scene, "The end." in reader.sees) == (3, True)
+        assert (walker.is_at_scene(3), "The end." in reader.sees) == (True, True)
 
 
 async def test_a_step_back_shows_the_cluster_of_that_step_and_escape_leaves_the_walk():
@@ -168,7 +166,7 @@ async def test_a_step_back_shows_the_cluster_of_that_step_and_escape_leaves_the_
             await walker.press(key)
             assert (reader.sees, tile.plain) == pictures[number] != pictures[number - 1]
         await reader.press("escape")
-        assert (walker.scene, reader.screen.view.camera.past) == (3, None)
+        assert (walker.is_at_scene(3), reader.screen.view.camera.past) == (True, None)
 
 
 async def test_a_small_screen_has_the_bet_above_the_first_step():

@@ -75,3 +75,9 @@ def step_until(board, condition):
             return
         board.run.step()
     raise AssertionError("The condition never held.")
+
+
+def lags_of(board):
+    """By partition: the records that the group "billing" has not read."""
+    group = board.run.session.state("broker").groups["billing"]
+    return {partition.partition: group._lag_in(partition) for partition in group.positions}

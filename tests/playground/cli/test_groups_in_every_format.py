@@ -7,9 +7,11 @@ from html import unescape
 from pathlib import Path
 
 import pytest
+from helpers.measured import SECOND, script
 from helpers.releases import playground
 from helpers.tiers import cases
 
+from playground.record.words.groups import unread_phrases
 from playground.report.lanes import Sign
 from playground.text.phrases import lasting
 
@@ -95,8 +97,10 @@ def test_a_page_has_the_lanes_and_the_peak_lag_of_the_report_and_keeps_names_as_
     page = read("t.html")
     assert name not in page
     wide, narrow = pictures_in(page)
-    captions = re.findall(r"all 6 partitions unread for \d+ ms|peak lag \d+", terminal.partition("p0")[2])[:2]
-    assert len(captions) == 2
+    (group,) = (group for group in script(BROKER + steps)[1].incidents["broker"].groups if group.name == name)
+    peak = group.history.lag.peak(range(SECOND, group.until))
+    captions = unread_phrases(group.pauses, 6)[0], f"peak lag {peak}"
+    assert all(caption in terminal.partition("p0")[2] for caption in captions)
     for picture in (wide, narrow):
         assert name in picture
         assert all(caption in picture for caption in captions)

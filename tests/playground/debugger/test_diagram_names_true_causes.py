@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from itertools import permutations
 from random import Random
 
 import pytest
@@ -154,7 +155,7 @@ def test_a_handoff_that_ends_in_the_diagram_begins_there(tmp_path):
     session.run_until(session.world.now + GAP)
     session.do("resume n5")
     text = words_after(session, "ring")
-    ends = re.findall(r"(n\d) has delivered all its hints to (n\d)", text)
+    ends = [pair for pair in permutations(NODES, 2) if "{} has delivered all its hints to {}".format(*pair) in text]
     assert ends
     for keeper, owner in ends:
         assert re.search(rf"{keeper} (has kept|keeps \d+) hints? for {owner}", text)
@@ -233,10 +234,10 @@ def test_a_suspicion_that_ends_in_the_diagram_begins_there(tmp_path):
     session.do("slow n5 -- n4 200ms")
     session.do("partition n5 n4 | *")
     text = words_after(session, "ring")
-    ends = list(re.finditer(r"(n\d) no longer suspects (n\d)", text))
-    assert ends
-    for end in ends:
-        assert re.search(rf"{end[1]} (suspects|hears) that {end[2]} is", text[: end.start()])
+    ends = {pair: text.find("{} no longer suspects {}".format(*pair)) for pair in permutations(NODES, 2)}
+    assert max(ends.values()) >= 0
+    for (node, suspect), place in ends.items():
+        assert place < 0 or re.search(rf"{node} (suspects|hears) that {suspect} is", text[:place])
 
 
 def test_a_diagram_does_not_deny_the_decisions_that_it_folds(tmp_path):

@@ -14,7 +14,7 @@ from rich.cells import cell_len
 from algorithms.machine import Received
 from nodes.observation import Lost, Turn
 from playground.cli.handlers.causes import traced
-from playground.cluster.session import Session
+from playground.cluster.session import Session, replay
 from playground.debugger.sequence.arranging import arranged, everything
 from playground.debugger.sequence.formats import MERMAID_HEADING, SEQUENCE_HEADING
 from playground.debugger.sequence.layout import OTHERS, Layout
@@ -105,16 +105,15 @@ def assert_column_is_in_order(diagram, node, real_turns):
 
 def test_an_election_shows_the_votes_of_a_majority_before_the_win(tmp_path):
     for seed in range(4):
-        lines = list(Layout(arranged(*reaction(tmp_path, "raft", "kill leader(raft)", seed=seed)), 200).sentences())
-        place, (winner, term) = next(
-            (at, it.groups())
-            for at, line in enumerate(lines)
-            if (it := re.match(r"(\w+) wins the election for (term \d+)", line))
-        )
-        votes = [
-            line.partition(" to ")[0] for line in lines[:place] if f"to {winner}: You have my vote in {term}" in line
-        ]
-        assert len({*re.findall(r"n\d", " ".join(votes)), winner}) == 3
+        recording, _ = played(tmp_path, "raft", "kill leader(raft)", seed=seed)
+        session = replay(recording)
+        winner = session.timelines["raft"].elected[1]
+        lines = list(Layout(arranged(*latest_reaction(recording, Keyframes(), "raft")), 200).sentences())
+        win = f"{winner.node} wins the election for term {winner.term}"
+        place = next(at for at, line in enumerate(lines) if line.startswith(win))
+        vote = f" to {winner.node}: You have my vote in term {winner.term}"
+        senders = " ".join(line.partition(vote)[0] for line in lines[:place] if vote in line)
+        assert len({winner.node, *(node for node in session.spec.nodes if node in senders)}) == 3
 
 
 @pytest.mark.parametrize(("fault", "fate"), [("kill n3", DeliveryStatus.LOST), ("pause n3", DeliveryStatus.UNDER_WAY)])

@@ -10,7 +10,9 @@ import pytest
 from helpers.own_nodes import failures, scenario
 from msgspec.structs import replace
 
+from nodes.observation import Turn
 from playground.cluster.debugging import with_breakpoints
+from playground.cluster.session import replay
 from playground.config.own_code import hosting
 from playground.debugger.stopping import Step, stop_in_run, stop_in_story
 from playground.io.errors import BadInput
@@ -82,7 +84,10 @@ def test_it_stops_at_a_time_or_a_numbered_step_and_shows_what_is_printed(with_li
     stop_in_run(recording, None, "n0@0.005")
     shown = capsys.readouterr().out
     assert "got first" in shown
-    at = round(float(shown.partition("n0 at ")[2].split()[0]) * 1e6)
+    seen = []
+    replay(recording, observers=(seen.append,))
+    at = next(turn.at for turn in seen if type(turn) is Turn and turn.node == "n0" and turn.at >= 5_000)
+    assert f"n0 at {at / 1e6:.6f}" in shown
     steps = [Step(at, "n0", "echo", 1, "c1 asks n0"), Step(at + 5_000, "n1", "echo", 2)]
     typing("q")
     stop_in_story(recording, steps, "1")

@@ -157,9 +157,14 @@ def test_why_explains_the_run_whose_repeat_line_it_is_given(tmp_path, capsys):
     assert _main(["run", str(file), "--profile", "leaders", "--plant", "vote-not-saved", "--seed", "4"]) == 1
     report = capsys.readouterr().out
     assert _main(["why", report.splitlines()[-1]]) == 0
-    name, time, finding = re.match(r"The check `(\S+)` failed at (\S+ s): (.+)\.", capsys.readouterr().out).groups()
+    with with_bug("vote-not-saved"):
+        result = Run(load(str(file)).with_profile("leaders"), 4).play().result()
+    failed = [(check.name, check.violations[0]) for check in result.checks if check.verdict == "fail"]
+    name, finding = min(failed, key=lambda pair: pair[1].at)
+    violation = f"at {finding.at / 1e6:.3f} s: {finding.sentence}"
+    assert capsys.readouterr().out.startswith(f"The check `{name}` failed {violation}")
     line = report.partition(f"✗ {name}: this check failed.")[2].splitlines()[1]
-    assert f"violation at {time}: {finding}" in re.sub(r" \(the first of \d+\)", "", line)
+    assert f"violation {violation}" in re.sub(r" \(the first of \d+\)", "", line)
 
 
 # ---------------------------------------------------------------- where it leads
@@ -242,7 +247,8 @@ def test_a_report_lists_every_failed_step_with_its_time():
     steps = "\n".join(f"wait 10ms\nexpect term(n1) == {100 + each}" for each in range(12))
     check = run(scenario(f'steps = """{steps}"""\ncluster.nodes = 1')).checks[-1]
     assert [each.at for each in check.findings] == list(range(10_000, 130_000, 10_000))
-    assert re.findall(r", at (\d+)ms", check.detail) == [str(each) for each in range(10, 130, 10)]
+    places = [check.detail.index(f", at {finding.at // 1_000}ms") for finding in check.findings]
+    assert (places, check.detail.count(", at ")) == (sorted(places), 12)
 
 
 # ---------------------------------------------------------------- words

@@ -131,7 +131,8 @@ def test_both_lines_that_a_toml_scenario_is_offered_make_it_pass():
     rest = TWO + "[workload]\nrate = 10\n"
     result = toml(SPLIT, rest)
     ((table, line),) = re.findall(r"add under (\S+): (.*)", report(result))
-    (setting,) = re.findall(r"To prevent it: --set (.*)", report(result))
+    setting = result.by_design[0].prevention
+    assert f"To prevent it: --set {setting}\n" in report(result)
     assert result.outcome == "fail"
     assert toml(SPLIT, f"{rest}{table}\n{line}").outcome == "pass"
     assert Run(edited(toml_scenario(SPLIT, rest), [setting])).play().result().outcome == "pass"

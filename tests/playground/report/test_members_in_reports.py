@@ -136,7 +136,8 @@ def test_up_to_a_dozen_nodes_have_a_row_each(node_count):
     _, result = script("add node\nwait 2s", RING, f"nodes={node_count}")
     counts = result.figures["ring"].spread.counts
     _, *rows, ratio = fitting_rows(developments(result.figures), "", width=78)
-    assert {node: int(cell.split("→")[-1]) for node, cell in rows} == counts
+    assert [node for node, _ in rows] == list(counts)
+    assert all(f"→{cell}".endswith(f"→{counts[node]}") for node, cell in rows)
     assert (len(counts), ratio[0]) == (node_count + 1, "max/mean")
 
 

@@ -1,6 +1,7 @@
 """A link carries a chaos script. It repeats the sender's run, and can do nothing but a bounded simulation."""
 
 import io
+import json
 import re
 import sys
 import zlib
@@ -65,10 +66,6 @@ def forged(content):
     return urlsafe_b64encode(zlib.compress(data)).decode().rstrip("=")
 
 
-def digest_in(report):
-    return re.search(r"digest (\w+)", report)[1]
-
-
 # ---------------------------------------------------------------- the sender's run
 
 
@@ -80,19 +77,19 @@ def test_a_link_has_the_pages_of_its_file(script):
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--seed", "7", "--set", "nodes=5")])
 def test_each_command_gets_the_senders_run_from_a_link(options, shell):
-    digest = digest_in(shell("run", "demo.chaos", *options)[1])
+    digest = json.loads(shell("run", "demo.chaos", *options, "--json", "-")[1])["digest"]
     link = shell("share", "demo.chaos", *options)[1].strip()
     Path("link.txt").write_text(f"<{link[:70]}\n{link[70:]}>")
     assert len(link) < 400
 
     for words in (("run", link), ("replay", link), ("replay", "link.txt"), ("run", link[link.index("#") :])):
-        assert digest_in(shell(*words)[1]) == digest
+        assert f"digest {digest}" in shell(*words)[1]
     assert played(stored_or_scenario(link)).digest == digest
 
     dialogue = shell("learn", link, "--plain")[1]
     assert "Another one leads." in dialogue
     repeat = re.search(r"For the full report: playground (.*)", dialogue, re.DOTALL)[1]
-    assert digest_in(shell(*repeat.split())[1]) == digest
+    assert f"digest {digest}" in shell(*repeat.split())[1]
 
 
 def test_a_link_states_its_seed():

@@ -14,7 +14,7 @@ from helpers.screen.hunting import MS, spec_of
 from helpers.screen.pictures import microseconds
 from helpers.tiers import cases
 
-from algorithms.machine import Unknown
+from algorithms.machine import Unknown, counted
 from algorithms.units import SECOND
 from playground.cluster.commands.add_and_remove_nodes import behind_the_wall
 from playground.model.spec import Spec
@@ -192,7 +192,8 @@ def test_requests_whose_outcome_is_unknown_count_as_failed():
         while (result := board.run.session.outcome(number)) is None:
             board.do(then=500 * MS)
         assert isinstance(result, Unknown)
-        assert table_of(board).totals["raft"]["failed"] == count_in(latest_cell(board, "raft"), "request failed") == 1
+        assert table_of(board).totals["raft"]["failed"] == 1
+        assert "1 request failed" in latest_cell(board, "raft").split("; ")
 
 
 def test_a_lost_write_stands_under_the_action_after_which_it_was_found():
@@ -202,7 +203,9 @@ def test_a_lost_write_stands_under_the_action_after_which_it_was_found():
         table = table_of(board)
         lost = board.run.monitor.services["ring"].harm.lost
     assert lost
-    assert [count_in(row["ring"], "writes? lost") for row in table.rows] == [0, lost]
+    pause, wipe = (row["ring"] for row in table.rows)
+    assert "lost" not in pause
+    assert f"{counted(lost, 'write')} lost" in wipe.split("; ")
     assert table.totals["ring"]["lost"] == lost
 
 

@@ -45,4 +45,5 @@ def test_the_row_above_a_zoom_names_or_counts_every_server(count):
         row = board.text("tabs", (80, 1))
     names = re.findall(r"n\d+", row)
     assert board.view.node in names
-    assert len({*names}) + sum(map(int, re.findall(r"\+(\d+) more", row))) == count
+    hidden = count - len({*names})
+    assert f"+{hidden} more" in row if hidden else "more" not in row

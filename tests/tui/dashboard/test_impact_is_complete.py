@@ -1,13 +1,15 @@
 """The impact table names every action, marks the worst, and opens the report's lines for a selected cell."""
 
+import re
 from contextlib import closing
 
 import pytest
 from helpers.screen.boards import Watched, alone
-from helpers.screen.costs import count_in, latest_cell, table_of
+from helpers.screen.costs import latest_cell, table_of
 from helpers.screen.hunting import MS, spec_of
 from helpers.screen.piloting import answer, click_on, let_pass, newcomer, opened, press, without_frames
 
+from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.record.incidents.ranking import Weight
 from playground.report.cost_cells import Fact
@@ -92,7 +94,9 @@ def test_a_cell_begins_with_all_the_partitions_that_went_down():
         board.do("partition n2 n5 | n1 n3 n4", then=2 * SECOND)
         periods = board.run.monitor.services["broker"].meter.figures(board.run.now).periods
         shards = {shard for period in periods for shard in period.shards}
-        assert len(shards) > count_in(latest_cell(board, "broker"), "still (?:down|unavailable)") > 0
+        still_down = len(board.run.monitor.services["broker"].shards_down())
+        assert len(shards) > still_down > 0
+        assert re.search(rf"\b{still_down} still (down|unavailable)", latest_cell(board, "broker"))
         for width, _ in BOARDS:
             assert table_of(board, width).rows[0]["broker"].startswith(f"{len(shards)} ")
 
@@ -104,7 +108,9 @@ def test_a_partition_keeps_the_effects_that_appear_after_unrelated_actions():
         board.do("load 0.9", then=5 * SECOND)
         table = table_of(board)
         partition, load = table.rows
-        assert count_in(partition["ring"], "stale read") == table.totals["ring"]["stale"] > 0
+        stale = board.run.monitor.services["ring"].harm.stale
+        assert table.totals["ring"]["stale"] == stale > 0
+        assert counted(stale, "stale read") in partition["ring"].split("; ")
         assert "lagging" in partition["broker"]
         assert "lagging" not in load["broker"]
 
@@ -165,7 +171,8 @@ async def test_the_removal_of_a_dead_node_counts_for_the_kill_and_not_for_a_late
         await act(app, pilot, ("escape 3 x", 1_500), ("n", 6_000))
         monitor = app.main.run.monitor
         join, removal = (move.moved for move in monitor.recorder.services["ring"].balance.fields()["moves"])
-        assert [count_in(cell_text(row, "ring"), "replicas moved") for row in rows_of(app)] == [removal, join]
+        for row, moved in zip(rows_of(app), (removal, join), strict=True):
+            assert re.search(rf"\b{moved} replicas moved", cell_text(row, "ring"))
 
 
 @pytest.mark.slow

@@ -5,7 +5,7 @@ from contextlib import closing
 
 import pytest
 from helpers.screen.boards import LOOK, Watched, alone, cluster_for, only
-from helpers.screen.pictures import TILE, grid_of, health_of, played, text_of
+from helpers.screen.pictures import TILE, grid_of, health_of, lags_of, played, text_of
 from helpers.screen.started import at_work
 from textual.geometry import Size
 
@@ -138,7 +138,9 @@ def test_a_dead_consumer_keeps_its_wires_while_its_lag_grows(board):
     board.do("kill c2", then=900 * MS)
     text = board.text("broker")
     assert "✕c2" in text
-    assert int(re.search(r"p5 .* (\d+) unread", text_of(board, "broker", TILE))[1]) >= 2
+    lag = lags_of(board)[5]
+    assert lag >= 2
+    assert re.search(rf"p5 .* {lag} unread", text_of(board, "broker", TILE))
     board.do(then=1_500 * MS)
     assert not re.search(r"p\d.*✕c2", board.text("broker"))
 
@@ -332,9 +334,14 @@ def test_a_late_refusal_of_an_earlier_term_is_no_answer_to_the_present_campaign(
     for _ in range(60):
         board.do(then=40 * MS)
         text = board.text("raft", (200, 40))
-        if asked := re.search(r"n3 is requesting \S+ \w+ term (\d+)", text):
+        state = board.run.session.world.machine("n3", "raft").state
+        term = state.current_term
+        if state.role != "candidate":
+            term += 1  # A pre-candidate has not incremented its term yet.
+        if "n3 is requesting" in text:
             campaigns += 1
-            assert all(int(each) >= int(asked[1]) for each in re.findall(r"refuses? n3: \w+ is in term (\d+)", text))
+            assert re.search(rf"n3 is requesting \S+ \w+ term {term}\b", text)
+            assert not any(re.search(rf"refuses? n3: \w+ is in term {earlier}\b", text) for earlier in range(term))
     assert campaigns
 
 

@@ -13,6 +13,7 @@ from helpers.screen.pictures import (
     TILE,
     ZOOM,
     drawn,
+    lags_of,
     played,
     step_until,
     text_of,
@@ -245,7 +246,9 @@ def test_the_lag_is_that_of_the_state_even_without_a_consumer(board):
     text = text_of(board, "broker", TILE)
     assert lag > 50
     assert f"0 consumers, lag {lag}" in text
-    assert sum(map(int, re.findall(r"▮ +(\d+) unread", text))) == lag
+    lags = lags_of(board)
+    assert sum(lags.values()) == lag
+    assert all(re.search(rf"p{number} .*▮ +{own} unread", text) for number, own in lags.items())
 
 
 @pytest.mark.slow
@@ -291,7 +294,8 @@ def test_a_store_that_uses_hash_mod_n_shows_its_figure_and_the_ring_beside_it_do
     with played("two-designs-ring-and-modulo") as board:
         board.do(then=6_000 * MS)
         story = " ".join(each.text for each in board.run.monitor.story if each.service == "modulo")
-        moved = int(re.search(r"(\d+) of 720", story)[1])
+        moved = board.run.recorder.services["modulo"].balance.fields()["moves"][0].moved
+        assert f"{moved} of 720" in story
         assert f"{moved / 720:.0%} of" in text_of(board, "modulo", TILE)
         assert "hash mod n" not in text_of(board, "ring", TILE)
 
@@ -305,7 +309,7 @@ def test_a_file_is_a_strip_of_chunks_that_a_read_collects():
         while not seen or "SHA-256 matches" not in seen[-1]:
             board.do(then=150 * MS)
             seen.append(text_of(board, "ring"))
-        counts = [int(each) for each in re.findall(r"Reading: (\d+) of", "".join(seen))]
+        counts = [count for text in seen for count in range(38) if f"Reading: {count} of" in text]
         assert len(counts) > 2
         assert counts == sorted(counts)
         rows = [line for line in seen[-1].splitlines() if re.match(r" [ABC] .*has \d+$", line)]

@@ -308,9 +308,9 @@ def test_a_torn_entry_does_not_count_and_a_wiped_disk_shows_at_once():
     with alone("raft") as board:
         board.do("disk n2 lie", then=2_000 * MS)
         board.do("power-loss n2", then=1_000 * MS)
-        last, behind = max(grid_of(board.text("raft"))["n2"]), re.search(r"n2.* (\d+) behind", board.text("raft"))[1]
+        last = max(grid_of(board.text("raft"))["n2"])
         leader = board.run.session.world.machine(board.run.session.leader("raft"), "raft")
-        assert last + int(behind) == leader.state.log.last_index
+        assert re.search(rf"n2.* {leader.state.log.last_index - last} behind", board.text("raft"))
         board.do("disk n2 wipe")
         assert re.search("n2 +empty", board.text("raft"))
 

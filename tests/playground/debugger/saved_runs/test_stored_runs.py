@@ -8,6 +8,7 @@ import re
 import shutil
 import zlib
 from base64 import b64encode, urlsafe_b64encode
+from itertools import pairwise
 from pathlib import Path
 
 import msgspec
@@ -226,8 +227,10 @@ def test_the_place_of_a_divergence_is_between_two_checkpoints(stale):
         ran = playground("replay", stale["file"])
         assert playground("replay", stale["file"], "--until", "300ms").code == 0
         assert playground("share", stale["file"], "--at", "300ms").code == 0
-    first, last = map(float, re.search(r"between (\S+) s and (\S+) s", ran.out).groups())
-    assert 0.5 < first < last < 0.8
+    stored = read(Path(stale["file"]).read_bytes(), stale["file"])
+    instants = [checkpoint.at for checkpoint in stored.origin.checkpoints if 500_000 < checkpoint.at < 800_000]
+    places = [f"between {first / 1e6:.3f} s and {last / 1e6:.3f} s" for first, last in pairwise(instants)]
+    assert any(place in ran.out for place in places), ran.out
     assert f"saved by another release ({this_release()}), and {VERSION}+0000beef behaves differently" in ran.out
 
 
@@ -277,7 +280,8 @@ def test_as_typed_chooses_its_nodes_anew(steps):
         session.run_until(1_000_000)
         ran = playground("replay", "run.json", "--as-typed")
     assert ANOTHER in ran.out
-    assert re.findall(r'is now "(.*)"', ran.out) == [f"{verb} {session.leader('raft')}" for verb in ("kill", "restart")]
+    kill, restart = (ran.out.index(f'is now "{verb} {session.leader("raft")}"') for verb in ("kill", "restart"))
+    assert (kill < restart, ran.out.count("is now")) == (True, 2)
 
 
 @pytest.mark.slow

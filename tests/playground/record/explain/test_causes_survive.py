@@ -1,18 +1,19 @@
-"""A cause must survive a test: without what a sentence blames, or with what it advises, the harm is gone."""
+"""A cause must survive a test: without what the record blames, or with what it advises, the harm is gone."""
 
 import pytest
-from helpers.blame import MUCH_SMALLER, harms_of, random_script, random_weak_script, without
+from helpers.blame import MUCH_SMALLER, random_script, random_weak_script, surviving_harm
 from helpers.measured import flowing, scenario_of, script
 from helpers.tiers import cases
 from helpers.true_reports import wrongly_blamed
 from msgspec.structs import replace
 
-from playground.health.causes import Reason
+from playground.health.causes import CUT_OFF, Cause, Missing, Reason
 from playground.runner.run import Run
 from playground.runner.suspects import violations, with_suspects_tested
 from playground.scripts.files.built_in import built_in_scenarios
 from playground.scripts.files.scenario import Expectations, load
 from playground.scripts.files.what_if import edited
+from playground.systems.broker.state import lag_causes
 
 BROKER = 'services=["broker"]'
 RING = 'services=["ring"]'
@@ -26,17 +27,14 @@ SHIPPED = (
 
 
 def survivors(run):
-    """The sentences whose harm is still there without the faults that they blame."""
-    recording = run.recording_before_settling
-    trials = ((harm, without(recording, harm.sentence)) for harm in harms_of(run))
-    left = [harm.sentence for harm, again in trials if again and harm.size(again) > MUCH_SMALLER * harm.size(run)]
-    return [*left, *wrongly_blamed(run)]
+    """The causes whose harm is still there without the faults that they blame."""
+    return [*surviving_harm(run), *wrongly_blamed(run)]
 
 
 # ---------------------------------------------------------------- properties
 
 
-@pytest.mark.parametrize("seed", cases(slow=[45], long=range(100, 160)))
+@pytest.mark.parametrize("seed", cases(slow=[45, 108], long=(*range(100, 108), *range(109, 160))))
 def test_without_the_blamed_faults_of_a_random_script_the_harm_is_much_smaller(seed):
     assert survivors(Run(scenario_of(random_script(seed))).play()) == []
 
@@ -44,6 +42,13 @@ def test_without_the_blamed_faults_of_a_random_script_the_harm_is_much_smaller(s
 @pytest.mark.parametrize("name", cases(slow=["raft-no-leader-stays"], long=SHIPPED))
 def test_without_the_blamed_faults_of_a_scenario_the_harm_is_much_smaller(name):
     assert survivors(Run(load(name)).play()) == []
+
+
+@pytest.mark.slow
+def test_a_lag_that_is_put_down_to_a_harmless_fault_is_noticed(monkeypatch):
+    monkeypatch.setattr(lag_causes, "_as_cause", lambda _: Cause(Reason.STATED, (Missing("n5", CUT_OFF),)))
+    run = Run(scenario_of(f"set {BROKER}\nisolate n4\ncut n5 n2\nwait 3s\n")).play()
+    assert list(surviving_harm(run)) == [("broker", "unread_for")]
 
 
 def useless_advice(scenario):

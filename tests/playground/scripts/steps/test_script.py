@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from playground.cluster.session import Session
+from playground.io import write_duration
 from playground.language import parse_step
 from playground.model.line import Line
 from playground.model.spec import Spec
@@ -142,9 +143,10 @@ def test_an_expectation_is_checked_where_it_stands() -> None:
 
 def test_an_expectation_for_a_time_must_hold_all_that_time() -> None:
     script = played("every 500ms for 500ms kill n1", "expect up(n1) for 400ms", "expect up(n1) for 400ms")
-    [(line, detail)] = untrue(script)
-    assert (line, detail.split("ms: ")[1]) == (3, "up(n1) is false")
-    assert 100 <= float(detail.removeprefix("false after ").split("ms")[0]) <= 101
+    held, broken = (claim for claim in script.claims if claim.is_expectation)
+    lasted = broken.at - held.at
+    assert untrue(script) == [(3, f"false after {write_duration(lasted)}: up(n1) is false")]
+    assert 100 * MS <= lasted <= 101 * MS
 
 
 def test_let_gives_a_node_a_name_that_stays_with_it() -> None:

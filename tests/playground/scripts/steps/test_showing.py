@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 
 import pytest
 from rich.console import Console
@@ -12,7 +11,9 @@ from playground.record.run_record import RunRecord
 from playground.report.document import print_report
 from playground.report.json_report import as_json
 from playground.runner.evidence import run_scenario as run
+from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario, read_scenario
+from playground.systems.ring.narration.report import gains_by_modulo, holdings, share, write_bytes
 
 RING = '[cluster]\nservices = ["ring"]\nnodes = ["A", "B", "C"]\n[cluster.ring]\nn = 2\n'
 
@@ -40,6 +41,20 @@ show replicas("file/story/000000")
 """
 
 
+def test_hash_mod_n_would_move_much_more_than_a_join_does() -> None:
+    session = Run(scenario(GROWING.partition("add node")[0])).play().session
+    before = holdings(session.world, "ring", None)
+    session.do("add node D")
+    session.run_until(session.world.now + 20_000_000)
+    after = holdings(session.world, "ring", before)
+    sizes = {key: size for key, (size, _) in before.places.items()}
+    settings = session.spec.services[0].settings
+    rival = sum(sizes[key] for key, _ in gains_by_modulo(sizes, before.members, after.members, settings))
+    whole = 2 * sum(sizes.values())
+    assert rival > 1.5 * after.moved * whole > 0
+    assert after.lines[-1].endswith(f"hash mod N would have moved {write_bytes(rival)} ({share(rival, whole)})")
+
+
 def test_holdings_before_and_after_a_join_and_what_moved() -> None:
     result = run(scenario(GROWING))
     assert result.verdict == "pass", result.checks
@@ -50,10 +65,8 @@ def test_holdings_before_and_after_a_join_and_what_moved() -> None:
     assert sum(int(row[2]) for row in after.rows) == 2 * 38 == sum(int(row[2]) for row in before.rows)
     assert len(before.lines) == 1
     assert "moved to new owners since the previous table" in after.lines[1]
-    moved, rival = map(float, re.findall(r"\((\S+) %\)", after.lines[1]))
-    share = float(after.rows[3][4].removesuffix(" %"))
-    assert moved == share, "A node that joins takes its share and moves nothing else."
-    assert rival > 1.5 * moved
+    joined = after.rows[3][4]
+    assert f"({joined}) moved to" in after.lines[1], "A node that joins takes its share and moves nothing else."
     assert [each.lines for each in answers] == [
         (f"keys of D: {after.rows[3][2]}",),
         ('replicas("file/story/000000"): 2',),

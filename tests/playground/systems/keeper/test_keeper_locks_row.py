@@ -1,14 +1,15 @@
 """The row "locks" agrees with what the clients believe when they are sampled."""
 
-import re
 from random import Random
 
 import pytest
 from helpers.measured import MS, scenario_of
 from helpers.tiers import cases
 
+from playground.record.words.outages import instant
 from playground.runner.run import Run
 from playground.systems.keeper import lookup
+from playground.text.phrases import lasting
 
 CONTENDED = ("lock /a on app1", "lock /a on app2")
 SAMPLE = 10 * MS
@@ -43,9 +44,9 @@ class SampledKeeper:
         assert (row.label, len(row.text) < 25) == ("locks", True)
         return row
 
-    def time_of(self, words):
-        (detail,) = (detail for detail in self.row().details if words in detail)
-        return float(re.search(r"at ([\d.]+) s", detail)[1]) * 1_000 * MS
+    @property
+    def locks(self):
+        return self.session.ledgers["keeper"].locks
 
 
 def test_the_row_is_present_without_locks_and_names_an_undisturbed_holder():
@@ -62,9 +63,16 @@ def test_the_times_are_those_at_which_the_old_holder_saw_its_suspension_and_its_
     beliefs = [(at, holders["app1"]) for at, holders in keeper.samples if "app1" in holders]
     suspended_at = next(at for at, state in beliefs if state == "suspended")
     taken_at = next(at for at, holders in keeper.samples if "app2" in holders)
-    assert keeper.time_of("suspended") == pytest.approx(suspended_at, abs=60 * MS)
-    assert keeper.time_of("expire") == pytest.approx(beliefs[-1][0], abs=60 * MS)
-    assert keeper.time_of("passes") == pytest.approx(taken_at, abs=60 * MS)
+    details = keeper.row().details
+    tenure = keeper.locks.examples["overlap"]
+    for words, recorded, sampled in (
+        ("suspended", tenure.suspended_at, suspended_at),
+        ("expire", tenure.until, beliefs[-1][0]),
+        ("passes", tenure.successor.since, taken_at),
+    ):
+        assert recorded == pytest.approx(sampled, abs=10 * MS)
+        (detail,) = (detail for detail in details if words in detail)
+        assert detail.endswith(f" at {instant(recorded)}")
 
 
 def test_a_holder_whose_session_has_expired_unnoticed_does_not_hold_the_lock_throughout():
@@ -91,6 +99,7 @@ def test_the_time_with_two_holders_is_that_in_which_two_clients_believe_they_hol
             keeper.session.do(command.format(client))
             keeper.wait(chance.choice((300, 2_000)))
     sampled = SAMPLE * sum(len(holders) > 1 for _, holders in keeper.samples)
-    stated = re.fullmatch(r"2 holders for ([\d.]+) (m?s)", keeper.row().text)
-    length = float(stated[1]) * {"ms": MS, "s": 1_000 * MS}[stated[2]] if stated else 0
+    text = keeper.row().text
+    length = keeper.locks.overlap(keeper.session.world.now)
     assert length == pytest.approx(sampled, abs=80 * MS)
+    assert text == f"2 holders for {lasting(length)}" if length else "holders" not in text

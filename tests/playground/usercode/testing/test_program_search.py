@@ -12,6 +12,7 @@ import pytest
 from helpers.programs import skip_shrinking
 from helpers.tiers import cases
 
+from algorithms.machine import counted
 from playground.cli.main import _main
 from playground.experiments.shrinking.shrinker import Shrinker
 from playground.io.errors import BadInput
@@ -45,14 +46,14 @@ def command(capsys):
     return run
 
 
-def faults_in(report):
-    return int(re.search(r"reproduces with (\d+) fault", report)[1])
+def needs_at_most(count, report):
+    return any(f"reproduces with {counted(faults, 'fault')}" in report for faults in range(1, count + 1))
 
 
 @pytest.mark.slow
 def test_a_missing_fsync_is_found_and_the_saved_failure_passes_once_it_is_corrected(command, folder):
     code, report = command("outbox.py")
-    assert (code, faults_in(report)) == (1, 1)
+    assert (code, needs_at_most(1, report)) == (1, True)
     assert "failed the at-least-once check" in report
     assert "power-loss outbox" in report
     assert _main(["run", "outbox-failure.toml"]) == 1
@@ -233,7 +234,7 @@ def test_the_default_faults_find_the_bug_of_each_example(command, arguments, che
     code, report = command(*arguments, "--seeds", SEEDS)  # The usual number, but without the limit of real time.
     assert code == 1
     assert f"failed the {check} check" in report
-    assert faults_in(report) <= 3
+    assert needs_at_most(3, report)
 
 
 CORRECTED = {

@@ -10,7 +10,7 @@ import pytest
 from helpers.screen import hunting
 from helpers.screen.boards import Watched, alone
 from helpers.screen.hunting import MS, Hunt, spec_of
-from helpers.screen.pictures import played, step_until, text_of
+from helpers.screen.pictures import lags_of, played, step_until, text_of
 from msgspec.structs import replace
 
 from tui.input.actions import add_machine
@@ -222,34 +222,45 @@ def test_a_topic_has_no_single_number_of_replicas_while_a_partition_moves():
         assert "orders has 3 to 4 replicas" in watched.text("broker", (118, 40))
 
 
-def tiles_after(actions, *further):
-    """The tile after these actions, and again after each further list of them."""
-    tiles = []
+def play(board, actions):
+    """The tile after these actions. A number is a time in ms."""
+    for each in actions:
+        board.do(then=each * MS) if isinstance(each, int) else board.do(each)
+    return text_of(board, "broker", (36, 16))
+
+
+def lags_and_tiles(actions, further):
+    """The lags of the partitions after these actions, the tile at that time, and the tile after the further ones."""
     with alone("broker", client=QUICK) as board:
-        for some in (actions, *further):
-            for each in some:
-                board.do(then=each * MS) if isinstance(each, int) else board.do(each)
-            tiles.append(text_of(board, "broker", (36, 16)))
-    return tiles
+        before = play(board, actions)
+        lags = [lag for _, lag in sorted(lags_of(board).items()) if lag]
+        return lags, before, play(board, further)
+
+
+def assert_rows_have(lags, tile):
+    assert re.search(".*".join(rf"\b{lag} unread" for lag in lags), tile, re.DOTALL), tile
+    assert len(re.findall(r"\d unread(?! for)", tile)) == len(lags) > 0
 
 
 def tile_after(*actions):
-    return tiles_after(actions)[0]
+    with alone("broker", client=QUICK) as board:
+        return play(board, actions)
 
 
 def test_the_rows_add_up_to_the_lag_which_does_not_shrink_when_brokers_go_down():
     unread = "kill c1 c2", 1_500, "kill app1 app2", 300
-    before, text = tiles_after(unread, ("kill n3 n4 n5", 300))
-    rows = [int(each) for each in re.findall(r"(\d+) unread", text)]
-    assert len(rows) == 6
-    assert all(f"lag {sum(rows)}" in each for each in (before, text))
+    lags, before, text = lags_and_tiles(unread, ("kill n3 n4 n5", 300))
+    assert len(lags) == 6
+    assert_rows_have(lags, text)
+    assert all(f"lag {sum(lags)}" in each for each in (before, text))
 
 
 @pytest.mark.parametrize("victims", ["n1", "n2", "n1 n2 n3"])
 def test_deleted_records_are_no_lag_whoever_is_down(victims):
     deleted = 1_000, "kill c1 c2", 1_500, "kill app1 app2", 300, "delete records orders/0 7", 600
-    before, then = tiles_after(deleted, [f"kill {victims}"])
-    assert re.findall(r"(\d+) unread", then) == re.findall(r"(\d+) unread", before) != []
+    lags, before, then = lags_and_tiles(deleted, [f"kill {victims}"])
+    assert_rows_have(lags, before)
+    assert_rows_have(lags, then)
 
 
 def test_what_a_paused_broker_has_of_a_deleted_topic_is_no_lag_in_the_new_one():

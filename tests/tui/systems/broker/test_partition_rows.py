@@ -158,18 +158,21 @@ def check_line(f, board, seen):
     wordings = watched.narrator.response(watched.state(), None).wordings
     assert len(wordings[-1]) <= 22, wordings
     assert not any(each[0].isupper() or each.endswith(".") for each in wordings), wordings
-    if found := re.match(r"(?:(\d+) of|all) (\d+) partitions (.*)", wordings[0]):
-        (holds,) = [holds for pattern, holds in OF_PARTITIONS.items() if re.match(pattern, found[3])]
+    line = wordings[0]
+    if found := re.match(r"(?:\d+ of|all) \d+ partitions (.*)", line):
+        (holds,) = [holds for pattern, holds in OF_PARTITIONS.items() if re.match(pattern, found[1])]
         count = sum(bool(holds(f, record)) for record in f.partitions())
-        assert (int(found[1] or found[2]), int(found[2])) == (count, len(f.partitions())), f"untrue: {wordings[0]}"
+        total = len(f.partitions())
+        subjects = (f"{count} of {total} ", *[f"all {total} "] * (count == total))
+        assert line.startswith(subjects), f"untrue: {line}"
         seen["line"] += 1
-    if found := re.match(r"(\d+) partition moves? waits? for (.*)", wordings[0]):
+    if re.match(r"\d+ partition moves? waits? for ", line):
         moving = [record for record in f.partitions() if record.adding or record.removing]
         targets = {name for record in moving for name in record.replicas if name not in record.removing}
-        assert int(found[1]) <= len(moving), f"untrue: {wordings[0]}"
-        assert {*re.findall(r"n\d+", found[2])} <= targets, f"untrue: {wordings[0]}"
-    if found := re.match(r"copying (\d+) replica", wordings[0]):
-        assert int(found[1]) == sum(len(record.adding) for record in f.partitions())
+        assert any(line.startswith(f"{count} ") for count in range(len(moving) + 1)), f"untrue: {line}"
+        assert not any(re.search(rf"\b{name}\b", line) for name in {*f.world.names} - targets), f"untrue: {line}"
+    if re.match(r"copying \d+ replica", line):
+        assert line.startswith(f"copying {sum(len(record.adding) for record in f.partitions())} "), f"untrue: {line}"
 
 
 def check(moves, waits=(20, 300, 700)):

@@ -93,14 +93,15 @@ def check_card(board, name, text, seen):
         seen["timer"] += 1
     elif state.role == "follower":
         assert re.search("vote|promised|for n|no", text), "Only an answer may take the place of a timer."
-    if count := re.search(r"(\d+)(?: of |/)(\d+)", text):
-        assert int(count[1]) in counts_of(kind, state), "count"
-        assert int(count[2]) == len(board.run.session.spec.nodes), "count"
+    if re.search(r"\d( of |/)\d", text):
+        voters = len(board.run.session.spec.nodes)
+        assert any(re.search(rf"\b{count}( of |/){voters}\b", text) for count in counts_of(kind, state)), "count"
         seen["count"] += 1
     elif state.role not in ("leader", "follower"):
         assert "pre-vote" in text, text
-    if vote := re.search(r"(?:votes for|voted|promised) (n\d)", text):
-        assert vote[1] == (state.voted_for if kind == "raft" else state.promised.proposer), text
+    if re.search(r"(votes for|voted|promised) n\d", text):
+        chosen = state.voted_for if kind == "raft" else state.promised.proposer
+        assert re.search(rf"(votes for|voted|promised) {chosen}\b", text), text
         seen["vote"] += 1
 
 

@@ -210,9 +210,8 @@ def test_copies_label_each_bar_and_hints_have_their_own_mark(board):
     for size in ((36, 28), HIGH):
         text = text_of(board, "ring", size)
         for name, state in states(board).items():
-            found = re.search(rf"{name} +(?:\d+% +)?[■·]+ +{len(state.storage)} ?(◪ (\d+))?", text)
-            assert found, text
-            assert int(found[2] or 0) == hints[name], text
+            held = rf" ?◪ {hints[name]}\b" if hints[name] else r"\b(?! ?◪)"
+            assert re.search(rf"{name} +(?:\d+% +)?[■·]+ +{len(state.storage)}{held}", text), text
 
 
 @pytest.mark.slow

@@ -153,9 +153,10 @@ def check_line(board):
         fewest, most = min(copies), max(count for count in copies if count < wanted)
         left = fewest if fewest == most else f"{fewest}-{most}"
         assert re.match(rf"(split: )?{short} keys? ha\w+ {left} of {wanted} replicas", longest), "a wrong line"
-    elif found := re.match(r"(\d+) of (\d+) replicas moved", longest):
+    elif re.match(r"\d+ of \d+ replicas moved", longest):
         moves = state.timeline.memory.movement.moves
-        assert (int(found[1]), int(found[2])) == (sum(key in stored[node] for key, node in moves), len(moves))
+        arrived = sum(key in stored[node] for key, node in moves)
+        assert longest.startswith(f"{arrived} of {len(moves)} replicas moved"), "a wrong line"
     elif longest.startswith("all "):
         assert (longest, short, state.ring.coming) == (f"all {len(keys)} keys have {wanted} replicas", 0, ())
 
