@@ -76,7 +76,8 @@ def test_a_table_of_many_nodes_has_the_extremes():
     counts = result.figures["ring"].spread.counts
     _, (_, nodes, fewest, most, _) = fitting_rows(developments(result.figures), "", width=78)
     assert nodes == "19→20"
-    assert [counts[cell.partition(":")[0]] for cell in (fewest, most)] == [min(counts.values()), max(counts.values())]
+    for cell, extreme in ((fewest, min(counts.values())), (most, max(counts.values()))):
+        assert cell.startswith(tuple(f"{node}:" for node, count in counts.items() if count == extreme))
 
 
 def test_a_failed_expectation_names_the_fullest_node():

@@ -142,7 +142,7 @@ def test_the_tokens_in_the_captions_are_those_on_the_arrows():
     assert named
     for number, token in named:
         with closing(scene_at(fencing, number)) as scene:
-            assert " ".join(rows(scene)).rpartition("with token ")[2].startswith(token)
+            assert re.findall(r"with token (\w+)", " ".join(rows(scene)))[-1] == token
 
 
 @pytest.mark.slow

@@ -17,11 +17,13 @@ from helpers.tiers import cases
 from algorithms.machine import Unknown, counted
 from algorithms.units import SECOND
 from playground.cluster.commands.add_and_remove_nodes import behind_the_wall
+from playground.live_report.so_far import incidents_since
 from playground.model.spec import Spec
 from playground.report import cost_cells
 from playground.report.cost_cells import Quantity
 from playground.report.results import results_of
 from playground.runner.run import played
+from playground.text.phrases import lasting
 from tui.dashboard import cost_rows
 from tui.dashboard.board import Board
 from tui.dashboard.cost_table import columns_of
@@ -140,12 +142,12 @@ def test_an_outage_changes_its_tense_when_it_ends_and_stays_under_its_action(boa
     board.do("kill n1 n2 n3", then=600 * MS)
     assert re.match(r"unavailable for [56]\d\d ms so far", latest_cell(board, "raft"))
     board.do("restart n1 n2 n3", then=SECOND)
-    outage = board.run.monitor.services["raft"].meter.figures(board.run.now).longest_outage
+    figures = board.run.monitor.services["raft"].meter.figures(board.run.now)
+    (outage,) = incidents_since(board.run.recorder, "raft", board.run.session.interventions[0].at)
     kill, restart = table_of(board).rows
     assert (kill["action"][6:], restart["action"][6:]) == ("killed n1, n2 and n3", "restarted n1, n2 and n3")
-    assert microseconds(re.match(rf"was (?:unavailable for|down) ({TIME})", kill["raft"])[1]) == pytest.approx(
-        outage, abs=50 * MS
-    )
+    assert outage.period.longest == pytest.approx(figures.longest_outage, abs=50 * MS)
+    assert re.match(rf"was (unavailable for|down) {lasting(outage.period.longest)}", kill["raft"])
     assert re.match(rf"recovered after {TIME}; n\d elected", restart["raft"])
 
 

@@ -115,9 +115,9 @@ def test_the_one_gauge_of_a_narrow_tile_is_of_a_server_that_its_line_names():
         board.do(*add_machine(board.run.session).commands, then=2 * SECOND)
         for _ in range(12):
             board.do(then=250 * MS)
-            if named := re.findall(r"n\d", line(board, "broker")):
+            if re.search(r"n\d", text := line(board, "broker")):
                 (shown,) = gauges(board, "broker", SMALLEST_TILE)
-                assert shown in named
+                assert shown in text
                 shares = gauges(board, "broker")
                 is_another_busier.append(shares[shown] < max(shares.values()))
     assert any(is_another_busier)
@@ -129,14 +129,16 @@ def test_the_table_has_each_overload_that_a_tile_names(seed):
     moves = ("load 1", "load 3", "load 6", "kill any 1 of all", "isolate any 1 of all", "calm")
     named = 0
     with closing(Watched(run=at_work(showcase(), seed))) as board:
+        nodes = board.run.session.spec.nodes
         for command in ("load 6", *chance.sample(moves, 3)):
             board.do(command)
             for _ in range(4):
                 board.do(then=chance.randrange(400 * MS, 800 * MS))
                 for service in board.view.tiles:
-                    if full := re.search(r"(n\d) (is|are) saturated", line(board, service)):
+                    text = line(board, service)
+                    for node in (node for node in nodes if re.search(rf"{node} (is|are) saturated", text)):
                         named += 1
-                        assert gauges(board, service)[full[1]] >= 100
+                        assert gauges(board, service)[node] >= 100
                         assert re.search(r"(^|; |still )overloaded", latest_cell(board, service))
     assert named
 

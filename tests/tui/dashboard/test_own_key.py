@@ -120,12 +120,12 @@ def assert_marks_are_true(board, value):
     assert {board.marked_partition()} == board.partitions_with(value)
 
     (line,) = (line for line in board.whole(SIZES[1]).splitlines() if f"◉ {key} ·" in line)
-    in_ring, in_broker = re.search(r"ring: ([^·]*).*broker: partition (p\d+, leader n\d)", line).groups()
-    assert set(re.findall(r"n\d", in_ring)) == board.marked_replicas()
+    in_ring = line.partition("ring: ")[2].partition("·")[0]
+    assert {node for node in board.world.names if re.search(rf"\b{node}\b", in_ring)} == board.marked_replicas()
     states = broker.brokers(board.world, "broker")
     partition = TopicPartition("orders", board.marked_partition())
     (leader,) = (name for name, state in states.items() if state.leading(partition))
-    assert in_broker == f"p{board.marked_partition()}, leader {leader}"
+    assert f"broker: partition p{board.marked_partition()}, leader {leader}" in line
 
 
 @pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 12)))

@@ -68,7 +68,8 @@ def test_a_write_goes_from_the_client_over_leader_disks_and_majority_to_the_answ
     assert_told(follower, "app1 sends", "not safe yet", "to its disk", "2 of 5", "3 of 5", "its response", "applied")
     assert follower.followed().is_over
     assert {each.text for each in follower.followed().remarks if each.node != "app1"} == {"applied x=5"}
-    confirming = [each.text.split()[0] for each in follower.steps if " of 5" in each.text]
+    counts = [step.text for step in follower.steps if " of 5" in step.text]
+    confirming = [node for node in session.spec.nodes if any(text.startswith(f"{node} ") for text in counts)]
     assert len({leader, *confirming}) == 3
     assert sorted(follower.followed().holders) == list(session.spec.nodes)
 

@@ -7,6 +7,7 @@ import pytest
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.settings import BrokerSettings
+from algorithms.broker.topics import TopicPartition
 from playground.cluster.session import Session
 from playground.io.errors import BadInput
 from playground.language import parse_condition
@@ -23,6 +24,13 @@ def holds(session: Session, text: str) -> bool:
     return evaluate(parse_condition(text), session)
 
 
+def first_leader(session: Session) -> str:
+    """The leader of orders/0 in the newest metadata, which the question names too."""
+    leader = session.state("broker").image.partitions[TopicPartition("orders", 0)].leader
+    assert explain(parse_condition("partition-leader(orders/0) == n1"), session).endswith(f" {leader}")
+    return leader
+
+
 def done(session: Session, *lines: str, seconds: float = 1) -> None:
     for line in lines:
         session.do(line)
@@ -34,7 +42,7 @@ def test_questions_about_a_partition(brokers: Session) -> None:
     assert holds(brokers, "topics(broker) == 1 and count(isr(orders/0)) == 3 and count(assigned(orders/0)) == 3")
     assert holds(brokers, "log-end(orders/0) == 2 and high-watermark(orders/0) == 2 and log-start(orders/0) == 0")
     assert holds(brokers, "records(orders) == 2 and produced(c1) == 2 and lost(orders) == 0 and doubled(orders) == 0")
-    leader = explain(parse_condition("partition-leader(orders/0) == n1"), brokers).split()[-1]
+    leader = first_leader(brokers)
     assert holds(brokers, f"log-end(orders/0, {leader}) == 2 and not fenced({leader}) and leader-epoch(orders/0) == 0")
     done(brokers, f"kill {leader}", seconds=3)
     assert holds(
@@ -80,7 +88,7 @@ def test_lost_records_are_unknown_while_a_partition_has_no_leader(brokers: Sessi
 
 def test_what_only_a_dead_leader_had_is_lost(brokers: Session) -> None:
     session = brokers
-    leader = explain(parse_condition("partition-leader(orders/0) == n1"), session).split()[-1]
+    leader = first_leader(session)
     done(session, f"isolate {leader}", seconds=0.01)
     done(session, f"heal {leader} -- c1", "produce orders k gone --partition 0 --acks 1", seconds=0.3)
     assert holds(session, "lost(orders) == 0")
