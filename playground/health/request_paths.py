@@ -50,6 +50,15 @@ class _Quorum(NamedTuple):
         return any((own.reason, own.detail) == (other.reason, other.detail) for own in self.bottlenecks)
 
 
+class _Approach(NamedTuple):
+    """The part of a client's path that all shards of one leader share: everything before their quorums."""
+
+    blockage: Obstacle | None
+    bottlenecks: tuple[Bottleneck, ...]
+    coordinators: tuple[str, ...]
+    """The servers that wait for a quorum."""
+
+
 class RequestPaths:
     """The paths that requests take through a service, past the given `bottlenecks`.
 
@@ -61,7 +70,9 @@ class RequestPaths:
         self._servers = state.servers
         self._has_shards = state.has_shards
         self._leaders = dict(state.contacts) if state.has_shards else {WHOLE: state.leader}
-        self._replicas = {shard: state.servers_of(shard) for shard in self._leaders}
+        self._distinct_leaders = tuple(dict.fromkeys(self._leaders.values()))
+        self._replicas = {shard: state.servers_of(shard) if bottlenecks else [] for shard in self._leaders}
+        """By shard. Replicas matter only as the places of bottlenecks."""
         self._spare_replicas = state.spare_replicas
         self._disk_blocks_heartbeats = state.disk_blocks_heartbeats
 
@@ -70,15 +81,19 @@ class RequestPaths:
             self._by_nodes.setdefault(bottleneck.nodes, []).append(bottleneck)
         self._link_counts = Counter((name, item.reason, item.detail) for item in bottlenecks for name in item.nodes)
         """By node, reason and detail: the number of such bottlenecks that involve the node."""
+        self._involved = {name for bottleneck in bottlenecks for name in bottleneck.nodes}
         self._known: dict[tuple[str, tuple[Hop, ...]], dict[str, Obstacle]] = {}
+        self._by_approaches: dict[tuple[_Approach, ...], dict[str, Obstacle]] = {}
+        """Most clients meet the same obstacles, so the shards are visited once for all of them."""
 
     def obstacles(self, client: str, hops: Sequence[Hop]) -> dict[str, Obstacle]:
         """Return the worst obstacle for each shard that has one. `hops` is the client's `ServiceState.pending_hops`."""
         key = client, tuple(hops)
         if key not in self._known:
-            found = {shard: self._obstacle(client, hops, shard) for shard in self._leaders}
-            own = {shard: obstacle for shard, obstacle in found.items() if obstacle}
-            self._known[key] = self._with_head_of_line_blocking(own)
+            approaches = tuple(self._approach(client, hops, leader) for leader in self._distinct_leaders)
+            if approaches not in self._by_approaches:
+                self._by_approaches[approaches] = self._obstacles_of_shards(approaches)
+            self._known[key] = self._by_approaches[approaches]
         return self._known[key]
 
     def on_route(self, client: str, route: Route) -> Obstacle | None:
@@ -124,23 +139,33 @@ class RequestPaths:
         shared = {shard: by_leader[leader] for shard, leader in self._leaders.items() if leader in by_leader}
         return shared | obstacles
 
-    def _obstacle(self, client: str, hops: Sequence[Hop], shard: str) -> Obstacle | None:
-        """Return the worst obstacle of a client's requests to one shard; None if there is none."""
-        leader = self._leaders[shard]
+    def _approach(self, client: str, hops: Sequence[Hop], leader: str) -> _Approach:
+        """Return what a client's requests meet on their way to this leader, which is empty if there is none."""
         if self._has_shards:
             hops = [(client, leader)]
         forwarded = [(target, leader) for _, target in hops if leader not in ("", target)]
-        coordinators = [leader] if leader else [target for _, target in hops]
-        quorums = [self._quorum(self._replicas[shard], self._spare_replicas, name) for name in coordinators]
-        if blockage := self._blockage(client, hops, forwarded):
-            is_partial = blockage.cause.reason is Reason.OWN_SERVER_LOST and not self._has_shards and bool(leader)
-            of_leader = self._by_nodes.get((leader,), ())
-            return blockage._replace(shared=self._worst(of_leader, quorums, leader)) if is_partial else blockage
-
+        coordinators = (leader,) if leader else tuple(target for _, target in hops)
         on_path = list(self._by_nodes.get((client,), ()))
         for source, target in (*hops, *forwarded):
             on_path += self._on_hop(source, target)
-        return self._worst(on_path, quorums, leader)
+        return _Approach(self._blockage(client, hops, forwarded), tuple(on_path), coordinators)
+
+    def _obstacles_of_shards(self, approaches: Sequence[_Approach]) -> dict[str, Obstacle]:
+        """Return the worst obstacle for each shard that has one, given an approach for each distinct leader."""
+        by_leader = dict(zip(self._distinct_leaders, approaches, strict=True))
+        found = {shard: self._obstacle(by_leader[leader], shard) for shard, leader in self._leaders.items()}
+        own = {shard: obstacle for shard, obstacle in found.items() if obstacle}
+        return self._with_head_of_line_blocking(own)
+
+    def _obstacle(self, approach: _Approach, shard: str) -> Obstacle | None:
+        """Return the worst obstacle of the requests to one shard; None if there is none."""
+        leader = self._leaders[shard]
+        quorums = [self._quorum(self._replicas[shard], self._spare_replicas, name) for name in approach.coordinators]
+        if blockage := approach.blockage:
+            is_partial = blockage.cause.reason is Reason.OWN_SERVER_LOST and not self._has_shards and bool(leader)
+            of_leader = self._by_nodes.get((leader,), ())
+            return blockage._replace(shared=self._worst(of_leader, quorums, leader)) if is_partial else blockage
+        return self._worst(approach.bottlenecks, quorums, leader)
 
     def _blockage(self, client: str, hops: Sequence[Hop], forwarded: Sequence[Hop]) -> Obstacle | None:
         """Return the obstacle of requests that cannot reach their servers at all; None if they can."""
@@ -172,6 +197,8 @@ class RequestPaths:
     def _quorum(self, replicas: Sequence[str], spare: int, coordinator: str) -> _Quorum:
         """Return what delays the fastest quorum of these replicas, which can do without `spare` of them."""
         others = [name for name in replicas if name != coordinator]
+        if self._involved.isdisjoint(others):
+            return _Quorum()
         unreached = [name for name in others if not self._servers.talk(coordinator, name)]
         by_replica = [self._on_hop(coordinator, name) for name in others if name not in unreached]
         delays = sorted(max(bottleneck.delay for bottleneck in own) for own in by_replica if own)

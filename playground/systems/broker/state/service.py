@@ -25,6 +25,7 @@ A `Status` has a health, a short headline and a sentence. Its `episode` names th
 """
 
 from collections.abc import Collection, Iterable, Mapping
+from functools import cached_property
 from typing import Any
 
 from algorithms.broker.client.machine import BrokerClient
@@ -120,11 +121,23 @@ class BrokerState(PartitionState):
 
         The shard `WHOLE` stands for any partition. If no such broker is known, the result has all servers.
         """
-        needed: set[str] = set()
+        positions = self._server_positions
+        needed = positions.keys() & self._needed_brokers.get(shard, ())
+        return sorted(needed, key=positions.__getitem__) or list(positions)
+
+    @cached_property
+    def _server_positions(self) -> dict[str, int]:
+        return {name: position for position, name in enumerate(self.servers.names)}
+
+    @cached_property
+    def _needed_brokers(self) -> dict[str, Collection[str]]:
+        """The brokers that a write waits for according to the metadata, by shard and for `WHOLE`."""
+        needed: dict[str, Collection[str]] = {}
         for record in self.partitions:
-            if shard in (WHOLE, write_partition(record.partition)):
-                needed.update(record.in_sync_replicas if self.waits_for_replicas(record) else (record.leader,))
-        return [name for name in self.servers.names if name in needed] or self.servers.names
+            shard = write_partition(record.partition)
+            needed[shard] = record.in_sync_replicas if self.waits_for_replicas(record) else (record.leader,)
+        needed[WHOLE] = {name for names in needed.values() for name in names}
+        return needed
 
     @classmethod
     def protocol_bottlenecks(cls, timeline: Past) -> Iterable[Bottleneck]:
