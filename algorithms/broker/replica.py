@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from algorithms.broker.changes import Changes, Tracked
 from algorithms.broker.errors import Error
 from algorithms.broker.fetch_window import FetchWindow
 from algorithms.broker.log.partition_log import PartitionLog
@@ -15,7 +16,7 @@ from algorithms.broker.log.producers import Producers
 from algorithms.broker.messages import FetchRequest, ProduceRequest, WriteTxnMarkersRequest
 from algorithms.broker.messages.data import PartitionProduceResponse
 from algorithms.broker.metadata import PartitionRecord
-from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
+from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Record
 
 NEVER = -(1 << 62)
@@ -147,22 +148,25 @@ class Verification(NamedTuple):
     error: Error
 
 
-class LeaderState:
+class LeaderState(Tracked):
     """What only a leader has; it ends with the leader epoch."""
 
     __slots__ = (
+        "changes",
         "delayed",
         "epoch_start_offset",
         "followers",
         "in_sync_replicas",
         "lowest_sequences",
+        "partition",
         "partition_epoch",
         "proposed",
         "verifications",
     )
 
-    def __init__(self, epoch_start_offset: int) -> None:
-        self.epoch_start_offset = epoch_start_offset
+    def __init__(self, replica: Replica) -> None:
+        super().__init__(replica.partition, replica.changes)
+        self.epoch_start_offset = replica.log.end_offset
         self.in_sync_replicas: tuple[str, ...] = ()
         """As committed by the controller."""
         self.partition_epoch = -1
@@ -250,10 +254,11 @@ class Fetcher:
 # ---------------------------------------------------------------- both
 
 
-class Replica:
+class Replica(Tracked):
     """One replica. `leading` is None on a follower."""
 
     __slots__ = (
+        "changes",
         "checkpointed",
         "high_watermark",
         "leader",
@@ -263,12 +268,15 @@ class Replica:
         "parked",
         "partition",
         "producers",
+        "serial",
         "topic_id",
         "unflushed",
     )
 
-    def __init__(self, partition: TopicPartition, log: PartitionLog, topic_id: int = NO_TOPIC_ID) -> None:
-        self.partition = partition
+    def __init__(self, partition: TopicPartition, log: PartitionLog, topic_id: int, changes: Changes) -> None:
+        super().__init__(partition, changes)
+        self.serial = changes.count
+        """Orders a broker's replicas by their creation."""
         self.topic_id = topic_id
         self.log = log
         self.producers = Producers()

@@ -10,6 +10,7 @@ from collections.abc import Callable
 
 import msgspec
 
+from algorithms.broker.changes import Changes
 from algorithms.broker.errors import Error
 from algorithms.broker.groups.group import Groups
 from algorithms.broker.image import Image
@@ -165,6 +166,7 @@ class State(Explaining):
     def _init_partitions(self) -> None:
         """Set up the replicas on this broker, and the requests that wait for them."""
         self.replicas: dict[TopicPartition, Replica] = {}
+        self.changes = Changes()
         self.next_numbers: dict[str, int] = {}
         """The next record number of each journal on disk, including those of replicas that were dropped."""
         self.fetchers: dict[str, Fetcher] = {}

@@ -169,7 +169,7 @@ def restore(state: State, saved: Saved) -> None:
 
 def _restore_one(state: State, found: Checkpoint, journal: Journal | None) -> None:
     log = new_log(state, found.partition)
-    replica = state.replicas[found.partition] = Replica(found.partition, log, found.topic_id)
+    replica = state.replicas[found.partition] = Replica(found.partition, log, found.topic_id, state.changes)
     first = journal.first if journal is not None else 1
     batches = _whole_batches(state, journal) if journal is not None else ()
     log.restore(first, batches, found.epochs, found.log_start_offset, found.purged_offset)

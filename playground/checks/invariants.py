@@ -115,6 +115,9 @@ class ProtocolInvariants[S]:
         """The names of the timers that must be running in this state, or the server could wait for ever."""
         return ()
 
+    def timer_stopped(self, node: str, name: str) -> None:
+        """Note a timer that has fired or is cancelled. Until then, `timers` need not return a name a second time."""
+
     def promised(self, state: S) -> Any:
         """What the server has promised. It is compared after every turn; None is no promise."""
 
@@ -156,6 +159,8 @@ class ProtocolInvariants[S]:
         elif state is not None:
             if type(event) is Received and (check := self.receiving.get(type(event.message))) is not None:
                 check(seen, state, event.message)
+            elif type(event) is TimerFired:
+                self.timer_stopped(seen.node, event.name)
             if self.cell and (promise := self.promised(state)) != self._promises[seen.node]:
                 self._promises_anew(seen, state, promise)
             is_unusual = self._follow(seen, state)
@@ -211,6 +216,7 @@ class ProtocolInvariants[S]:
                         self.broken(turn.node, f"tells {listener} {untrue}", "acknowledgements")
             elif kind is CancelTimer:
                 cancels = True
+                self.timer_stopped(turn.node, effect.name)
             elif kind in WRITES:
                 disk = self._disks[turn.node]
                 if kind is Append:

@@ -51,7 +51,7 @@ def append_as_leader(
 def delay(state: State, replica: Replica, offset: int, deadline: int, then: Completion) -> None:
     """Complete `then` when the high watermark, now below `offset`, reaches it."""
     assert replica.leading is not None, f"{state.name} does not lead {replica.partition}"
-    replica.leading.delayed.append(Delayed(offset, deadline, then))
+    replica.leading.delayed += [Delayed(offset, deadline, then)]  # Unlike `append`, this is a tracked change.
     # Producers' timeouts are alike, but a coordinator's is far shorter, and must not wait for theirs.
     if deadline >= 0 and (state.expires_at is None or (isinstance(then, GroupWritten) and deadline < state.expires_at)):
         state.expires_at = deadline

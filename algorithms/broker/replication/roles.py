@@ -56,7 +56,7 @@ def _assign(state: State, record: PartitionRecord) -> None:
         _drop(state, partition)
         replica = None
     if replica is None:
-        replica = state.replicas[partition] = Replica(partition, new_log(state, partition), topic_id)
+        replica = state.replicas[partition] = Replica(partition, new_log(state, partition), topic_id, state.changes)
         checkpoint(state, replica)
     replica.log.divide(roll_of(state, partition.topic))
     if record.leader_epoch < replica.leader_epoch:
@@ -78,7 +78,7 @@ def _become_leader(state: State, replica: Replica, record: PartitionRecord) -> N
     unfollow(state, partition)
     replica.leader = state.name
     replica.leader_epoch = record.leader_epoch
-    replica.leading = LeaderState(log.end_offset)
+    replica.leading = LeaderState(replica)
     replica.leading.adopt(record, state.name, state.now)
     log.epochs.assign(record.leader_epoch, log.end_offset)
     checkpoint(state, replica)

@@ -173,7 +173,8 @@ def _add_fields(owner: object, path: Path, seen: set[int], found: dict[Path, obj
 @cache
 def _nature(kind: type) -> tuple[bool, bool]:
     """Whether an object of this type counts as a field, and whether it has fields of its own."""
-    return not issubclass(kind, OPAQUE), not issubclass(kind, VALUES)
+    is_opaque = issubclass(kind, OPAQUE) or getattr(kind, "is_bookkeeping", False)
+    return not is_opaque, not issubclass(kind, VALUES)
 
 
 @cache

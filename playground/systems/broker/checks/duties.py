@@ -1,4 +1,4 @@
-"""What follows from a broker's metadata and logs: its roles, its timers, and what it knows of producers.
+"""What follows from a broker's metadata and logs: its roles, and what it knows of producers.
 
 They are computed here without the broker's own code, which would repeat its bugs.
 """
@@ -50,29 +50,6 @@ def snapshot(image: Image) -> Iterator[Derived]:
     MetadataMachine(spare).restore(MetadataMachine(image).contents())
     for name in ("offset", "brokers", "topics", "partitions", "next_producer_id", "next_topic_id", "broker_configs"):
         yield Derived(f"{name.replace('_', ' ')} in a snapshot", getattr(spare, name), getattr(image, name))
-
-
-def timers(state: State) -> Iterator[str]:
-    """The timers that the periodic tasks and the waiting requests need."""
-    if state.active.epoch:
-        yield "controller"
-    if state.is_shut_down or not state.is_broker:
-        return
-    yield from ("checkpoint", "isr", "retention")
-    if state.broker_epoch >= 0:
-        yield "heartbeat"
-    for number in state.asked:
-        yield f"controller {number}"
-    for leader, fetcher in state.fetchers.items():
-        if fetcher.partitions:
-            yield f"fetcher {leader}"
-    for client, number in state.parked:
-        yield f"fetch {client} {number}"
-    for replica in state.replicas.values():
-        for operation in replica.leading.delayed if replica.leading is not None else ():
-            if operation.deadline >= 0:
-                yield "expire"
-                return
 
 
 def producers(replica: Replica) -> Iterator[Derived]:

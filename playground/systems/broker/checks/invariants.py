@@ -28,10 +28,12 @@ from algorithms.machine import Append
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks import Derived, ProtocolInvariants, sent
-from playground.systems.broker.checks import duties, general
+from playground.systems.broker.changed_replicas import ChangedReplicas, SelectedReplicas
+from playground.systems.broker.checks import general
 from playground.systems.broker.checks.appends import Appends
 from playground.systems.broker.checks.complete_replicas import CompleteReplicas
 from playground.systems.broker.checks.metadata_changes import Broken, Decisions
+from playground.systems.broker.checks.timers import NeededTimers
 
 LOOK = 250_000
 """The minimum virtual time between two checks of the topic ids (us)."""
@@ -45,8 +47,12 @@ class BrokerInvariants(ProtocolInvariants[State]):
     acknowledges_unsynced = True
 
     def __init__(self, world: World, service: str) -> None:
-        self._proposals: dict[str, list[PartitionAlteration]] = {}
+        self._proposals: dict[str, dict[TopicPartition, list[PartitionAlteration]]] = {}
         """By leader: the ISRs that it has requested after a fetch, while it knows of no later partition epoch."""
+        self._changed_while_proposing = ChangedReplicas()
+        self._changed_since_fetch = ChangedReplicas()
+        self._unsettled = SelectedReplicas(_is_unsettled)
+        self._timers: dict[str, NeededTimers] = {}
         self._complete = CompleteReplicas(lambda name: self.states.get(name), self.broken)
         self._decisions = Decisions(self.broken, self._complete.changed)
         self._markers: dict[tuple[TopicPartition, int], tuple[int, int]] = {}
@@ -73,28 +79,36 @@ class BrokerInvariants(ProtocolInvariants[State]):
 
     def booted(self, name: str, state: State) -> None:
         self._proposals.pop(name, None)
+        self._timers[name] = NeededTimers()
         self._decisions.booted(name)
         self._complete.look(state)
 
     def turn(self, turn: Turn, state: State) -> None:
         if state.active.epoch:
             self._decisions.turn(turn, state)
-        if turn.node in self._proposals:
+        if self._proposals.get(turn.node):
             self._must_wait_for_proposed(turn, state)
 
     def _must_wait_for_proposed(self, turn: Turn, state: State) -> None:
         """A copy of a request may be accepted until the partition epoch changes, whatever was answered to another."""
-        for asked in self._proposals.pop(turn.node, ()):
-            replica = state.leading(asked.partition)
+        proposals = self._proposals[turn.node]
+        for partition in self._changed_while_proposing.take_partitions(state):
+            if partition in proposals:
+                self._keep_pending(state, partition, proposals.pop(partition))
+
+    def _keep_pending(self, state: State, partition: TopicPartition, proposals: list[PartitionAlteration]) -> None:
+        """Check a partition's proposals, and keep those that the controller may still accept."""
+        replica = state.leading(partition)
+        for asked in proposals:
             leading = replica.leading if replica is not None and replica.topic_id == asked.topic_id else None
             if leading is None or leading.partition_epoch != asked.partition_epoch:
                 continue
             awaited = leading.maximal_isr()
             if dropped := [broker for broker in asked.in_sync_replicas if broker not in awaited]:
-                why = f"the controller may have added it to the ISR of {write_partition(asked.partition)}"
-                self.broken(turn.node, f"stops waiting for {dropped[0]}, though {why}", "KIP-497")
+                why = f"the controller may have added it to the ISR of {write_partition(partition)}"
+                self.broken(state.name, f"stops waiting for {dropped[0]}, though {why}", "KIP-497")
             else:
-                self._proposals.setdefault(turn.node, []).append(asked)
+                self._proposals.setdefault(state.name, {}).setdefault(partition, []).append(asked)
 
     def look(self, world: World) -> None:
         if world.now < self._next_look:
@@ -102,9 +116,13 @@ class BrokerInvariants(ProtocolInvariants[State]):
         self._next_look = world.now + LOOK
         for state in self.states.values():
             self._complete.look(state)
+            self._timers[state.name].recheck(state)
 
     def timers(self, state: State) -> Iterable[str]:
-        return duties.timers(state)
+        return self._timers[state.name].unchecked(state)
+
+    def timer_stopped(self, node: str, name: str) -> None:
+        self._timers[node].stopped(name)
 
     def persistent(self, state: State) -> Mapping[str, object]:
         return general.persistent(state)
@@ -118,26 +136,39 @@ class BrokerInvariants(ProtocolInvariants[State]):
         known = state.image.brokers.get(request.replica)
         if known is None:
             return
-        for replica in state.replicas.values():
+        for replica in self._changed_since_fetch.take(state):
+            if replica.leading is not None:
+                self._complete.led(state, replica, self._decisions.newest)
+        if unsettled := self._unsettled.of(state):
+            self._check_unsettled(turn, state, unsettled)
+        if request.broker_epoch < known.broker_epoch:
+            self._must_ignore_old_fetch(state, request)
+
+    def _check_unsettled(self, turn: Turn, state: State, replicas: Iterable[Replica]) -> None:
+        requested: dict[TopicPartition, list[PartitionAlteration]] = {}
+        for alter_request in sent(turn, AlterPartitionRequest):
+            for asked in alter_request.partitions:
+                requested.setdefault(asked.partition, []).append(asked)
+
+        for replica in replicas:
             leading = replica.leading
-            if leading is None:
-                continue
-            self._complete.led(state, replica, self._decisions.newest)
+            assert leading is not None, "Only a leader is unsettled."
             if leading.proposed is not None:
-                for alter_request in sent(turn, AlterPartitionRequest):
-                    own = (asked for asked in alter_request.partitions if asked.partition == replica.partition)
-                    self._proposals.setdefault(turn.node, []).extend(own)
+                self._keep_pending(state, replica.partition, requested.get(replica.partition, []))
                 self._joining(turn.node, replica, leading)
             if replica.high_watermark < leading.epoch_start_offset:
                 self._inherits(turn.node, state, replica)
-            # Kafka lets a follower that is in sync fetch without an epoch while it waits to be registered.
-            is_returning = state.lifecycle.follows_unregistered and request.broker_epoch < 0
-            is_excused = is_returning and request.replica in leading.in_sync_replicas
-            if request.broker_epoch < known.broker_epoch and not is_excused:
-                following = leading.followers.get(request.replica)
-                if following and (following.last_fetch, following.broker_epoch) == (state.now, request.broker_epoch):
-                    what = f"accepts a fetch that {request.replica} sent before it restarted"
-                    self.broken(turn.node, what, "KIP-903")
+
+    def _must_ignore_old_fetch(self, state: State, request: FetchRequest) -> None:
+        # Kafka lets a follower that is in sync fetch without an epoch while it waits to be registered.
+        is_returning = state.lifecycle.follows_unregistered and request.broker_epoch < 0
+        for replica in state.replicas.values():
+            leading = replica.leading
+            if leading is None or (is_returning and request.replica in leading.in_sync_replicas):
+                continue
+            following = leading.followers.get(request.replica)
+            if following and (following.last_fetch, following.broker_epoch) == (state.now, request.broker_epoch):
+                self.broken(state.name, f"accepts a fetch that {request.replica} sent before it restarted", "KIP-903")
 
     def _inherits(self, name: str, state: State, replica: Replica) -> None:
         """A decision of the last coordinator that is not committed yet may still be lost."""
@@ -191,7 +222,7 @@ class BrokerInvariants(ProtocolInvariants[State]):
 
     def _has_restarted_since(self, leader: str, replica: Replica, joiner: str) -> bool:
         """The controller refuses the proposal of an earlier incarnation, whose log may have been longer (KIP-903)."""
-        asked = (proposal for proposal in self._proposals.get(leader, ()) if proposal.partition == replica.partition)
+        asked = self._proposals.get(leader, {}).get(replica.partition, ())
         return any(0 <= proposal.joining_epoch < self.states[joiner].broker_epoch for proposal in asked)
 
     def _commits(self, turn: Turn, state: State, request: OffsetCommitRequest) -> None:
@@ -208,6 +239,12 @@ class BrokerInvariants(ProtocolInvariants[State]):
             for last in replica.log.batches[-1:]:
                 if last.control and last.producer_id == request.producer_id:
                     self._markers[replica.partition, last.producer_id] = last.producer_epoch, last.base_offset
+
+
+def _is_unsettled(replica: Replica) -> bool:
+    """Return whether a leader has proposed an ISR, or has not yet committed the records that it has inherited."""
+    leading = replica.leading
+    return leading is not None and (leading.proposed is not None or replica.high_watermark < leading.epoch_start_offset)
 
 
 def must_write_new_markers(turn: Turn, state: State, request: WriteTxnMarkersRequest, broken: Broken) -> None:

@@ -9,6 +9,7 @@ from copy import copy
 from enum import Enum
 from typing import Any
 
+from algorithms.broker.changes import Changes
 from algorithms.broker.discovery import GROUP, TRANSACTION, partition_of
 from algorithms.broker.messages import (
     AddPartitionsToTxnRequest,
@@ -131,7 +132,9 @@ def _cloned(value: Any) -> Any:
         return value.copy() if value and isinstance(value[0], (int, Record)) else [_cloned(item) for item in value]
     if isinstance(value, (deque, set)):
         return value.copy()
+    if isinstance(value, Changes):
+        return Changes()  # No observer follows a spare.
     twin = object.__new__(type(value))
     for name in getattr(value, "__slots__", None) or vars(value):
-        setattr(twin, name, _cloned(getattr(value, name)))
+        object.__setattr__(twin, name, _cloned(getattr(value, name)))
     return twin

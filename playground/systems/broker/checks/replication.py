@@ -15,6 +15,7 @@ from nodes.faults import PowerLoss
 from nodes.observation import Booted, Injected, Observation, Turn
 from nodes.world import World
 from playground.checks import Findings
+from playground.systems.broker.changed_replicas import ChangedReplicas
 from playground.systems.broker.checks import retained
 from playground.systems.broker.checks.retained import BatchIndex, Log, RetainedLogs, cause, log_of, words
 from playground.systems.broker.lookup import brokers, cleanup_policies
@@ -73,8 +74,7 @@ class Replication:
         """By log and base offset: the first batch that was seen below a high watermark."""
         self._compared: dict[tuple[str, Log], int] = {}
         """The number of the first batch of each replica that has not been compared."""
-        self._last: dict[str, dict[Replica, tuple[int, int]]] = {}
-        """By broker: its replicas after its last turn, each with its leader epoch and its high watermark."""
+        self._changed = ChangedReplicas()
 
     def observe(self, observation: Observation) -> None:
         if type(observation) is Turn:
@@ -90,7 +90,7 @@ class Replication:
     def _forget(self, node: str) -> None:
         """Forget what the broker knew before it restarted."""
         self._watermarks = {key: watermark for key, watermark in self._watermarks.items() if key[0] != node}
-        self._last.pop(node, None)
+        self._changed.forget(node)
         self._compared = {key: position for key, position in self._compared.items() if key[0] != node}
 
     def why_lost(self, log: Log, offset: int, since: int = 0, epoch: int = -1) -> str:
@@ -134,18 +134,13 @@ class Replication:
             other = self._controllers[epoch]
             sentence = f"{other} and {node} were both the controller in epoch {epoch}"
             self._findings.add(ONE_CONTROLLER, sentence, (other, node))
-        last = self._last.get(node)
-        if last is None or len(last) > len(state.replicas):
-            last = self._last[node] = {}
-        for replica in state.replicas.values():
-            seen = last.get(replica)
-            if seen is None or seen[1] != replica.high_watermark or seen[0] != replica.leader_epoch:
-                last[replica] = now = replica.leader_epoch, replica.high_watermark
-                where = node, log_of(replica)
-                known = self._watermarks.get(where)
+        for replica in self._changed.take(state):
+            where = node, log_of(replica)
+            known = self._watermarks.get(where)
+            now = replica.leader_epoch, replica.high_watermark
+            if known != now:
                 self._watermarks[where] = now
-                if known != now:
-                    self._moved(turn, replica, known)
+                self._moved(turn, replica, known)
 
     def _moved(self, turn: Turn, replica: Replica, known: tuple[int, int] | None) -> None:
         node = turn.node
