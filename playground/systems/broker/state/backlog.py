@@ -22,12 +22,14 @@ from msgspec.structs import replace
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.commands import Consumed, Seek
+from algorithms.broker.image import Image
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition, write_partition
 from algorithms.machine import Answer, Asked
 from nodes.observation import Turn
 from playground.health import LONG, LONG_UNREAD, Cause, LagHistory, LagRecorder, Past, Phases, Unread
-from playground.systems.broker.lookup import client_of, leading_replica
+from playground.systems.broker.changed_replicas import ChangedReplicas
+from playground.systems.broker.lookup import brokers, client_of, leading_replica
 from playground.systems.broker.state.batches import Batch, polled_in
 from playground.systems.broker.state.held_back import HeldBack
 from playground.systems.broker.state.service import BrokerState
@@ -61,8 +63,10 @@ class _Mark(NamedTuple):
 class _Reader:
     """The progress of one consumer group in one partition."""
 
-    def __init__(self, topic_id: int, position: int) -> None:
+    def __init__(self, topic_id: int, position: int, serial: int) -> None:
         self.topic_id = topic_id
+        self.serial = serial
+        """Orders the readers by their creation."""
         self.position = position
         """The offset of the first record that the group has not read."""
         self.awaits_start = False
@@ -76,8 +80,6 @@ class _Reader:
         self.first_seen: dict[Cause | LagCause, int] = {}
         self.remembered_until = 0
         """The end of the last long wait that was remembered."""
-        self.arrivals = 0
-        """How many records have become readable since the topic last gained a partition."""
 
     @property
     def lag(self) -> int:
@@ -86,26 +88,28 @@ class _Reader:
             return 0
         return self.marks[-1].offset - self.position
 
-    def follow_log(self, replica: Replica, now: int) -> None:
+    def follow_log(self, replica: Replica, now: int) -> int:
         """Adjust to the log of the partition's leader, which may have grown, or lost its newest records.
+
+        Returns how many records have become readable.
 
         As in Kafka, records that retention has deleted remain part of the lag until a member resets its position.
         """
         log = replica.log
         if self.awaits_start:
             self.position = replica.last_stable_offset
-            return
+            return 0
         while self.marks and self.marks[-1].offset > log.end_offset:  # A new leader lacks these records.
             self.marks.pop()
         self.position = min(self.position, log.end_offset)
 
         growth = replica.last_stable_offset - (self.position + self.lag)
         if growth > 0:
-            self.arrivals += growth
             readable_since = now
             if len(self.marks) >= MOST_MARKS:
                 readable_since = self.marks.pop().at
             self.marks.append(_Mark(replica.last_stable_offset, readable_since))
+        return max(0, growth)
 
     def is_redundant(self, wait: Unread) -> bool:
         """Return whether the last remembered wait is recent, and overlaps that of the next record by a long time.
@@ -139,6 +143,19 @@ class GroupBacklog:
         self._members: dict[str, dict[str, None]] = {}
         """By group: the clients that have ever been in it."""
         self._readers: dict[_GroupPartition, _Reader] = {}
+        self._created = 0
+        """The number of readers so far, including deleted ones."""
+        self._due: dict[_GroupPartition, _Reader] = {}
+        """The readers whose position has moved since they last followed their logs."""
+        self._lags: dict[_GroupPartition, int] = {}
+        """The lag of each reader that had marks at the last sample."""
+        self._group_lags: Counter[str] = Counter()
+        """The sum of the `_lags` of each group."""
+        self._changed = ChangedReplicas()
+        self._complete_for: object = None
+        """The metadata and the number of subscriptions for which every subscribed partition has a reader."""
+        self._arrivals: dict[tuple[str, str], Counter[TopicPartition]] = {}
+        """By group and topic: how many records have become readable since the topic last gained a partition."""
         self._rereading: set[str] = set()
         """The members whose last poll had mostly records that their group had read already."""
         self._batches: dict[str, Batch] = {}
@@ -171,9 +188,8 @@ class GroupBacklog:
     def waits(self, now: int) -> list[Unread]:
         """Return the waits of `LONG_UNREAD` or more, each group's longest, and those that have not ended."""
         waits = [*self._long_waits, *self._longest_waits.values()]
-        for key, reader in self._readers.items():
-            if reader.marks:
-                waits.append(self._oldest_wait(key, reader, now, is_open=True))
+        for key, reader in self._in_order(self._lags):
+            waits.append(self._oldest_wait(key, reader, now, is_open=True))
         return waits
 
     def held_back(self, now: int) -> list[Unread]:
@@ -212,17 +228,19 @@ class GroupBacklog:
 
     def _hot_share(self, key: _GroupPartition) -> int:
         """Return the percentage of its topic's records that a hot partition has received; 0 if it is not hot."""
-        own = self._readers[key].arrivals
-        arrivals = [reader.arrivals for reader in self._readers_of_topic(key)]
-        if own < LEAST_HOT_RECORDS or own * len(arrivals) < HOT_FACTOR * sum(arrivals):
-            return 0
-        return 100 * own // sum(arrivals)
-
-    def _readers_of_topic(self, key: _GroupPartition) -> list[_Reader]:
-        """Return the readers of the same group in all partitions of the same topic."""
         group, partition = key
-        readers = self._readers.items()
-        return [reader for (name, other), reader in readers if name == group and other.topic == partition.topic]
+        arrivals = self._arrivals[group, partition.topic]
+        own = arrivals[partition]
+        if own < LEAST_HOT_RECORDS:
+            return 0
+        partitions = sum(name == group and other.topic == partition.topic for name, other in self._readers)
+        if own * partitions < HOT_FACTOR * arrivals.total():
+            return 0
+        return 100 * own // arrivals.total()
+
+    def _in_order(self, keys: Iterable[_GroupPartition]) -> list[tuple[_GroupPartition, _Reader]]:
+        """Return these keys with their readers, in the order in which the readers were created."""
+        return sorted(((key, self._readers[key]) for key in keys), key=lambda entry: entry[1].serial)
 
     # ------------------------------------------------------------ sampling
 
@@ -247,7 +265,8 @@ class GroupBacklog:
 
         if turn.node in consumers and type(turn.event) is Asked and type(turn.event.command) is Seek:
             self._note_seek(turn.node, consumers[turn.node], turn.event.command, now)
-        needs_all_positions = self._follow_logs(now)
+        followed = self._take_due()
+        needs_all_positions = self._follow_logs(followed, now)
         if needs_all_positions:
             consumers = self._consumers(self._servers.clients)
         self._held_back.observe(turn)
@@ -258,7 +277,7 @@ class GroupBacklog:
         if turn.node in consumers and (records := polled_in(turn)):
             self._note_poll(turn.node, consumers[turn.node], records, now)
         self._advance_positions(consumers)
-        self._update_lags(now)
+        self._update_lags(followed | self._due, now)
 
         if now >= self._next_cause_search:
             self._sample_causes(now)
@@ -283,41 +302,78 @@ class GroupBacklog:
             is_from_start = client.session.settings.auto_offset_reset == "earliest"
             self._subscriptions.setdefault((group, topic), is_from_start)
 
-    def _follow_logs(self, now: int) -> bool:
-        """Bring each reader up to date with the log of its partition's leader.
+    def _take_due(self) -> dict[_GroupPartition, _Reader]:
+        """Return the readers whose position or replica has changed, and start to collect them anew."""
+        due = self._due
+        self._due = {}
+        for state in brokers(self._servers.world, self._servers.service).values():
+            for partition in self._changed.take_partitions(state):
+                for group in self._members:
+                    if reader := self._readers.get((group, partition)):
+                        due[group, partition] = reader
+        return due
+
+    def _follow_logs(self, due: dict[_GroupPartition, _Reader], now: int) -> bool:
+        """Bring the `due` readers up to date with the logs of their leaders. New metadata make all readers due.
 
         Returns whether a reader is new or was set back, so that it needs the positions of all members again.
         """
         metadata = self._timeline.memory
         if metadata is None:
             return False
+        if self._complete_for != (metadata, metadata.offset, len(self._subscriptions)):
+            needs_all_positions = self._follow_all_logs(metadata, now)
+            due.clear()
+            due.update(self._readers)
+            return needs_all_positions
 
+        is_set_back = False
+        for key in due:
+            if replica := leading_replica(self._servers.world, self._servers.service, key[1], metadata):
+                is_set_back |= self._follow_log(key, replica, now)
+        return is_set_back
+
+    def _follow_all_logs(self, metadata: Image, now: int) -> bool:
+        """Follow the log of every subscribed partition, and create and delete readers. Returns as `_follow_logs`."""
         for (group, partition), known in list(self._readers.items()):
             if metadata.is_deleted(partition.topic, known.topic_id):
                 del self._readers[group, partition]
+                self._group_lags[group] -= self._lags.pop((group, partition), 0)
 
+        is_complete = True
         needs_all_positions = False
         for (group, topic), is_from_start in self._subscriptions.items():
             for record in metadata.of_topic(topic):
-                partition = record.partition
-                replica = leading_replica(self._servers.world, self._servers.service, partition, metadata)
+                key = group, record.partition
+                replica = leading_replica(self._servers.world, self._servers.service, record.partition, metadata)
                 if replica is None:
+                    is_complete &= key in self._readers
                     continue
-
-                reader = self._readers.get((group, partition))
-                if reader is None:
-                    position = replica.log.start_offset if is_from_start else replica.last_stable_offset
-                    reader = _Reader(replica.topic_id, position)
-                    reader.awaits_start = not is_from_start and (group, topic) not in self._started
-                    self._readers[group, partition] = reader
+                if key not in self._readers:
+                    self._add_reader(key, replica, is_from_start)
                     needs_all_positions = True
-                    for sibling in self._readers_of_topic((group, partition)):
-                        sibling.arrivals = 0
-
-                if reader.marks or reader.position != replica.log.end_offset:  # Most partitions have nothing new.
-                    needs_all_positions |= reader.position > replica.log.end_offset
-                    reader.follow_log(replica, now)
+                needs_all_positions |= self._follow_log(key, replica, now)
+                is_complete &= not metadata.is_deleted(topic, self._readers[key].topic_id)
+        self._complete_for = (metadata, metadata.offset, len(self._subscriptions)) if is_complete else None
         return needs_all_positions
+
+    def _add_reader(self, key: _GroupPartition, replica: Replica, is_from_start: bool) -> None:
+        group, partition = key
+        position = replica.log.start_offset if is_from_start else replica.last_stable_offset
+        self._created += 1
+        reader = self._readers[key] = _Reader(replica.topic_id, position, self._created)
+        reader.awaits_start = not is_from_start and (group, partition.topic) not in self._started
+        self._arrivals[group, partition.topic] = Counter()
+
+    def _follow_log(self, key: _GroupPartition, replica: Replica, now: int) -> bool:
+        """Bring a reader up to date with its leader's log, and return whether that has set it back."""
+        reader = self._readers[key]
+        if not reader.marks and reader.position == replica.log.end_offset:
+            return False
+        group, partition = key
+        is_set_back = reader.position > replica.log.end_offset
+        self._arrivals[group, partition.topic][partition] += reader.follow_log(replica, now)
+        return is_set_back
 
     def _note_seek(self, name: str, client: BrokerClient, seek: Seek, now: int) -> None:
         reader = self._readers.get((client.consumer.group, seek.partition))
@@ -326,6 +382,7 @@ class GroupBacklog:
         replica = leading_replica(self._servers.world, self._servers.service, seek.partition, self._timeline.memory)
         first_offset = replica.log.start_offset if replica else 0
         reader.rewind(max(seek.offset, first_offset), now)
+        self._due[client.consumer.group, seek.partition] = reader
         if name in self._batches:
             self._batches[name].disregard(seek.partition)
 
@@ -355,6 +412,7 @@ class GroupBacklog:
             for record in () if node.paused else batch.take_started(now):
                 if reader := self._readers.get((batch.group, record.partition)):
                     reader.position = max(reader.position, record.offset + 1)
+                    self._due[batch.group, record.partition] = reader
             if batch.is_done:
                 del self._batches[name]
 
@@ -367,24 +425,28 @@ class GroupBacklog:
                 reader = self._readers.get((group, consumed.partition))
                 if reader is None or (batch is not None and batch.holds(consumed.partition)):
                     continue
+                if reader.awaits_start or consumed.position > reader.position:
+                    self._due[group, consumed.partition] = reader
                 if reader.awaits_start and consumed.position >= 0:
                     reader.awaits_start = False
                     reader.position = consumed.position
                     self._started.add((group, consumed.partition.topic))
                 reader.position = max(reader.position, consumed.position)
 
-    def _update_lags(self, now: int) -> None:
-        """End the waits of the records that have been read, and record each group's lag."""
-        lags = dict.fromkeys(self._peak_lags, 0)
-        for key, reader in self._readers.items():
+    def _update_lags(self, changed: Iterable[_GroupPartition], now: int) -> None:
+        """End the waits of the records that the `changed` readers have read, and record each group's lag."""
+        for key, reader in self._in_order(changed):
+            group, _ = key
+            self._group_lags[group] -= self._lags.pop(key, 0)
             if reader.marks:
                 self._end_waits(key, reader, now)
-                group, _ = key
-                lags[group] += reader.lag
-        for group, lag in lags.items():
+            if reader.marks:
+                self._lags[key] = reader.lag
+                self._group_lags[group] += reader.lag
+        for group, peak in self._peak_lags.items():
+            lag = self._group_lags[group]
             self._lag_recorders[group].add(lag, now)
-            if lag > self._peak_lags[group]:
-                self._peak_lags[group] = lag
+            self._peak_lags[group] = max(peak, lag)
 
     def _end_waits(self, key: _GroupPartition, reader: _Reader, now: int) -> None:
         """Drop the marks that the reader has passed, and record the wait of the oldest."""
@@ -414,7 +476,7 @@ class GroupBacklog:
 
     def _sample_causes(self, now: int) -> None:
         """Note the present cause of lag for each reader that is behind."""
-        behind = {key: reader for key, reader in self._readers.items() if self._is_behind(reader, now)}
+        behind = [key for key in self._lags if self._is_behind(self._readers[key], now)]
         if not behind:
             return
         from playground.systems.broker.state.lag_causes import Members, why_unread
@@ -423,7 +485,7 @@ class GroupBacklog:
         state = BrokerState(self._timeline)
         consumers = self._consumers(self._servers.clients)
         overrunning = {name for name, batch in self._batches.items() if batch.is_too_long}
-        for (group, partition), reader in behind.items():
+        for (group, partition), reader in self._in_order(behind):
             present = {name: client for name, client in consumers.items() if client.consumer.group == group}
             members = Members(group, present, self._members[group], self._rereading, overrunning)
             cause = why_unread(state, members, partition)
