@@ -43,7 +43,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.consumer_group import ConsumerGroup, partitions_of
 from algorithms.broker.messages.external import ExternalSyncGroupResponse
 from algorithms.broker.messages.group import NO_GENERATION
-from algorithms.broker.records import KeyValue, RecordBatch
+from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition, write_partition
@@ -283,17 +283,17 @@ def _wrong_commit(state: State, replica: Replica, group: Group, request: Commit,
         return f"whose producer epoch {batch.producer_epoch} is fenced"
     if batch.is_transactional != isinstance(request, TxnOffsetCommitRequest):
         return "but not as part of its transaction"
-    if any(_is_overtaken(replica, batch, record) for record in batch.records) and not has_deleted_topics(state):
+    if _is_overtaken(replica, batch) and not has_deleted_topics(state):
         return "and thereby overwrites a later commit of that client"
     if request.generation <= NO_GENERATION:
         is_unchecked = not state.settings.fence_old_generations
         return "" if batch.is_transactional or group.state == EMPTY or is_unchecked else "which is not a member"
     if not state.settings.fence_old_generations:
         return ""
-    if _has_kept_its_partitions(replica, request, batch):
-        return ""
     is_early = group.state == COMPLETING and not batch.is_transactional
-    return _stranger(group, request) or ("which has no assignment in this generation yet" if is_early else "")
+    wrong = _stranger(group, request) or ("which has no assignment in this generation yet" if is_early else "")
+    # The search comes last, because it passes every commit since the group's last rebalance.
+    return wrong if wrong and not _has_kept_its_partitions(replica, request, batch) else ""
 
 
 def _has_kept_its_partitions(replica: Replica, request: Commit, batch: RecordBatch) -> bool:
@@ -320,20 +320,27 @@ def _has_kept_its_partitions(replica: Replica, request: Commit, batch: RecordBat
         has_them = True
 
 
-def _is_overtaken(replica: Replica, batch: RecordBatch, record: KeyValue) -> bool:
-    """Only the key's previous record counts, so the search ends where compaction may have removed that."""
+def _is_overtaken(replica: Replica, batch: RecordBatch) -> bool:
+    """Return whether a record of the batch overwrites a later commit of the same client.
+
+    Only a key's previous record counts, so the search ends where compaction may have removed that.
+    """
+    unmatched: dict[object, list[OffsetStored]] = {}
+    for record in batch.records:
+        if isinstance(record.value, OffsetStored):
+            unmatched.setdefault(record.key, []).append(record.value)
+
     offset = batch.base_offset
     for earlier in before(replica, offset):
-        if earlier.base_offset + len(earlier.records) != offset:
+        if not unmatched or earlier.base_offset + len(earlier.records) != offset:
             return False
         offset = earlier.base_offset
-        for earlier_record in earlier.records:
-            if earlier_record.key == record.key:
-                if not isinstance(earlier_record.value, OffsetStored) or not isinstance(record.value, OffsetStored):
-                    return False
-                last = earlier_record.value.written_by
-                now = record.value.written_by
-                return last[0] == now[0] and last[1] > now[1]
+        for record in earlier.records:
+            commits = unmatched.pop(record.key, ())
+            if commits and isinstance(record.value, OffsetStored):
+                last = record.value.written_by
+                if any(last[0] == now.written_by[0] and last[1] > now.written_by[1] for now in commits):
+                    return True
     return False
 
 
