@@ -118,6 +118,15 @@ class Store:
         """The number of entries in a snapshot of the store."""
         return len(self._values)
 
+    def copy(self) -> Store:
+        other = Store()
+        other._values = self._values.copy()
+        return other
+
+    def equals(self, other: Store) -> bool:
+        """Return whether both stores would give the same snapshot, without the cost of making one."""
+        return self._values == other._values
+
     def snapshot(self) -> Pairs:
         """The whole store as a value."""
         keys = sorted(self._values)

@@ -18,7 +18,7 @@ class Agreement:
 
     def __init__(self, service: str) -> None:
         self.service = service
-        self._first: dict[int, tuple[str, kv.Pairs]] = {}
+        self._first: dict[int, tuple[str, kv.Store]] = {}
         """By index: the first server seen with exactly this many applied entries, and its store at that time."""
         self._looked: dict[str, tuple[int, int]] = {}
         """By server: the life and the entry at which it was compared last."""
@@ -34,11 +34,14 @@ class Agreement:
                 self._compared += self._first[applied][0] != name
                 continue
             self._looked[name] = (life, applied)
-            ours = state.store.snapshot()
-            first, store = self._first.setdefault(applied, (name, ours))
+            if applied not in self._first:
+                self._first[applied] = name, state.store.copy()
+                continue
+            first, store = self._first[applied]
             self._compared += first != name
-            if store != ours:
-                sentence = f"after applying entry {applied}, {disagreement(first, store, name, ours)}"
+            if not store.equals(state.store):
+                difference = disagreement(first, store.snapshot(), name, state.store.snapshot())
+                sentence = f"after applying entry {applied}, {difference}"
                 self._findings.add(SAME_STORE, sentence, (first, name), at=world.now)
 
     def result(self) -> CheckResult:
