@@ -108,7 +108,7 @@ def quorum_margin(quorums: Quorums, present: Sequence[str]) -> int:
     """Return how many of the `present` servers could fail without losing the quorum; negative if it is lost."""
     margins = []
     for group, needed in quorums:
-        available = sum(name in present for name in group)
+        available = len(set(group).intersection(present))
         margins.append(available - needed)
     return min(margins, default=-1)
 
@@ -177,9 +177,12 @@ class ElectionState(ServiceState):
 
     def _has_missed_its_removal(self, name: str) -> bool:
         """Return whether a server counts itself as a voter only because its log is stale, so that none votes for it."""
-        server = self.everyone[name]
-        newest = max(self.everyone.values(), key=lambda other: other.committed)
-        return name not in newest.voters and (server.stored or 0) < newest.committed
+        newest = self._most_committed
+        return name not in newest.voters and (self.everyone[name].stored or 0) < newest.committed
+
+    @cached_property
+    def _most_committed(self) -> Voter:
+        return max(self.everyone.values(), key=lambda server: server.committed)
 
     @cached_property
     def quorums(self) -> Quorums:

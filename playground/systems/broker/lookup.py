@@ -304,7 +304,7 @@ def hanging_transactions(world: World, service: str) -> tuple[HangingTransaction
     by_producer = {transaction.now.producer_id: transaction.now for transaction, _ in coordinated}
     stuck = []
     for record in image.partitions.values():
-        replica = leading_replica(world, service, record.partition)
+        replica = leading_replica(world, service, record.partition, image)
         if replica is None:
             continue
         for transaction in replica.producers.open_transactions():

@@ -56,9 +56,8 @@ class LastReader:
             for topic in topics(self._world, self._service):
                 for record in image.of_topic(topic):
                     name = self._collector.name((record.partition, image.topic_id(topic)))
-                    found[name] = leading_replica(self._world, self._service, record.partition) or self._successor(
-                        name, record, image
-                    )
+                    replica = leading_replica(self._world, self._service, record.partition, image)
+                    found[name] = replica or self._successor(name, record, image)
         return found
 
     def _successor(self, name: str, record: PartitionRecord, image: Image) -> Replica | None:

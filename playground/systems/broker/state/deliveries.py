@@ -220,10 +220,11 @@ class GroupDeliveries:
         if reading == before and sought is None:
             return
         self._reading[turn.node] = reading
+        added = set(reading).difference(before)
         for view in client.consumer.consumed_view():
             if sought is not None and view.partition == sought.partition:
                 self._seek(turn.node, client, view)
-            elif view.partition in reading and view.partition not in before:
+            elif view.partition in added:
                 self._jump(client, view, self._why_there(client, view))
 
     def _seek(self, name: str, client: BrokerClient, view: ConsumedPartition) -> None:

@@ -1,8 +1,8 @@
 """The brokers, their partitions and their groups at one moment: who leads, who is gone, and what is stuck."""
 
 from bisect import bisect_left
-from collections.abc import Iterable, Sequence
-from functools import cached_property
+from collections.abc import Callable, Iterable, Sequence
+from functools import cache, cached_property
 from typing import Any
 
 from algorithms.broker.client.outcomes import ABORTED
@@ -345,9 +345,14 @@ class PartitionState(ServiceState):
         found = (record for record in self.partitions if record.partition not in self.zombies)
         return [record for record in found if not self.servers.runs(record.leader) or record.leader in self.restarting]
 
+    @cached_property
+    def _talk(self) -> Callable[[str, str], bool]:
+        """`Servers.talk` with a cache, because many partitions have the same pair of leader and follower."""
+        return cache(self.servers.talk)
+
     def awaited(self, record: PartitionRecord) -> list[str]:
         """The in-sync replicas that the partition's leader cannot talk to. A new record needs them to commit."""
-        return [name for name in record.in_sync_replicas if not self.servers.talk(record.leader, name)]
+        return [name for name in record.in_sync_replicas if not self._talk(record.leader, name)]
 
     def blocked(self) -> list[PartitionRecord]:
         """The partitions that are leaderless, or wait for a replica that is out of reach."""

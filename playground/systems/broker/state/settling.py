@@ -272,9 +272,10 @@ class BrokerSettling:
     def _unread(self) -> str:
         world = self._session.world
         service = self._service
+        image = lookup.newest_image(world, service)
         for name, machine in lookup.clients(world, service).items():
             for entry in machine.view().consumed if machine.consumer.group else ():
-                replica = lookup.leading_replica(world, service, entry.partition)
+                replica = lookup.leading_replica(world, service, entry.partition, image)
                 if replica is not None and entry.position < replica.last_stable_offset:
                     return f"{name} has not read all of {write_partition(entry.partition)}"
         return ""
