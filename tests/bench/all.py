@@ -68,6 +68,7 @@ BENCHES = (
     "programs.py",
     "five_systems.py",
     "paxos_vs_raft.py",
+    "beside_happysim.py",
 )
 COMPARING = (
     "turns.py",

@@ -54,6 +54,7 @@ SMALL = {
     "programs.py": (["--rounds", "5", "--rows", "echo"], "round trips a second"),
     "five_systems.py": (["--seconds", "1", "--nodes", "3", "--systems", "raft", "ring"], "side by side"),
     "paxos_vs_raft.py": (["--seconds", "0.1"], "per committed command"),
+    "beside_happysim.py": (["--seconds", "5", "--rounds", "1"], "beside happysimulator"),
     "ring_idle.py": (["--nodes", "10", "--seconds", "1"], "an idle ring of 10 nodes"),
     "ring_join.py": (["--nodes", "10", "--keys", "1000"], "keys taken over"),
 }
