@@ -54,7 +54,15 @@ def test_an_entry_point_loads_only_its_own_packages(program: str, allowed: set[s
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", ["run examples/outage.chaos", "learn first-look --check"])
+@pytest.mark.parametrize(
+    "command",
+    [
+        "run examples/outage.chaos",
+        "run examples/outage.chaos --seeds 1",
+        "run raft-leader-crash --compare raft.pre_vote=true,false --seeds 1 --jobs 1",
+        "learn first-look --check",
+    ],
+)
 def test_a_script_and_a_lesson_load_no_extra(command):
     """The import contract cannot see the modules that are looked up by name."""
     loaded = modules_of(f"from playground.cli.main import _main; assert not _main({command.split()})")

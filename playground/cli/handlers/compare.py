@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.checks import EXIT_CODES, INVARIANTS, Outcome, decide
-from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, local_jobs, read_seeds
+from playground.cli.handlers.many_runs import INTERRUPTED, follow, hired, local_jobs, read_seeds
 from playground.cli.handlers.sweep_files import as_case
 from playground.config import as_options, cluster_line, format_for_title, short_timeouts
 from playground.experiments import Experiment, Variant

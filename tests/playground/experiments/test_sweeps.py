@@ -17,7 +17,8 @@ from xml.etree import ElementTree
 
 import pytest
 
-from playground.cli.handlers.sweep import read_seconds, read_seeds
+from playground.cli.habits import read_seconds
+from playground.cli.handlers.many_runs import read_seeds
 from playground.cli.main import _main
 from playground.experiments.sweeps.batch import pack, run_batch, version
 from playground.experiments.sweeps.progress import SweepProgress
