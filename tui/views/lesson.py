@@ -313,9 +313,7 @@ class LessonView:
 
         earlier_slides = self._slides[: self.index]
         if is_tall:
-            first_page = player.lesson.opening(player.number)
-            for page in player.lesson.pages[first_page : player.number]:
-                captions += [paragraph.text for paragraph in text_slides(page)]
+            captions += _captions_before(player)
             captions += [earlier_slide.text for earlier_slide in earlier_slides]
         elif earlier_slides and lesson_layout.depends_on(slide, self._slides[self.index - 1], self._board.viewpoint):
             captions.append(earlier_slides[-1].text)
@@ -465,6 +463,16 @@ class LessonView:
 def _format_bets(task: Passages) -> str:
     """Join the open questions of a slide and the reader's answers (bets) into one line."""
     return " ".join(f"{passage.label} {passage.text}".strip() for passage in task if passage.tone in ("ask", "chosen"))
+
+
+def _captions_before(player: LessonPlayer) -> list[Passages]:
+    """Return the captions of the cluster's earlier pages, as far back as they can be visible. The oldest is first."""
+    captions: list[Passages] = []
+    for number in reversed(range(player.lesson.opening(player.number), player.number)):
+        if len(captions) >= MOST_EARLIER:
+            break
+        captions[:0] = [slide.text for slide in text_slides(player.lesson.pages[number])]
+    return captions
 
 
 def _summarize(slide: Slide) -> Passages:

@@ -14,8 +14,8 @@ from playground.teaching.lessons import (
     Slide,
     Stage,
     diagram_of,
+    last_scenes,
     mentions_in,
-    slide_counts,
     translated_labels,
 )
 from tui.dashboard import layout
@@ -69,15 +69,16 @@ def staging_of(player: LessonPlayer, slide: Slide, later: int) -> Staging:
     lesson = player.lesson
     focus = player.page.focus
     say = player.say
-    counts = slide_counts(lesson)
-    place = sum(counts) if player.stage is Stage.OVER else sum(counts[: player.number + 1]) - later
+    scenes = last_scenes(player)
+    total = scenes[-1]
+    place = total if player.stage is Stage.OVER else scenes[player.number] - later
     if player.is_explaining:  # Its answers count as the first slides of the next page.
         place += len(player.decided)
     named = mentions_in(slide.subject, player.scene.session)
     return Staging(
         title=lesson.cover.title,
-        progress=say("progress", place, sum(counts)),
-        share=place / sum(counts),
+        progress=say("progress", place, total),
+        share=place / total,
         has_clock=slide.kind in ("score", "play")
         or (slide.kind == "goal" and player.stage in (Stage.TRYING, Stage.RUNNING)),
         has_events=bool(focus.events or focus.pane == "events" or EVENT_LOG.search(slide.subject)),

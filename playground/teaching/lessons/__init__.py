@@ -29,7 +29,7 @@ lazy from .prediction import rounded
 lazy from .progress import LessonSession, ProgressStore, as_csv, rows
 lazy from .sheet import diagram_of, free_play, in_english, moment_of, question, sheet_of, steps_of
 lazy from .showing import PRESSABLE, first_command
-lazy from .slides import Slide, in_one_paragraph, slide_counts, slides_of, text_slides
+lazy from .slides import Slide, in_one_paragraph, last_scenes, slides_of, text_slides
 lazy from .text import list_text, opening, table_text, text_of
 lazy from .vocabulary import forms_in
 lazy from .walk import step_passage, walked_service

@@ -7,7 +7,9 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
+from itertools import accumulate
 from typing import Literal, NamedTuple
+from weakref import WeakKeyDictionary
 
 from markdown_it import MarkdownIt
 from rich.cells import cell_len
@@ -168,6 +170,16 @@ def slide_counts(lesson: Lesson) -> list[int]:
         counts.append(max(1, verdicts + _count_own_slides(page)))
         verdicts = 1 if isinstance(page.question, Quiz) else len(lesson.answered_by(number))
     return counts
+
+
+_LAST_SCENES: WeakKeyDictionary[LessonPlayer, list[int]] = WeakKeyDictionary()
+
+
+def last_scenes(player: LessonPlayer) -> list[int]:
+    """Return the number of each page's last slide, from 1. They are counted once, since every picture needs them."""
+    if player not in _LAST_SCENES:
+        _LAST_SCENES[player] = list(accumulate(slide_counts(player.lesson)))
+    return _LAST_SCENES[player]
 
 
 def _count_own_slides(page: Page) -> int:

@@ -25,7 +25,7 @@ from playground.teaching.lessons.player import LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet
 from playground.teaching.lessons.scene import attempted
 from playground.teaching.lessons.sheet import checklist, needed, rules, solution, steps_of, verdict, what_runs
-from playground.teaching.lessons.slides import Slide, slide_counts, slides_of
+from playground.teaching.lessons.slides import Slide, last_scenes, slides_of
 from playground.teaching.lessons.vocabulary import code, preview
 from playground.teaching.lessons.walk import step_passage, walked_service
 from playground.teaching.lessons.wording import why_refused
@@ -228,7 +228,7 @@ class _Author:
         if not self.live:
             return _html([Passage("muted", self.say("web-try", f"playground learn {lesson.name}"))])
 
-        scene = sum(slide_counts(lesson)[: self.player.number + 1]) - slides_left
+        scene = last_scenes(self.player)[self.player.number] - slides_left
         address = escape(f"{self.live}&scene={scene}")
         link = f'<a class="try" href="{address}">{escape(self.say("web-try-here"))}</a>'
         return f'<p class="muted">{link} {escape(self.say("web-try-live"))}</p>'

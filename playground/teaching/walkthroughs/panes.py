@@ -1,5 +1,6 @@
 """Chooses what a walkthrough draws: its tiles, and the pane below them at each stop."""
 
+from bisect import bisect_left
 from collections.abc import Collection, Sequence
 
 from playground.config import TILES
@@ -27,14 +28,15 @@ class PaneChooser:
                 self._panes[given.place] = LowerPane("clients", KEY)
             elif given.is_fault:
                 self._panes[given.place] = LowerPane("impact")
+        self._places = list(self._panes)
 
     def focus_at(self, position: Position, end: Position) -> Focus:
         """Return the focus of a page that runs up to `end`. Its pane has the outcome of the latest request or fault.
 
         If the page starts with a command that the script follows, its run is shown step by step.
         """
-        latest = max((place for place in self._panes if place < position.commands), default=None)
-        below = LowerPane() if latest is None else self._panes[latest]
+        earlier = bisect_left(self._places, position.commands)
+        below = self._panes[self._places[earlier - 1]] if earlier else LowerPane()
         pane = "overview" if len(self.tiles) > 1 else ""
         follows = any(step.number == position.commands < end.commands for step in self._run.script.followed.values())
         return Focus(pane=pane, tiles=self.tiles, below=below, hidden=("steps",), follows=follows)

@@ -68,10 +68,12 @@ def stops_at(comments: Sequence[Comment], run: Run) -> list[Stop]:
 def early_captions(stops: Sequence[Stop], run: Run) -> Iterator[Flaw]:
     """Warn about each caption that follows a fault or a repair before the cluster has had any time to react."""
     changes = [given for given in run.given_commands() if _is_change(given)]
-    shown_commands = 0
+    places = [given.place for given in changes]
+    shown_changes = 0
     for stop in stops:
-        new_changes = [given for given in changes if shown_commands <= given.place < stop.position.commands]
-        shown_commands = stop.position.commands
+        changes_before = bisect_left(places, stop.position.commands)
+        new_changes = changes[shown_changes:changes_before]
+        shown_changes = changes_before
         if new_changes and new_changes[-1].recorded.at == stop.position.at:
             recorded = new_changes[-1].recorded
             command = visible(recorded.typed or recorded.text)
