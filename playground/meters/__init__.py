@@ -19,7 +19,7 @@ Start with `recorder`, then read `meter`.
 lazy from .balance import BalanceMeter
 lazy from .meter import ServiceMeter
 lazy from .recorder.base import Recorder
-lazy from .recorder.full import LOOK, CheckedService, DeferredRecorder, FullRecorder, full_recorder_of
+lazy from .recorder.full import LOOK, CheckedService, DeferredRecorder, FullRecorder, full_recorder_of, has_failed
 lazy from .recorder.live import LiveRecorder, LiveService
 lazy from .recorder.second_run import SecondRun, breaks_something, second_run
 lazy from .recorder.statistics import Statistics, latencies, unserved

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from algorithms.machine import Record
 from nodes.faults import Fault
 from nodes.touches import Target
-from playground.cluster import GivenCommand, Halt, Intervention, describe, given_commands
+from playground.cluster import GivenCommand, Halt, Intervention, describe
 from playground.health import CLIENT_IDLE_TIME
 from playground.io import BadInput
 from playground.language import faults_of, parse, write_briefly, write_command
@@ -153,20 +153,16 @@ def fault_times(commands: Sequence[GivenCommand], end: int) -> list[range]:
     return [range(given.recorded.at, given.until(end)) for given in commands if has_span(given)]
 
 
-def fault_spans_of(
-    commands: Sequence[Intervention], end: int, nodes: Sequence[str] = (), halts: Sequence[Halt] = ()
-) -> tuple[FaultSpan, ...]:
-    """A span for each fault and each change of a cluster that began with these nodes. A repair has none."""
+def fault_spans_of(commands: Sequence[GivenCommand], end: int, halts: Sequence[Halt] = ()) -> tuple[FaultSpan, ...]:
+    """A span for each fault and each change of the cluster. A repair has none."""
     startups = [halt for halt in halts if halt.is_startup]
-    return tuple(span_of(given, end, startups) for given in given_commands(commands, nodes, halts) if has_span(given))
+    return tuple(span_of(given, end, startups) for given in commands if has_span(given))
 
 
-def repair_spans(
-    commands: Sequence[Intervention], nodes: Sequence[str] = (), halts: Sequence[Halt] = ()
-) -> tuple[FaultSpan, ...]:
+def repair_spans(commands: Sequence[GivenCommand]) -> tuple[FaultSpan, ...]:
     """A span without length for each repair, such as `heal`. The end of a `for` is not a command, and has none."""
     repairs = []
-    for given in given_commands(commands, nodes, halts):
+    for given in commands:
         if not given.is_fault and not given.recorded.is_request:
             at = given.recorded.at
             repairs.append(replace(span_of(given, at), until=at))

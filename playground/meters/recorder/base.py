@@ -61,13 +61,13 @@ class Recorder[Service: ServiceRecorder]:
     def fault_spans(self) -> tuple[FaultSpan, ...]:
         """Return when each fault was active, and when nodes had crashed or been removed."""
         halts = self._halts.found
-        spans = fault_spans_of(self._before_settling(), self.until, self._first_nodes, halts)
+        spans = fault_spans_of(self.given_commands(), self.until, halts)
         removals = {name: service.recovery.removals for name, service in self.services.items()}
         return with_events(spans, halts, removals, self.until)
 
     def repair_spans(self) -> tuple[FaultSpan, ...]:
         """Return the commands that only end faults, such as `heal`."""
-        return repair_spans(self._before_settling(), self._first_nodes, self._halts.found)
+        return repair_spans(self.given_commands())
 
     def given_commands(self) -> list[GivenCommand]:
         """Return the faults, repairs and requests, without the commands that they have implied."""

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from nodes.observation import Observer, Watch
 from nodes.world import World
 from playground.checks import INVARIANTS, CheckResult, HistoryRecorder, Operation, never
-from playground.cluster import Intervention, Session
+from playground.cluster import GivenCommand, Intervention, Session
 from playground.io import check_time
 from playground.language import checks_of
 from playground.meters.recorder.base import Recorder
@@ -56,6 +56,8 @@ class FullRecorder(Recorder[ServiceRecorder]):
         histories = (Watch(service.history.observe, service.name, clients) for service in self._checked)
         session = Session(spec, seed, (*histories, *observers), given, stops_at_boot=True)
         super().__init__(session, services={})
+        self._read_commands: tuple[object, list[GivenCommand]] = None, []
+        """The latest `given_commands`, after the inputs from which they were read."""
         self._attach_checkers()
         if is_measured:
             for service in self._checked:
@@ -88,6 +90,13 @@ class FullRecorder(Recorder[ServiceRecorder]):
     def histories(self) -> dict[str, tuple[Operation, ...]]:
         """The operations of all clients so far, by service."""
         return {service.name: service.history.operations for service in self._checked}
+
+    def given_commands(self) -> list[GivenCommand]:
+        """Read the commands only if they have changed, since that parses each, and a report needs them many times."""
+        inputs = self._before_settling(), [(halt.since, halt.until) for halt in self._halts.found]
+        if inputs != self._read_commands[0]:
+            self._read_commands = inputs, super().given_commands()
+        return list(self._read_commands[1])
 
     # ------------------------------------------------------------ playing
 
@@ -127,13 +136,15 @@ class FullRecorder(Recorder[ServiceRecorder]):
             for checker in service.checkers:
                 checker.look(self.session.world)
 
-    def is_broken(self, check: str) -> bool:
-        """Whether a check of `checks_of` fails on what has happened so far. Only its own checker is asked."""
+    def checkers_of(self, check: str) -> list[Checker]:
+        """Return the checkers that give the verdict on a check of `checks_of`."""
         owner, _, name = check.rpartition(":")
         services = (service for service in self._checked if owner in ("", service.name))
-        checkers = (checker for service in services for checker in service.checkers if name in checker.names)
-        results = (result for checker in checkers for result in checker.results(self.session.world, never))
-        return any(result.name == name and result.verdict == "fail" for result in results)
+        return [checker for service in services for checker in service.checkers if name in checker.names]
+
+    def is_broken(self, check: str) -> bool:
+        """Whether a check of `checks_of` fails on what has happened so far. Only its own checker is asked."""
+        return any(has_failed(check, checker.results(self.session.world, never)) for checker in self.checkers_of(check))
 
     def checks(self) -> list[CheckResult]:
         """The results of all services' checks so far."""
@@ -157,8 +168,11 @@ class FullRecorder(Recorder[ServiceRecorder]):
 
     def figures(self, *services: str) -> dict[str, ServiceFigures]:
         """The figures so far, for these services or for all."""
-        results = self._results(never, services)
-        return self._figures(self.experiences(*results), results)
+        return self.checked_figures(self.experiences(*services))
+
+    def checked_figures(self, experiences: Mapping[str, Experience]) -> dict[str, ServiceFigures]:
+        """Return the figures of these current `experiences`, with those that only the checkers know."""
+        return self._figures(experiences, self._results(never, list(experiences)))
 
     def _figures(
         self, experiences: Mapping[str, Experience], results: Mapping[str, Sequence[CheckResult]]
@@ -171,6 +185,12 @@ class FullRecorder(Recorder[ServiceRecorder]):
             figures = own.measurement.with_harm(experiences[name], checking, checked.checkers, results[name])
             found[name] = own.with_server_metrics(own.groups.with_misread(figures))
         return found
+
+
+def has_failed(check: str, results: Iterable[CheckResult]) -> bool:
+    """Return whether a check of `checks_of` has failed, given the results of its checker."""
+    name = check.rpartition(":")[2]
+    return any(result.name == name and result.verdict == "fail" for result in results)
 
 
 def full_recorder_of(session: Session) -> FullRecorder | None:

@@ -9,6 +9,7 @@ from helpers.measured import report, script, toml, toml_scenario
 from helpers.scripted import unexplained
 from helpers.tiers import cases
 
+from playground.cluster.commands.given_commands import given_commands
 from playground.cluster.recording import Intervention
 from playground.debugger.event_report import story_of
 from playground.export.page import chapter
@@ -189,7 +190,7 @@ def test_a_loss_that_shows_only_after_the_final_healing_fails_the_last_expectati
 )
 def test_a_fault_lasts_until_all_of_it_is_repaired(commands, spans):
     given = [Intervention(at, text) for at, text in enumerate(commands.split("; "))]
-    assert [(span.since, span.until) for span in fault_spans_of(given, 9)] == spans
+    assert [(span.since, span.until) for span in fault_spans_of(given_commands(given, ()), 9)] == spans
 
 
 @pytest.mark.parametrize(

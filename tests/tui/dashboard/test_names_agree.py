@@ -9,6 +9,7 @@ import pytest
 from helpers.screen.boards import Watched, alone
 
 from algorithms.units import MS, SECOND
+from playground.cluster.commands.given_commands import given_commands
 from playground.record.fault_spans import fault_spans_of
 from tui.dashboard.layout import EVENTS, NODE, TABS, TILE
 from tui.dashboard.short_names import ShortNames
@@ -36,7 +37,7 @@ def test_after_a_partition_narrow_tabs_keep_the_system_that_is_down_and_no_idle_
         board.do(partition_command(session, {"n4", "n5"}), then=SECOND)
         board.view.zoom = TILE
         assert all("broker" in board.text(TABS, (width, 1)) for width in (64, 80))
-        assert [span.command for span in fault_spans_of(session.interventions, board.run.now)] == [
+        assert [span.command for span in fault_spans_of(given_commands(session.interventions, ()), board.run.now)] == [
             "partition n4 n5 | *"
         ]
 
