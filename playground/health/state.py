@@ -577,6 +577,11 @@ class ServiceState:
         return Status(Health.OK, "healthy", sentence)
 
     @property
+    def health(self) -> Health:
+        """The health of the `status`. A waiting step reads it every millisecond, so a subclass may take a shortcut."""
+        return self.status.health
+
+    @property
     def unsettled(self) -> str:
         """The first reason why the service has not converged, as a clause; empty if it has."""
         down = [name for name in self.servers.names if name not in self.members]

@@ -198,6 +198,20 @@ class BrokerState(PartitionState):
         )
 
     @property
+    def health(self) -> Health:
+        """The health of the `status`, without the search for the first problem while a replica is plainly missing."""
+        is_replica_missing = self.gone or self.under_replicated()
+        if is_replica_missing and any(map(self._can_commit, self.partitions)):
+            return Health.DEGRADED
+        return self.status.health
+
+    def _can_commit(self, record: PartitionRecord) -> bool:
+        """Return whether the partition has a working leader, which reaches enough in-sync replicas for acks=all."""
+        if not self.servers.runs(record.leader) or record.leader in self.restarting:
+            return False
+        return len(record.in_sync_replicas) >= self.needed(record) and not self.awaited(record)
+
+    @property
     def _stuck_headline(self) -> str:
         """A headline that counts the stuck partitions and names their problem, such as `2 of 6 leaderless`."""
         problem = "blocked" if self.blocked() else "below minimum"
