@@ -89,6 +89,7 @@ class Stage:
     views: dict[str, RaftView] = field(default_factory=dict)
     answers: Answers = field(default_factory=Answers)
     ledgers: dict[str, Ledger] = field(default_factory=dict)
+    interventions: tuple[()] = ()
 
     def set(self, node: str, store: dict[str, kv.Value] | None = None, **changes: Any) -> None:
         """Change the view of `node`."""

@@ -27,6 +27,7 @@ lazy from .evaluation import (
     holds,
     look_up,
     named,
+    value_of,
     with_any_unit,
     with_unit,
 )

@@ -1,9 +1,6 @@
 """Says why a figure has the value that a failed condition has found, in the words of the report."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
-from typing import TYPE_CHECKING
 
 from playground.meters import FullRecorder, full_recorder_of
 from playground.model import BY_QUESTION, Call, Topic, Word
@@ -20,9 +17,8 @@ from playground.record import (
     of_stayed_down,
     of_unread,
 )
-
-if TYPE_CHECKING:
-    from playground.cluster import Session
+from playground.scripts.conditions.history_questions import checked_figures, experiences_of
+from playground.scripts.conditions.subjects import Subjects
 
 OF_SERVICE: dict[Topic, Callable[[str, ServiceFigures], Iterator[str]]] = {
     Topic.REQUESTS: of_requests,
@@ -33,19 +29,20 @@ OF_SERVICE: dict[Topic, Callable[[str, ServiceFigures], Iterator[str]]] = {
 }
 
 
-def causes_behind(calls: Sequence[Call], session: Session) -> tuple[str, ...]:
+def causes_behind(calls: Sequence[Call], inquiry: Subjects) -> tuple[str, ...]:
     """The sentences on the figures that these questions ask for, as they are now. A bare session has no figures."""
     of_figures = [call for call in calls if call.function in BY_QUESTION]
-    run = full_recorder_of(session) if of_figures else None  # This may cost a replay.
+    run = full_recorder_of(inquiry.session) if of_figures else None  # This may cost a replay.
     if run is None:
         return ()
-    return tuple(dict.fromkeys(sentence for call in of_figures for sentence in _behind(call, run)))
+    return tuple(dict.fromkeys(sentence for call in of_figures for sentence in _behind(call, inquiry, run)))
 
 
-def _behind(call: Call, run: FullRecorder) -> Iterator[str]:
+def _behind(call: Call, inquiry: Subjects, run: FullRecorder) -> Iterator[str]:
     figure = BY_QUESTION[call.function]
     words = [argument.text for argument in call.arguments if isinstance(argument, Word)]
-    if figure.takes_topic and words and (found := experience_of_topic(run.experiences(), words[0])):
+    may_name_topic = figure.takes_topic and words
+    if may_name_topic and (found := experience_of_topic(experiences_of(inquiry, *run.services), words[0])):
         if figure.topic is not Topic.CONSISTENCY:
             yield from of_requests(f"topic {words[0]}", found[1].figures)
         return
@@ -53,14 +50,14 @@ def _behind(call: Call, run: FullRecorder) -> Iterator[str]:
     services = [name for name in run.services if name in words[:1]] or list(run.services)
     if figure.topic is Topic.DELIVERY:
         with_groups = [service for service in services if run.services[service].meter.backlog is not None]
-        for service, figures in run.figures(*with_groups).items():
-            yield from of_misread(service, figures, figure.field)
+        for service in with_groups or run.services:
+            yield from of_misread(service, checked_figures(inquiry, service), figure.field)
     elif figure.topic is Topic.BALANCE:
-        for service, experience in run.experiences(*services).items():
+        for service, experience in experiences_of(inquiry, *services).items():
             figures = run.services[service].balance.added_to(experience.figures)
             yield from balance_sentences(service, figures, figure.field)
     elif figure.topic in (*OF_SERVICE, Topic.LAG):
-        for service, experience in run.experiences(*services).items():
+        for service, experience in experiences_of(inquiry, *services).items():
             if figure.topic in (Topic.REQUESTS, Topic.OUTAGES):
                 yield from of_requests(service, experience.figures, _recorded_outages(service, experience, run))
             elif figure.topic in OF_SERVICE:

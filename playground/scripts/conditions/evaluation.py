@@ -59,8 +59,8 @@ def holds(condition: Condition, inquiry: Inquiry, bound: Bound) -> bool:
     """`evaluate`, for a caller that asks about one session again and again."""
     # A waiting step comes here a thousand times in a virtual second, and `match` would take several times as long.
     if isinstance(condition, ValueComparison):
-        left = _value(condition.left, inquiry, bound)
-        right = _value(condition.right, inquiry, bound)
+        left = value_of(condition.left, inquiry, bound)
+        right = value_of(condition.right, inquiry, bound)
         return _compare(condition.operator, left, right)
     if isinstance(condition, Either):
         return any(holds(part, inquiry, bound) for part in condition.conditions)
@@ -68,22 +68,23 @@ def holds(condition: Condition, inquiry: Inquiry, bound: Bound) -> bool:
         return all(holds(part, inquiry, bound) for part in condition.conditions)
     if isinstance(condition, Negation):
         return not holds(condition.condition, inquiry, bound)
-    return _is_there(_value(condition, inquiry, bound))
+    return _is_there(value_of(condition, inquiry, bound))
 
 
 def look_up(term: Term, session: Session, bound: Bound | None = None) -> Value:
     """The current value of the term; None if it has none at the moment."""
-    return _value(term, Inquiry(session), bound or {})
+    return value_of(term, Inquiry(session), bound or {})
 
 
-def _value(term: Term, inquiry: Inquiry, bound: Bound) -> Value:
+def value_of(term: Term, inquiry: Inquiry, bound: Bound) -> Value:
+    """`look_up`, for a caller that asks about one session again and again."""
     if isinstance(term, Word):
         return _word(term.text, bound)
     if isinstance(term, Call):
-        return inquiry.answer(term.function, [_value(argument, inquiry, bound) for argument in term.arguments])
+        return inquiry.answer(term.function, [value_of(argument, inquiry, bound) for argument in term.arguments])
     if isinstance(term, Constant):
         return term.value
-    return _sum(_value(term.left, inquiry, bound), term.sign, _value(term.right, inquiry, bound))
+    return _sum(value_of(term.left, inquiry, bound), term.sign, value_of(term.right, inquiry, bound))
 
 
 def _sum(left: Value, sign: int, right: Value) -> Value:
@@ -97,12 +98,12 @@ def _sum(left: Value, sign: int, right: Value) -> Value:
 
 def explain(condition: Condition, session: Session, bound: Bound | None = None) -> str:
     """The current values of everything that the condition asks for: `role(n1) is follower, up(n2) is false`."""
-    return explain_answers(answers_to(calls_in(condition), session, bound), session)
+    return explain_answers(answers_to(calls_in(condition), Inquiry(session), bound or {}), session)
 
 
-def answers_to(calls: Iterable[Call], session: Session, bound: Bound | None = None) -> dict[Call, Value]:
-    """Look up each distinct question once."""
-    return {call: look_up(call, session, bound) for call in dict.fromkeys(calls)}
+def answers_to(calls: Iterable[Call], inquiry: Inquiry, bound: Bound) -> dict[Call, Value]:
+    """Return the current value of each distinct question."""
+    return {call: value_of(call, inquiry, bound) for call in calls}
 
 
 def explain_answers(values: Mapping[Call, Value], session: Session) -> str:

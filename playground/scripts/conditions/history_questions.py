@@ -12,12 +12,13 @@ from weakref import WeakKeyDictionary
 
 from algorithms.kv import Value
 from algorithms.units import MS
-from playground.checks import INVARIANTS
+from nodes.world import World
+from playground.checks import INVARIANTS, CheckResult, never
 from playground.cluster import Session
 from playground.health import NEVER_READ, READ_TWICE
 from playground.io import BadInput
 from playground.language import checks_of, declared_names, no_such
-from playground.meters import LOOK, FullRecorder, SecondRun, full_recorder_of
+from playground.meters import LOOK, FullRecorder, SecondRun, full_recorder_of, has_failed
 from playground.model import BY_QUESTION, SERVICE_OR_TOPIC, Figure, Topic
 from playground.record import (
     Experience,
@@ -38,7 +39,7 @@ Answer = Callable[..., Value]
 
 def _second(inquiry: Subjects) -> SecondRun:
     full_recorder_of(inquiry.session)  # With `measure=False`, this raises if a replay would diverge.
-    return SecondRun.of(inquiry.session)
+    return inquiry.once(SecondRun.of, inquiry.session)
 
 
 def _sent(column: int, inquiry: Subjects, service: str, message: str = "") -> int:
@@ -61,6 +62,21 @@ def _requests(inquiry: Subjects, node: str, service: str = "") -> int:
 
 def _run(inquiry: Subjects) -> FullRecorder:
     return full_recorder_of(inquiry.session) or _second(inquiry).run
+
+
+def experiences_of(inquiry: Subjects, *services: str) -> dict[str, Experience]:
+    """Return what the clients of these services have got so far. Each takes a pass over the service's history."""
+    run = _run(inquiry)
+    return {name: inquiry.once(run.experiences, name)[name] for name in services}
+
+
+def checked_figures(inquiry: Subjects, service: str) -> ServiceFigures:
+    """Return a service's figures so far, with those that need its checkers, such as lost writes."""
+    return inquiry.once(_check_figures, inquiry, service)
+
+
+def _check_figures(inquiry: Subjects, service: str) -> ServiceFigures:
+    return _run(inquiry).checked_figures(experiences_of(inquiry, service))[service]
 
 
 def _rate(inquiry: Subjects, service: str) -> int:
@@ -88,7 +104,7 @@ def _topic(inquiry: Subjects, name: str) -> Experience | None:
     """Return the requests and outages of the topic `name`; None if that means a service. Raises BadInput."""
     if not name or inquiry.is_service(name):
         return None
-    experiences = _run(inquiry).experiences(*inquiry.services())
+    experiences = experiences_of(inquiry, *inquiry.services())
     if found := experience_of_topic(experiences, name):
         return found[1]
     if name in (declared_names(inquiry.session.spec, "TOPIC") or ()):
@@ -99,7 +115,7 @@ def _topic(inquiry: Subjects, name: str) -> Experience | None:
 
 def _figures(inquiry: Subjects, service: str) -> list[ServiceFigures]:
     """What the clients of one service, or of each, have got."""
-    return [experience.figures for experience in _run(inquiry).experiences(*inquiry.services(service)).values()]
+    return [experience.figures for experience in experiences_of(inquiry, *inquiry.services(service)).values()]
 
 
 def _is_plain(figure: Figure) -> bool:
@@ -112,7 +128,8 @@ def _is_plain(figure: Figure) -> bool:
 def _worst(figure: Figure, inquiry: Subjects, service: str = "") -> float | None:
     """The figure of one service, or the worst among all. A time is in milliseconds."""
     if figure.topic is Topic.BALANCE or figure.field == "rebalance_time":  # Tables list that one with the load.
-        values = [_run(inquiry).services[name].balance.fields()[figure.field] for name in inquiry.services(service)]
+        meters = (_run(inquiry).services[name].balance for name in inquiry.services(service))
+        values = [inquiry.once(meter.fields)[figure.field] for meter in meters]
     elif figure.takes_topic and (topic := _topic(inquiry, service)):
         values = [getattr(topic.figures, figure.field)]
     else:
@@ -152,7 +169,7 @@ def _served_within(inquiry: Subjects, service: str, time: str) -> float | None:
         raise BadInput(f'invalid duration "{time}"; example: served-within({service}, 1s)')
     experience = _topic(inquiry, service)
     if experience is None:
-        (experience,) = _run(inquiry).experiences(inquiry.service(service)).values()
+        (experience,) = experiences_of(inquiry, inquiry.service(service)).values()
     return experience.served_within(round(float(time) * MS))
 
 
@@ -192,29 +209,29 @@ def _misread(kind: str, inquiry: Subjects, name: str = "") -> int | None:
     is_service = name in inquiry.services()
     recorder = _run(inquiry)
     meters = (recorder.services[service].groups for service in inquiry.services(name if is_service else ""))
-    found = (anomaly for groups in meters for anomaly in groups.misread() if anomaly.kind == kind)
+    found = (anomaly for groups in meters for anomaly in inquiry.once(groups.misread) if anomaly.kind == kind)
     return sum(anomaly.count for anomaly in found if is_service or name in ("", anomaly.group))
 
 
 def _lost_writes(inquiry: Subjects, service: str = "") -> int | None:
     """A sum is unknown as soon as one service that was asked may have lost something."""
     if _topic(inquiry, service):
-        return _lost_in_topic(_run(inquiry), service)
-    services = _run(inquiry).figures(*inquiry.services(service)).values()
+        return _lost_in_topic(inquiry, service)
+    services = [checked_figures(inquiry, name) for name in inquiry.services(service)]
     counts = [figures.lost_writes for figures in services if figures.requests or figures.lost_writes]
     return sum(filter(None, counts)) or (0 if counts and None not in counts else None)
 
 
-def _lost_in_topic(run: FullRecorder, topic: str) -> int | None:
-    found = experience_of_topic(run.experiences(), topic)
+def _lost_in_topic(inquiry: Subjects, topic: str) -> int | None:
+    found = experience_of_topic(experiences_of(inquiry, *inquiry.services()), topic)
     assert found is not None, f"The caller has found the topic {topic}."
     service, _ = found
-    figures = run.figures(service)[service]
+    figures = checked_figures(inquiry, service)
     return figures.topics[topic].lost_writes if topic in figures.topics else figures.lost_writes
 
 
 def _stale_reads(inquiry: Subjects, service: str = "") -> int | None:
-    services = _run(inquiry).figures(*inquiry.services(service)).values()
+    services = [checked_figures(inquiry, name) for name in inquiry.services(service)]
     counts = [figures.stale_reads for figures in services if figures.stale_reads is not None]
     return sum(counts) if counts else None
 
@@ -235,10 +252,20 @@ def _broken(inquiry: Subjects, check: str) -> bool:
     if check not in known:
         raise BadInput(no_such("check", check, known, known))
     # The session's own checkers come first, because a replay misses a test's direct changes to a machine.
-    if _run(inquiry).is_broken(check):
+    if _is_broken(inquiry, _run(inquiry), check):
         return True
     # A lean run does not check the invariants.
-    return check.rpartition(":")[2] == INVARIANTS and _second(inquiry).run.is_broken(check)
+    return check.rpartition(":")[2] == INVARIANTS and _is_broken(inquiry, _second(inquiry).run, check)
+
+
+def _is_broken(inquiry: Subjects, run: FullRecorder, check: str) -> bool:
+    """A checker gives the verdicts on all its checks at once."""
+    results = (inquiry.once(_verdicts, checker.results, run.session.world) for checker in run.checkers_of(check))
+    return any(has_failed(check, own) for own in results)
+
+
+def _verdicts(results: Callable[..., Iterable[CheckResult]], world: World) -> list[CheckResult]:
+    return list(results(world, never))  # A plug-in's checker may yield them.
 
 
 class _Count(NamedTuple):

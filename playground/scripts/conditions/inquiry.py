@@ -16,12 +16,12 @@ Evaluating a question never changes the simulation. It may only update the sessi
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from algorithms import kv
 from algorithms.machine import Failed, Ok, Record
-from playground.cluster import comparable, reason_of
+from playground.cluster import Session, comparable, reason_of
 from playground.health import Health, Servers
 from playground.language import language, question_for, question_meant
 from playground.model import Ask
@@ -88,7 +88,9 @@ class Inquiry(Subjects):
             return _count_nodes(arguments[0])
         if function in EXTREMES:
             return _extreme(function, arguments)
+        return self.once(self._answer_to_words, function, tuple(words))
 
+    def _answer_to_words(self, function: str, words: Sequence[str]) -> Value:
         question = question_for(function, words)
         if question is None:  # Not declared in the language: a role, as in `leader(raft)`, or an inspection's question.
             _, _, unqualified_name = function.rpartition(":")  # Drops the prefix of `PLUGIN:NAME`.
@@ -98,7 +100,7 @@ class Inquiry(Subjects):
         implementation = ANSWERS.get(function) or HISTORY_ANSWERS[function]
         return implementation(self, *words)
 
-    def _answer_from_catalogue(self, function: str, question: Question, words: list[str]) -> Value:
+    def _answer_from_catalogue(self, function: str, question: Question, words: Sequence[str]) -> Value:
         """Evaluate a system-specific question. An extra last argument selects the service."""
         min_arguments = question.least
         max_arguments = question.most
@@ -170,9 +172,13 @@ def _term(inquiry: Inquiry, subject: str, service: str = "") -> int | None:
 
 def _health(inquiry: Inquiry, service: str = "") -> str:
     """Return the health of `service`, or by default the worst health of any service."""
-    healths = (inquiry.session.state(name).status.health for name in inquiry.services(service))
+    healths = (inquiry.once(_health_of, inquiry.session, name) for name in inquiry.services(service))
     best_to_worst = list(Health)
     return max(healths, key=best_to_worst.index).value
+
+
+def _health_of(session: Session, service: str) -> Health:
+    return session.state(service).health
 
 
 def _up(inquiry: Inquiry, node: str) -> bool:

@@ -1,9 +1,9 @@
-"""The nodes and services that a question can be about."""
+"""The nodes and services that a question can be about, and what is known about them at the present moment."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING, Any
 
 from playground.io import BadInput
 from playground.language import no_such
@@ -23,6 +23,24 @@ class Subjects:
         self.session = session
         self.world = session.world
         self._kinds = {service.name: service.kind for service in session.spec.services}
+        self._moment: object = None
+        self._known: dict[object, Any] = {}
+
+    def once[Result, *Arguments](self, function: Callable[[*Arguments], Result], *arguments: *Arguments) -> Result:
+        """Call a function that only reads the session, or return its result from earlier in the same moment.
+
+        A moment ends when the world advances or a command is given. Consecutive steps thus share their work.
+        """
+        world = self.world
+        moment = world.now, world.turns, world.next_at(), len(self.session.interventions)
+        if moment != self._moment:
+            self._moment = moment
+            self._known = {}
+        call = function, arguments
+        if call not in self._known:
+            self._known[call] = function(*arguments)
+        result: Result = self._known[call]
+        return result
 
     def node(self, name: str) -> str:
         """`name`, if there is a node of this name. Raises BadInput."""

@@ -1,6 +1,5 @@
 """Records the result of each step, and words those that have failed."""
 
-from collections.abc import Mapping
 from operator import attrgetter
 
 from msgspec.structs import replace
@@ -28,7 +27,7 @@ from playground.model import (
     introduced,
     is_several,
 )
-from playground.scripts.conditions import Value, calls_in, causes_behind, explain_impossible
+from playground.scripts.conditions import calls_in, causes_behind, explain_impossible
 from playground.scripts.steps.member_changes import change_complaint
 from playground.scripts.steps.request_outcomes import StepRequest, complaint
 from playground.scripts.steps.state import LONGEST_WAIT, ScriptState
@@ -43,18 +42,8 @@ GROWING = (*(name for name, figure in BY_QUESTION.items() if not figure.can_fall
 """The figures that never fall."""
 
 
-def claim(
-    script: ScriptState,
-    line: Line,
-    held: bool,
-    detail: str,
-    is_invalid: bool = False,
-    answers: Mapping[Call, Value] = {},
-) -> None:
-    """Record the result of a step. A condition whose outcome could never change fails, even if it has held.
-
-    `answers` has those of the condition's questions that were looked up already, since a metric is costly.
-    """
+def claim(script: ScriptState, line: Line, held: bool, detail: str, is_invalid: bool = False) -> None:
+    """Record the result of a step. A condition whose outcome could never change fails, even if it has held."""
     step = line.step
     calls: tuple[Call, ...] = ()
     if isinstance(step, Expect | ExpectFor | WaitUntil):
@@ -73,11 +62,11 @@ def claim(
             waiting_step = write_step(WaitUntil(step.condition, LONGEST_WAIT))
             detail += f"; no time has passed since the last command, so try: {waiting_step}"
         if held:
-            script.note_reading(line, step.condition, answers=answers)
+            script.note_reading(line, step.condition)
     if isinstance(step, Expect) and script.session.spec.script_rules:
         detail += _about_the_loop(script, line, held)
     at = script.now - script.start
-    causes = causes_behind(calls, script.session)
+    causes = causes_behind(calls, script.inquiry)
     text = write_step(step)
     script.claims.append(
         Claim(

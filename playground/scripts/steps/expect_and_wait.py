@@ -7,16 +7,13 @@ per millisecond.
 from playground.io import BadInput, write_duration
 from playground.language import write_step
 from playground.model import Condition, Line, Sometimes
-from playground.scripts.conditions import answers_to, calls_in, explain_answers
 from playground.scripts.steps.claims import claim, why_impossible
 from playground.scripts.steps.state import GRID, ScriptState, Thread
 
 
 def expect(script: ScriptState, line: Line, condition: Condition) -> None:
     """The condition must hold now."""
-    held = script.holds(condition)
-    answers = answers_to(calls_in(condition), script.session, script.bound)
-    claim(script, line, held, explain_answers(answers, script.session), answers=answers)
+    claim(script, line, script.holds(condition), script.explain(condition))
 
 
 def expect_for(script: ScriptState, line: Line, condition: Condition, duration: int) -> Thread:

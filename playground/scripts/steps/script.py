@@ -263,7 +263,7 @@ class Script(ScriptState):
     def _show(self, line: Line, step: Show) -> None:
         """Execute a `show`: store its result for the report and, if it fits in one line, for the timeline too."""
         elapsed = self.now - self.start
-        self.shown += self._show_evaluator.show(step, elapsed, self.bound)
+        self.shown += self._show_evaluator.show(step, elapsed, self.inquiry, self.bound)
 
         block = self.shown[-1]
         is_table = bool(block.columns)

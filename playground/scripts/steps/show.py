@@ -14,7 +14,7 @@ from playground.language import write_term
 from playground.model import HOLDINGS, Call, Show, Word
 from playground.model.catalogue import names
 from playground.record import ReportBlock
-from playground.scripts.conditions import Bound, format_answer, look_up, with_unit
+from playground.scripts.conditions import Bound, Inquiry, format_answer, value_of, with_unit
 from playground.system_api import load_system, system_of
 
 if TYPE_CHECKING:
@@ -33,12 +33,12 @@ class ShowEvaluator:
         self._before: dict[str, Holdings] = {}
         """The last holdings shown, by service."""
 
-    def show(self, step: Show, at: int, bound: Bound) -> list[ReportBlock]:
+    def show(self, step: Show, at: int, inquiry: Inquiry, bound: Bound) -> list[ReportBlock]:
         """The result of a `show` step. Raises BadInput if what it asks for does not exist."""
         if step.what == Word(HOLDINGS):
             return self._holdings(step.label, at)
         label = step.label or write_term(step.what)
-        value = look_up(step.what, self.session, bound)
+        value = value_of(step.what, inquiry, bound)
         answer = format_answer(value)
         line = label.replace(VALUE_PLACEHOLDER, answer) if VALUE_PLACEHOLDER in label else f"{label}: {answer}"
         text = with_unit(step.what, value) if isinstance(step.what, Call) else visible(answer)

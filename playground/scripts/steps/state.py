@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Generator, Mapping
+from collections.abc import Generator
 from heapq import heappush
 from typing import TYPE_CHECKING, NamedTuple
 
 from playground.cluster import StandingFaults, StepWarnings
 from playground.language import bind_node, write_step
-from playground.model import Call, Claim, Condition, Group, Line, StepAction, Who
+from playground.model import Claim, Condition, Group, Line, StepAction, Who
 from playground.record import ReportBlock
-from playground.scripts.conditions import Bound, Inquiry, Value, explain, holds, look_up, named
+from playground.scripts.conditions import Bound, Inquiry, answers_to, calls_in, explain_answers, holds, named
 from playground.scripts.steps.evaluated_steps import EvaluatedStep, open_questions
 from playground.scripts.steps.follow import FollowedCommand
 from playground.scripts.steps.member_changes import MemberChanges
@@ -121,14 +121,10 @@ class ScriptState:
         first = FollowedCommand(write_step(line.step), action.command, at=self.now, number=number, until=self.now)
         self.followed.setdefault(line.number, first).until = self.now + action.lasts
 
-    def note_reading(
-        self, line: Line, held: Condition | None = None, shown: str = "", answers: Mapping[Call, Value] = {}
-    ) -> None:
+    def note_reading(self, line: Line, held: Condition | None = None, shown: str = "") -> None:
         """Keep what this step sees now: a condition that has `held`, a value that is `shown`, or a new name."""
         questions = () if held is None else open_questions(held)
-        values = {
-            call: answers[call] if call in answers else look_up(call, self.session, self.bound) for call in questions
-        }
+        values = answers_to(questions, self.inquiry, self.bound)
         self.readings.append(
             EvaluatedStep(line, self.now, len(self.session.interventions), dict(self.names), values, shown)
         )
@@ -160,7 +156,7 @@ class ScriptState:
         return holds(condition, self.inquiry, self.bound)
 
     def explain(self, condition: Condition) -> str:
-        return explain(condition, self.session, self.bound)
+        return explain_answers(answers_to(calls_in(condition), self.inquiry, self.bound), self.session)
 
     def node_meant_by(self, who: Who) -> str:
         """Raises BadInput if there is none."""
