@@ -22,9 +22,9 @@ from playground.model import Word
 from playground.record import FaultSpan, RunRecord
 from playground.report import (
     MARKS,
+    RunReports,
     check_lines,
     fault_lanes,
-    report_of,
     run_document,
     seconds,
     size_line,
@@ -82,10 +82,12 @@ def chapter(
     observed: RunTrace | None = None,
     repeat: Block | None = None,
     is_replayable: bool = True,
+    reports: RunReports | None = None,
 ) -> Chapter:
     """Render a run's report, followed by what only a replay can show.
 
-    `repeat` replaces the usual command. A run that `is_replayable` gets a line to share.
+    `repeat` replaces the usual command. A run that `is_replayable` gets a line to share. Pass the result's
+    `reports` if another format needs them too.
     """
     recording = running.recording
     result = running.with_overview(result)
@@ -95,7 +97,7 @@ def chapter(
     recorder = OriginRecorder(recording.spec, whole=False)
     trace = observed or traced(running, recorder, service, _moment(focus, spans, recording), check is not None)
 
-    report = report_of(replace(result, background=()))  # A page has room for the services that a brief report omits.
+    report = (reports or RunReports(result)).of_all_services  # A page has room for the background services.
     title, blocks = run_document(report, is_full=True, repeat=repeat)
     blocks = [*blocks, *_diagrams(running, trace, service, focus, spans, is_violation=check is not None)]
     if check:

@@ -34,12 +34,12 @@ lazy from .figure_table import COPIED_KEYS, Spread, sweep_rows
 lazy from .headline import broken_checks, closing_words, lasting_harm, measured_sentences
 lazy from .holdings_table import HoldingHistory, by_hand_words, change_of, developments
 lazy from .incident import Step, steps_of
-lazy from .json_report import as_json, lanes_json, plain, report_facts
+lazy from .json_report import as_json, lanes_json, plain, report_facts, reports_as_json
 lazy from .junit import Case, Suite, annotate, as_junit_xml, complaint_of, suite_of
 lazy from .lanes import MEANINGS, MOST_LANES, Ink, Panel, Row, Sign, Span, as_text, paint_lanes, window_of
 lazy from .phases import Phase, PhaseRow, fault_windows, phase_during, rebalance_windows
 lazy from .plots import fault_lanes
-lazy from .report import RunReport, report_of
+lazy from .report import RunReport, RunReports, report_of
 lazy from .results import results_of
 lazy from .sections import (
     GROUPS,

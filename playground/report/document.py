@@ -47,17 +47,9 @@ EVENT_HANG = 4
 """The columns by which the rest of a wrapped event is indented, after its time."""
 
 
-def print_report(
-    result: RunRecord,
-    wall_seconds: float,
-    console: Console,
-    verbose: bool = False,
-    story: Sequence[str] = (),
-    advice: str = "",
-) -> None:
+def print_report(result: RunRecord, wall_seconds: float, console: Console, verbose: bool = False) -> None:
     """Print a run's report. Without `verbose`, checks that pass are only counted, and most statistics are left out."""
-    document = run_document(report_of(result, verbose), wall_seconds=wall_seconds, story=story, advice=advice)
-    print_document(document, console)
+    print_document(run_document(report_of(result, verbose), wall_seconds=wall_seconds), console)
 
 
 def run_document(

@@ -95,7 +95,7 @@ def measured_sentences(results: Results, found_by_checks: Sequence[str] = ()) ->
     windows = [reaction.load.calm for step in results.steps for reaction in step.reactions.values()]
     calm_windows = [window for window in windows if window]
     risks = [visible(value.headline) for row in results.summary for value in row.values.values()]
-    if not results.phases:
+    if not results.shown_phases:
         return _sentences(list(services.values()), found_by_checks, risks, calm_windows)
 
     impacts = {name: ServiceImpact(overview, name, results.latency_rises.get(name, ())) for name in services}

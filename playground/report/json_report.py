@@ -7,7 +7,6 @@ from collections.abc import Mapping
 from typing import Any
 
 import msgspec
-from msgspec.structs import replace
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
@@ -25,7 +24,7 @@ from playground.record import (
 )
 from playground.report.outage_table import scope_text
 from playground.report.phases import Phase
-from playground.report.report import RunReport, report_of
+from playground.report.report import RunReport, RunReports
 from playground.report.timeline import Entry
 
 
@@ -34,6 +33,12 @@ def as_json(result: RunRecord, wall_seconds: float = 0, counted: Mapping[str, An
 
     `wall_seconds` is the real time that the run took, and `counted` is added to the statistics.
     """
+    return reports_as_json(RunReports(result), wall_seconds, counted)
+
+
+def reports_as_json(reports: RunReports, wall_seconds: float, counted: Mapping[str, Any] | None) -> bytes:
+    """Encode a result like `as_json`, for a caller that writes its reports in other formats too."""
+    result = reports.result
     return msgspec.json.encode(
         {
             "scenario": result.scenario,
@@ -47,7 +52,7 @@ def as_json(result: RunRecord, wall_seconds: float = 0, counted: Mapping[str, An
             "wall_seconds": round(wall_seconds, 6),
             "checks": [_check(check) for check in result.checks],
             "stats": {**msgspec.structs.asdict(result.stats), **(counted or {})},
-            **_further(result),
+            **_further(reports),
         }
     )
 
@@ -67,8 +72,9 @@ def _check(check: CheckResult) -> dict[str, Any]:
     return told | facts | {"evidence": plain(first.evidence), "findings": found}
 
 
-def _further(result: RunRecord) -> dict[str, Any]:
+def _further(reports: RunReports) -> dict[str, Any]:
     """The optional fields: details of services, shown values, files, and commands that did not succeed."""
+    result = reports.result
     found: dict[str, Any] = {}
     if result.overview or any(figures.requests for figures in result.figures.values()):
         found["figures"] = plain(result.figures)
@@ -78,7 +84,7 @@ def _further(result: RunRecord) -> dict[str, Any]:
         spans = [_span(span) for span in overview.faults]
         found |= {"figures_until": overview.until, "fault_spans": spans, "idle": overview.idle}
         found["intervals"] = {name: _intervals(own.log) for name, own in overview.experiences.items()}
-        found["report"] = report_facts(report_of(replace(result, background=())))
+        found["report"] = report_facts(reports.of_all_services)
     found |= {
         "services": {section.service: plain(section.facts) for section in result.sections},
         "shown": [plain(block) for block in result.shown],
@@ -102,7 +108,7 @@ def report_facts(report: RunReport) -> dict[str, Any]:
     results = report.results
     if results is None:
         return facts
-    during_faults = results.during_faults()
+    during_faults = results.during_faults
     return facts | {
         "phases": [_phase(phase) for phase in results.phases],
         "during_faults": _phase(during_faults) if during_faults else None,

@@ -182,6 +182,16 @@ class _Slice(NamedTuple):
     topics: _TopicUse = _TopicUse()
 
 
+class PhaseDraft(NamedTuple):
+    """The requests and outages of a phase. Its rows cost far more, and a brief report shows few of hundreds."""
+
+    time: range
+    label: str
+    slices: Mapping[str, _Slice]
+    is_baseline: bool = False
+    is_folded: bool = False
+
+
 def requests_by_step(service: str, experience: Experience, steps: Sequence[Step]) -> list[list[Request]]:
     """Return the requests to a service that count under each of the steps."""
     starts = [step.time.start for step in steps]
@@ -200,13 +210,13 @@ def requests_by_step(service: str, experience: Experience, steps: Sequence[Step]
     return by_step
 
 
-def phases_of(
+def draft_phases(
     overview: Overview,
     steps: Sequence[Step],
     requests: Mapping[str, Sequence[Sequence[Request]]],
     kept: Collection[int] | None = None,
-) -> list[Phase]:
-    """Build the phases of a run from its steps, and from each service's `requests_by_step`.
+) -> list[PhaseDraft]:
+    """Draft the phases of a run from its steps, and from each service's `requests_by_step`.
 
     If `kept` is given, only the baseline and the steps with these indices get their own phase. Each series of other
     steps is folded into one.
@@ -242,7 +252,7 @@ def phases_of(
         has_content = any(part.requests or part.outages for part in slices.values())
         if until - since >= SLOW_THRESHOLD or (has_content and since <= until):
             label = counted(len(own_steps), "more step") if is_folded else phase_label(own_steps)
-            phases.append(_phase(range(since, until), label, slices, is_baseline=is_baseline, is_folded=is_folded))
+            phases.append(PhaseDraft(range(since, until), label, slices, is_baseline, is_folded))
     return phases
 
 
@@ -267,7 +277,7 @@ def fault_phase(overview: Overview, steps: Sequence[Step]) -> Phase | None:
     if len(periods) <= MAX_LISTED_PERIODS:
         label = join_with_and([f"{instant(period.start)} to {instant(period.stop)}" for period in periods])
     time = range(periods[0].start, periods[-1].stop)
-    phase = _phase(time, f"total of {label}", slices, is_baseline=False, is_folded=len(own_steps) > 1)
+    phase = phase_of(PhaseDraft(time, f"total of {label}", slices, is_folded=len(own_steps) > 1))
     return replace(phase, steady_states=())  # They describe a single step.
 
 
@@ -312,7 +322,7 @@ def phase_during(
         return None
     since = min(windows[service][0].start for service in slices)
     until = max(windows[service][-1].stop for service in slices)
-    return _phase(range(since, until), "during the faults", slices, is_baseline=False, is_folded=True)
+    return phase_of(PhaseDraft(range(since, until), "during the faults", slices, is_folded=True))
 
 
 def _start_ups(overview: Overview) -> list[range]:
@@ -381,7 +391,9 @@ def _outages_started(incidents: Incidents, steps: Sequence[Step]) -> list[Period
     return [outage.period for outage in outages if any(outage.onset in step.time for step in steps)]
 
 
-def _phase(time: range, label: str, slices: Mapping[str, _Slice], *, is_baseline: bool, is_folded: bool) -> Phase:
+def phase_of(draft: PhaseDraft) -> Phase:
+    """Compute the rows of a phase."""
+    time, label, slices, is_baseline, is_folded = draft
     rows_by_service = {service: list(_rows(service, part)) for service, part in slices.items()}
     rows = tuple(row for own_rows in rows_by_service.values() for row in own_rows)
 

@@ -1,7 +1,10 @@
 """What the report for people (`document`), the JSON report and walkthroughs all state about a finished run."""
 
 from collections.abc import Sequence
+from functools import cached_property
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from playground.cluster import StepWarning
 from playground.record import RunRecord, traffic_rows, without_background
@@ -68,3 +71,20 @@ def report_of(result: RunRecord, verbose: bool = False) -> RunReport:
         results=results,
         checks=check_entries(result, verbose=verbose),
     )
+
+
+class RunReports:
+    """The reports of one result. Each is built on first use, so that all formats of a command share the work."""
+
+    def __init__(self, result: RunRecord) -> None:
+        self.result = result
+
+    @cached_property
+    def brief(self) -> RunReport:
+        """The report without the background services."""
+        return report_of(self.result)
+
+    @cached_property
+    def of_all_services(self) -> RunReport:
+        """The brief report with the background services, for JSON and HTML."""
+        return report_of(replace(self.result, background=())) if self.result.background else self.brief

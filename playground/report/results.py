@@ -4,14 +4,18 @@ It needs no verdict, so the dashboard also builds it for a run that is in progre
 """
 
 from collections.abc import Mapping, Sequence
-from typing import NamedTuple
+from functools import cached_property
 
+from msgspec import field
+from msgspec.structs import replace
+
+from algorithms.machine import Record
 from playground.record import LatencyRise, Overview, RunRecord, latency_rises
 from playground.report.client_recovery import ClientRecovery, client_recovery
 from playground.report.incident import Step
 from playground.report.lanes import Panel, window_of
 from playground.report.outage_table import OutageTable, outage_table
-from playground.report.phases import Phase, fault_phase, phases_of, requests_by_step
+from playground.report.phases import Phase, PhaseDraft, draft_phases, fault_phase, phase_of, requests_by_step
 from playground.report.summary import SummaryRow, summary_rows
 from playground.report.timeline import (
     Timeline,
@@ -28,22 +32,29 @@ MIN_FOLDED_STEPS = 9
 """A run with fewer steps has a phase for each, however many services it has."""
 
 
-class Results(NamedTuple):
+class Results(Record, frozen=True, dict=True, gc=True):
     """What a run has measured. A run with too few requests to summarize has no phases and no summary."""
 
     overview: Overview
     steps: Sequence[Step]
     timeline: Timeline
-    phases: Sequence[Phase] = ()
-    """A phase for every step."""
+    drafts: Sequence[PhaseDraft] = ()
+    """The drafts of the `phases`."""
     shown_phases: Sequence[Phase] = ()
     """The phases for a table. In a brief report of a long run, the steps with the least impact are folded."""
-    recoveries: Mapping[str, ClientRecovery] = {}
+    recoveries: Mapping[str, ClientRecovery] = field(default_factory=dict)
     summary: Sequence[SummaryRow] = ()
     outages: OutageTable = OutageTable()
     events: Timeline = Timeline(())
     """The steps and events in order of time. The `timeline` has these and the `outages` by step."""
-    latency_rises: Mapping[str, Sequence[LatencyRise]] = {}
+    latency_rises: Mapping[str, Sequence[LatencyRise]] = field(default_factory=dict)
+
+    @cached_property
+    def phases(self) -> Sequence[Phase]:
+        """A phase for every step. Only JSON has them all if the `shown_phases` are folded."""
+        if not any(phase.is_folded for phase in self.shown_phases):
+            return self.shown_phases
+        return [phase_of(draft) for draft in self.drafts]
 
     def group_panels(self) -> list[Panel]:
         """Return a panel of lanes for each consumer group whose members changed or stopped.
@@ -59,9 +70,10 @@ class Results(NamedTuple):
                     panels.append(Panel(f'consumer group "{group.name}"', group, time))
         return panels
 
+    @cached_property
     def during_faults(self) -> Phase | None:
-        """Compute one phase from all steps with an active fault; None unless there are several such steps."""
-        phase = fault_phase(self.overview, self.steps) if self.phases else None
+        """One phase from all steps with an active fault; None unless there are several such steps."""
+        phase = fault_phase(self.overview, self.steps) if self.drafts else None
         return phase if phase and phase.is_folded else None
 
 
@@ -87,19 +99,20 @@ def results_of(overview: Overview, result: RunRecord | None = None, *, verbose: 
         rises[service] = latency_rises(experience, overview.incidents[service])
         recoveries[service] = client_recovery(service, experience, steps, requests[service], rises[service])
 
-    phases = phases_of(overview, steps, requests)
-    shown_phases = phases
-    is_long = len(phases) >= MIN_FOLDED_STEPS and len(phases) * len(overview.experiences) > MAX_PHASE_ROWS
+    drafts = draft_phases(overview, steps, requests)
+    shown = drafts
+    is_long = len(drafts) >= MIN_FOLDED_STEPS and len(drafts) * len(overview.experiences) > MAX_PHASE_ROWS
     if is_long and not verbose:
         worst_starts = {step.time.start for step in worst_steps(steps)}
         kept = [number for number, step in enumerate(steps) if step.time.start in worst_starts]
-        shown_phases = phases_of(overview, steps, requests, kept)
+        shown = draft_phases(overview, steps, requests, kept)
 
-    if shown_phases == phases and overview.has_load and not verbose and _repeats_the_phases(results.events):
-        results = results._replace(events=Timeline(()))
+    if shown == drafts and overview.has_load and not verbose and _repeats_the_phases(results.events):
+        results = replace(results, events=Timeline(()))
     summary = summary_rows(overview, recoveries, result.checks if result else (), lost_at)
-    return results._replace(
-        phases=phases, shown_phases=shown_phases, recoveries=recoveries, summary=summary, latency_rises=rises
+    shown_phases = [phase_of(draft) for draft in shown]
+    return replace(
+        results, drafts=drafts, shown_phases=shown_phases, recoveries=recoveries, summary=summary, latency_rises=rises
     )
 
 

@@ -145,7 +145,7 @@ def _phases_with_total(results: Results, *, verbose: bool, services: Collection[
     """Format the phases, and the total of those with a fault. The total has no start, because it may have gaps."""
     formatted = partial(phase_blocks, overview=results.overview, verbose=verbose, is_compact=False, services=services)
     blocks = formatted(results.shown_phases)
-    if during_faults := results.during_faults():
+    if during_faults := results.during_faults:
         (total,) = formatted([during_faults])
         blocks.append(total._replace(since=""))
     return blocks

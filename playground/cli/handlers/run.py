@@ -54,7 +54,7 @@ from playground.io import (
     with_lazy_collector,
 )
 from playground.record import RunRecord
-from playground.report import as_json, print_report, report_of, run_document
+from playground.report import RunReports, report_of, reports_as_json, run_document
 from playground.runner import (
     ProgramWatcher,
     Run,
@@ -81,7 +81,7 @@ from playground.scripts.files import (
     source_of,
     unfixed_alternatives,
 )
-from playground.text import Document, Report
+from playground.text import Document, Report, print_document
 
 if TYPE_CHECKING:
     from playground.cli.handlers.compare import Comparison, Request
@@ -107,8 +107,9 @@ class JointReports:
         self._chapters: list[Chapter] = []
         self._documents: list[Document] = []
 
-    def add(self, running: Run, result: RunRecord, wall_seconds: float) -> None:
+    def add(self, running: Run, reports: RunReports, wall_seconds: float) -> None:
         """Add a finished run, and rewrite the files so that they exist even if the next run crashes."""
+        result = reports.result
         junit_file = self._outputs.get("--junit")
         if junit_file or result.outcome != "pass":
             # Imported lazily, because a run that passes has no annotations.
@@ -125,14 +126,14 @@ class JointReports:
         if markdown_file:
             from playground.text import as_markdown
 
-            self._documents.append(run_document(report_of(running.with_overview(result)), is_full=True))
+            self._documents.append(run_document(reports.brief, is_full=True))
             markdown_file.write(as_markdown(self._documents).encode())
 
         html_file = self._outputs.get("--html")
         if html_file:
             from playground.export import chapter, render_report_page
 
-            self._chapters.append(chapter(running, result))
+            self._chapters.append(chapter(running, result, reports=reports))
             html_file.write(render_report_page(self._chapters))
 
 
@@ -351,10 +352,11 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     if recorders.first_run is not None and not interrupted:
         result, determinism_lines = verify_determinism(recorders.first_run, scenario, options, result)
 
-    _write_reports(run, result, wall_seconds, options, outputs, event_counts)
+    reports = RunReports(result)
+    _write_reports(run, reports, wall_seconds, options, outputs, event_counts)
     for line in determinism_lines:
         tell(line)
-    joint_reports.add(run, result, wall_seconds)
+    joint_reports.add(run, reports, wall_seconds)
 
     if interrupted:
         return INTERRUPTED
@@ -416,7 +418,7 @@ def _run_to_end(run: Run, progress: RunProgress) -> bool:
 
 def _write_reports(
     run: Run,
-    result: RunRecord,
+    reports: RunReports,
     wall_seconds: float,
     options: Options,
     outputs: dict[str, Output],
@@ -426,13 +428,14 @@ def _write_reports(
 
     With the text report, this also saves the recording of a failure that cannot be reproduced.
     """
+    result = reports.result
     if "--history" in outputs:
         outputs["--history"].write(history_of(run, result.not_done))
     if "--json" in outputs:
-        outputs["--json"].write(as_json(result, wall_seconds, event_counts) + b"\n")
+        outputs["--json"].write(reports_as_json(reports, wall_seconds, event_counts) + b"\n")
 
     if options.prints_json:
-        say_json(as_json(result, wall_seconds, event_counts).decode())
+        say_json(reports_as_json(reports, wall_seconds, event_counts).decode())
         return
 
     failure_trace: Sequence[str] = ()
@@ -442,7 +445,8 @@ def _write_reports(
         failure_trace = story_of(run, result)
 
     advice = _save_unrepeatable_failure(run, result, outputs)
-    print_report(result, wall_seconds, Report(), options.verbose, story=failure_trace, advice=advice)
+    report = report_of(result, verbose=True) if options.verbose else reports.brief
+    print_document(run_document(report, wall_seconds=wall_seconds, story=failure_trace, advice=advice), Report())
 
 
 def _save_unrepeatable_failure(run: Run, result: RunRecord, outputs: dict[str, Output]) -> str:

@@ -137,9 +137,9 @@ def test_recovery_is_not_dated_from_a_harmless_step_during_an_earlier_fault():
 def test_the_total_during_the_faults_has_the_requests_of_exactly_their_phases():
     results = results_of(RAFT + "at 1s lose n1 -- * 10%\nat 2s skew n2 +1ms\nat 3s calm\nwait 1s\n")
     _, first, second, _ = results.phases
-    total = results.during_faults().row("raft").requests
+    total = results.during_faults.row("raft").requests
     assert total.sent == first.row("raft").requests.sent + second.row("raft").requests.sent
-    assert results_of(RAFT + "at 1s kill n1\nwait 1s\n").during_faults() is None
+    assert results_of(RAFT + "at 1s kill n1\nwait 1s\n").during_faults is None
 
 
 def test_the_total_during_the_faults_includes_the_start_up_of_a_restarted_node():
@@ -147,7 +147,7 @@ def test_the_total_during_the_faults_includes_the_start_up_of_a_restarted_node()
     results = results_of(text)
     requests = results.overview.experiences["raft"].requests
     expected = sum(request.began // SECOND in (1, 3) for request in requests)
-    assert results.during_faults().row("raft").requests.sent == pytest.approx(expected, abs=2)  # Two were in flight.
+    assert results.during_faults.row("raft").requests.sent == pytest.approx(expected, abs=2)  # Two were in flight.
 
 
 def test_the_steady_state_after_a_failover_has_the_latency_of_the_baseline():
