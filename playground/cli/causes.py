@@ -1,6 +1,7 @@
 """The commands `why`, `blame` and `trace`. As in `main`, modules are imported only when they are needed."""
 
 import os
+from functools import partial
 
 import click
 from click.core import ParameterSource
@@ -9,7 +10,7 @@ from playground.cli.commands import PLANT, RUN, a_seed, plantable, profile_of
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, TakesRepeatLine, run_options
 from playground.cli.sections import Sectioned
-from playground.io import MOST_JOBS, NothingFails, as_argument, brief, say, say_file, say_json, warn
+from playground.io import MOST_JOBS, NothingFails, as_argument, brief, say, say_file, say_json, showing_progress, warn
 
 SUFFIXES = {".svg": "svg", ".log": "shiviz", ".json": "perfetto", ".txt": "text", ".mmd": "mermaid"}
 TRACE_FORMATS = tuple(SUFFIXES.values())
@@ -37,6 +38,7 @@ WHY_SECTIONS = {
 @click.option("--verbose", "-v", is_flag=True, help="Print every step and message in the causal chain, newest first.")
 @run_options
 @node_options
+@showing_progress("Running")
 def why(
     run: str,
     subject: str,
@@ -54,15 +56,16 @@ def why(
     SUBJECT is a query or condition such as "role(n3)", a field such as n3.term, a message such as "#48", a node (to
     explain its last action), or a failed check. It defaults to the check that failed the run.
     """
-    from playground.cli.handlers.causes import as_json, explain
+    from playground.cli.handlers.causes import as_json, expectations_to_explain, explain
     from playground.cli.handlers.opening import opened
     from playground.io import visible
 
     at = at and at.replace(" ", "")  # Reports write "1.465 s".
-    found = opened(run, seed, at, settings=settings).varied(profile_of(profile, unfair), given, settings)
+    found = opened(run, seed, at, settings=settings, checked_with=partial(expectations_to_explain, subject))
+    found = found.varied(profile_of(profile, unfair), given, settings)
     with found.playing():
         try:
-            answer = explain(found.run, subject, at, found.expect)
+            answer = explain(found.run, subject, at, found.expect, found.replay)
         except NothingFails as nothing:
             if not nothing.allowed:
                 raise
@@ -109,6 +112,7 @@ BLAME_SECTIONS = {
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
 @run_options
 @node_options
+@showing_progress("Rerunning")
 def blame(
     run: str,
     seed: int | None,
@@ -188,6 +192,7 @@ TRACE_SECTIONS = {
 @click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @plantable
 @node_options
+@showing_progress("Tracing")
 def trace(
     run: str,
     seed: int | None,

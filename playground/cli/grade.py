@@ -6,6 +6,7 @@ import click
 
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.sections import Sectioned
+from playground.io import showing_progress
 
 GRADE_SECTIONS = {
     "Common options": "--part --full --csv --json --force",
@@ -57,6 +58,7 @@ GRADE_SECTIONS = {
 )
 @click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
 @node_options
+@showing_progress("Grading")
 def grade(**options: Any) -> int:
     """Grade a student's solution to a lesson or lab.
 

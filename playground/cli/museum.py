@@ -8,7 +8,7 @@ from playground.cli.commands import FAULT_PROFILES, PROFILE, Commands, a_seed
 from playground.cli.habits import json_option
 from playground.cli.sections import Sectioned
 from playground.cli.shrink import shrink_museum
-from playground.io import MOST_JOBS, say
+from playground.io import MOST_JOBS, say, showing_progress
 
 VARY = "Use coverage-guided search, which mutates runs that reached new behaviour."
 
@@ -67,6 +67,7 @@ RUN_SECTIONS = {
 @click.option(
     "--repeat", type=click.IntRange(1, 1_000), default=1, help="Number of searches per bug, each with different seeds."
 )
+@showing_progress("Injecting bugs")
 def run(**options: Any) -> int:
     """Inject bugs one at a time and report which check catches each.
 
@@ -89,6 +90,7 @@ museum.add_command(shrink_museum)
 @click.option("--profile", metavar="NAME", help=PROFILE)
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
 @click.option("--vary", is_flag=True, help=VARY)
+@showing_progress("Measuring the coverage")
 def coverage(scenario: str, seeds: int, profile: str | None, jobs: int, vary: bool) -> int:
     """Show which protocol rules a scenario exercises.
 

@@ -11,7 +11,7 @@ from playground.cli.habits import time_option
 from playground.cli.node_options import node_options
 from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, TakesRepeatLine, run_options
 from playground.cli.sections import Sectioned
-from playground.io import MOST_JOBS, BadInput, say
+from playground.io import MOST_JOBS, BadInput, say, showing_progress
 
 a_limit = partial(time_option, "limit", default=120)
 
@@ -38,6 +38,7 @@ SHRINK_SECTIONS = {
 @click.option("--chaos-schedule", "schedule", hidden=True, help="As in the repeat line of a test.")
 @run_options
 @node_options
+@showing_progress("Shrinking")
 def shrink(
     run: str,
     seed: int | None,
@@ -102,6 +103,7 @@ def _shrink_test(test: str, seed: int | None, limit: float, schedule: str | None
 @click.option("--from", "first", type=a_seed, default=1, metavar="N", help="First seed to run.")
 @a_limit(help="CPU time limit per bug, such as 60s (default: 2min).")
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
+@showing_progress("Shrinking")
 def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: float, jobs: int, first: int = 1) -> None:
     """Measure how well shrinking works on known bugs.
 

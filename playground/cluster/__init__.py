@@ -66,7 +66,6 @@ lazy from .debugging import (
     DEBUGGING,
     Debugging,
     Stop,
-    before_each_stop,
     chosen_hook,
     debugging_on_a_terminal,
     passed_over,

@@ -6,7 +6,7 @@ Outside `with_breakpoints()`, a `breakpoint()` is skipped: a search makes thousa
 import os
 import signal
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
 from contextvars import ContextVar
 from importlib import import_module
@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from algorithms.units import SECOND
 from playground.checks import Remark
-from playground.io import as_argument, handled, visible, visible_lines
+from playground.io import LIVE_LINE, as_argument, handled, visible, visible_lines
 
 BREAKPOINT = "breakpoint"
 """The kind of the remark about one that was passed over."""
@@ -35,8 +35,6 @@ class Debugging:
     def __init__(self, steps: Mapping[int, str]) -> None:
         self.stop: Stop | None = None
         self.has_stopped = self.has_quit = False
-        self.before_stop: list[Callable[[], object]] = []
-        """These clear the terminal, as of a progress bar."""
         self.debugger: Any = None
         """That of the classes, which share this process. A program has its own."""
         self._steps = steps
@@ -54,8 +52,7 @@ class Debugging:
     @contextmanager
     def at_the_terminal(self) -> Iterator[None]:
         """Inside the block the standard streams are the person's, and Ctrl-C raises KeyboardInterrupt."""
-        for clear in self.before_stop:
-            clear()
+        LIVE_LINE.erase()
         with redirect_stdout(self._streams[0]), redirect_stderr(self._streams[1]), handled(_interrupt, signal.SIGINT):
             yield
 
@@ -110,12 +107,6 @@ def debugging_on_a_terminal() -> Iterator[None]:
             yield
     else:
         yield
-
-
-def before_each_stop(clear: Callable[[], object]) -> None:
-    """Have the terminal cleared of something, such as a progress bar, if the current run stops."""
-    if (visit := DEBUGGING.get()) is not None:
-        visit.before_stop.append(clear)
 
 
 def chosen_hook() -> str:

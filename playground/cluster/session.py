@@ -155,8 +155,8 @@ class Session:
         if (budget := BUDGET.get()) is not None:
             budget.check_time(at)
 
-        # A background job advances in short strides, so that it can report its progress and be cancelled.
-        # `checkpoint` does both, and returns False outside such a job.
+        # Short strides let a slow command show its progress, and let a background job be cancelled.
+        # `checkpoint` does both, and returns False if neither applies.
         while checkpoint(self.world.now) and self.world.now + JOB_STRIDE < at:
             self.world.run_until(self.world.now + JOB_STRIDE)
         self.world.run_until(at)

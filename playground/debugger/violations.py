@@ -33,8 +33,13 @@ def checked(run: Recording | Scenario, expect: Expectations = NO_EXPECTATIONS) -
     For a recording that was made from a scenario, `expect` has that scenario's expectations.
     """
     own = run.expect if isinstance(run, Scenario) else expect
-    with Run.guarded(run, expect=Expectations(own.settle, conditions=own.conditions)) as running:
+    with Run.guarded(run, expect=without_allowances(own)) as running:
         return running.play()
+
+
+def without_allowances(expect: Expectations) -> Expectations:
+    """Return the expectations under which `checked` plays a run: no check is allowed to fail."""
+    return Expectations(expect.settle, conditions=expect.conditions)
 
 
 def violation(running: Run, name: str = "", expect: Expectations = NO_EXPECTATIONS) -> CheckResult:

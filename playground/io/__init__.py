@@ -2,7 +2,7 @@
 
 Start with `errors`, which separates bad input from a bug. A file that a user names is read through `input_file` and
 written through `output_file`. `ranges` bounds the numbers in it, and `escaping` makes its texts safe to print.
-`deadline` ends work for which a command has no more time.
+`deadline` ends work for which a command has no more time, and `progress` shows on a terminal how far it has come.
 
 This is the lowest layer, and it knows nothing about clusters.
 """
@@ -33,7 +33,7 @@ lazy from .amounts import (
     write_size,
 )
 lazy from .browser import IN_BROWSER, download, hint, tell_page
-lazy from .deadline import OUT_OF_TIME, TimeIsUp, check_time, part_way, postpone, with_deadline
+lazy from .deadline import OUT_OF_TIME, TimeIsUp, check_time, part_way, postpone, tick, with_deadline
 lazy from .debugger import Debugger
 lazy from .endless_loops import is_in_endless_loop
 lazy from .environments import borrowed_folders, environment_of, interpreters_for, split_interpreter, use_environment
@@ -105,6 +105,7 @@ lazy from .packed_list import PackedList
 lazy from .problems import Problem, problem_of, unsupported
 lazy from .process_pool import WatchedPool
 lazy from .processes import Workers, begin_worker, cores, local_workers, result_of, spread
+lazy from .progress import LIVE_LINE, bar, showing_progress, simulated_time
 lazy from .python_sources import MOST_FILES, Source, empty_module, is_installed, is_ours, is_own, own_sources
 lazy from .python_syntax import bare_code, imported_names, parsed
 lazy from .ranges import (

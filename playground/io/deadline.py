@@ -58,7 +58,13 @@ def check_time() -> None:
     now = monotonic()
     if now > watch.end or (watch.ends_early is not None and watch.ends_early(now)):
         raise TimeIsUp
-    if watch.on_tick is not None and now > watch.ticks_at:
+    tick()
+
+
+def tick() -> None:
+    """Give a sign of life if one is due. Unlike `check_time`, this never ends the work."""
+    watch = _WATCH.get()
+    if watch is not None and watch.on_tick is not None and (now := monotonic()) > watch.ticks_at:
         watch.ticks_at = now + TICK
         watch.on_tick()
 

@@ -10,6 +10,8 @@ from threading import Event, Thread
 from time import monotonic
 from typing import Any, ClassVar, Protocol
 
+from playground.io.progress import note_reached
+
 _JOB: ContextVar[Job[Any] | None] = ContextVar("job", default=None)
 
 
@@ -18,9 +20,12 @@ class Cancelled(BaseException):
 
 
 def checkpoint(reached: int = 0) -> bool:
-    """Whether the caller, which has `reached` this instant (us), is part of a job. Raises Cancelled."""
+    """Report that the caller has `reached` this instant (us). Return whether a job or a terminal follows its progress.
+
+    Raises Cancelled.
+    """
     if (job := _JOB.get()) is None:
-        return False
+        return note_reached(reached)
     if job._cancelled.is_set():
         raise Cancelled
     job.reached = reached

@@ -26,6 +26,7 @@ from contextvars import ContextVar
 from playground.io.consent import note_saved
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
+from playground.io.progress import LIVE_LINE
 
 PRIVATE = 0o600
 """The permissions of a file that only its owner can read and write."""
@@ -96,6 +97,7 @@ class Output:
         self._protect_existing_file()  # It may have been created or edited during the run.
         try:
             if self.is_device:  # A pipe or a device cannot be replaced by a file.
+                LIVE_LINE.erase()
                 with open(self.path, "wb") as file:
                     file.writelines(_pieces(content))
             elif self._writer is None:

@@ -17,6 +17,7 @@ from typing import Any, TextIO
 
 from playground.io.escaping import visible_json, visible_lines
 from playground.io.notices import listening
+from playground.io.progress import LIVE_LINE
 
 IN_ASCII = {"✓": "v", "✗": "x", "│": "|", "├": "|", "┤": "|", "─": "-", "┄": "-", "█": "#", "●": "o", "…": "~"}
 IN_ASCII |= dict.fromkeys("┌┐└┘", "+") | {"▇": "#", "▄": "=", "░": ":", "·": ".", "≥": ">", "→": ">"}
@@ -63,6 +64,7 @@ class Outlet:
 
     def write(self, text: str) -> int:
         """The number of characters in `text`, whether they arrived or not."""
+        LIVE_LINE.make_way_for(text)
         with self._spared():
             self._stream.write(text if isinstance(text, WorkflowCommand) else self._defused(text))
         _, line_end, last = text.rpartition("\n")

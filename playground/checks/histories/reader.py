@@ -31,7 +31,7 @@ from playground.checks.histories.formats import detect
 from playground.checks.histories.history import Argument, Details, Key, Operation, Process, Value
 from playground.checks.histories.stores import StoreFacts
 from playground.checks.histories.values import NEMESIS, NO_KEY, BadLine, as_argument, as_key, as_value, plain, shown
-from playground.io import brief, nearest
+from playground.io import brief, nearest, tick
 
 TYPES = ("invoke", "ok", "fail", "info")
 WRITES = frozenset(("put", "write", "cas", "append"))
@@ -89,6 +89,7 @@ def paired(
     remarks = remarks or Remarks()
     skipped = 0
     for number, line in events:
+        tick()
         if line.process == NEMESIS:
             skipped += 1
         elif only is None or line.service == only:

@@ -3,16 +3,18 @@
 import os
 from importlib.util import find_spec
 
-from playground.cli.handlers.opening import opened
-from playground.cluster import Session
+from playground.cli.handlers.opening import OpenRun, opened
+from playground.cluster import Recording, Session
 from playground.config import node_of
+from playground.debugger.saved_runs import only_allowing
 from playground.debugger.sharing import LINE, address_in
 from playground.experiments import story_of
 from playground.export import render_film_page
-from playground.io import BadInput, Output, as_argument, say, visible
-from playground.scripts.files import load
+from playground.io import BadInput, Output, as_argument, say, showing_progress, visible
+from playground.scripts.files import Expectations, load
 
 
+@showing_progress("Exporting")
 def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> int:
     """Write the page. Returns 3 if a stored run is no longer the saved one."""
     output = Output("--html", html, force, runs)
@@ -24,7 +26,8 @@ def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str |
     follows = "The page shows the saved run in words, and plays today's run from the same seed and commands."
     prefixes = [f"{name}: " for name in names] if len(runs) > 1 else [""]
     found = {
-        name: opened(run, seed, None, prefix, follows) for run, name, prefix in zip(runs, names, prefixes, strict=True)
+        name: opened(run, seed, None, prefix, follows, checked_with=_expectations_for_page)
+        for run, name, prefix in zip(runs, names, prefixes, strict=True)
     }
     diverged = {name: open_run.saved_run() for name, open_run in found.items() if open_run.divergence}
     first = found[names[0]]
@@ -35,13 +38,18 @@ def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str |
     else:
         title = title or getattr(first.run, "title", "") or "A recorded run"
         saved = {name: open_run.stored.origin for name, open_run in found.items() if open_run.stored is not None}
-        content = render_film_page(
-            {name: open_run.run for name, open_run in found.items()}, title, diverged, saved
-        ).encode()
+        replays = {name: open_run.replay for name, open_run in found.items() if open_run.replay is not None}
+        played = {name: open_run.run for name, open_run in found.items()}
+        content = render_film_page(played, title, diverged, saved, replays=replays).encode()
     output.write(content)
     if not output.is_device:
         say(f"Wrote {visible(html)} ({len(content) // 1_000:,} kB); open it in a browser.")
     return max(open_run.code for open_run in found.values())
+
+
+def _expectations_for_page(found: OpenRun) -> Expectations:
+    assert isinstance(found.run, Recording), "Only a stored run is replayed when it is opened."
+    return only_allowing(found.expect, found.run)
 
 
 def serve_screen(scenario: str | None, seed: int | None, port: int) -> None:

@@ -7,8 +7,10 @@ from functools import partial
 import msgspec
 
 from algorithms.machine import counted
+from playground.cli.handlers.opening import OpenRun
 from playground.cluster import Recording
-from playground.debugger import VIOLATION, checked, expectations_of, violation
+from playground.debugger import VIOLATION, checked, expectations_of, violation, without_allowances
+from playground.debugger.saved_runs import CheckedReplay
 from playground.debugger.sequence import (
     SequenceDiagram,
     Stretch,
@@ -51,7 +53,8 @@ from playground.experiments.blame import (
     without_each_command,
 )
 from playground.experiments.sweeps import SweepProgress
-from playground.io import BadInput, NothingFails, read_duration, spread, write_duration
+from playground.io import BadInput, NothingFails, read_duration, showing_progress, spread, write_duration
+from playground.model import Spec
 from playground.record import RunRecord
 from playground.runner import Run, check_names, is_simulated
 from playground.scripts.files import Expectations, Scenario
@@ -68,14 +71,37 @@ MOST_EVENTS = 8
 # ---------------------------------------------------------------- why and trace
 
 
-def explain(run: Recording | Scenario, subject: str, at: str | None, expect: Expectations | None = None) -> Explanation:
-    """`subject` is one that `why` takes, the name of a check, or `VIOLATION`. Raises BadInput."""
-    if subject == VIOLATION or subject in check_names(run.spec):
-        expect = expect or expectations_of(run)
-        running = checked(run if at is None else moment_of(run, at), expect)
-        check = violation(running, "" if subject == VIOLATION else subject, expect)
+def is_check(subject: str, spec: Spec) -> bool:
+    """Return whether a subject of `why` stands for a failed check."""
+    return subject == VIOLATION or subject in check_names(spec)
+
+
+def expectations_to_explain(subject: str, found: OpenRun) -> Expectations | None:
+    """Return the expectations with which `explain` checks the run; None if the subject needs no checks."""
+    return without_allowances(found.expect) if is_check(subject, found.run.spec) else None
+
+
+def explain(
+    run: Recording | Scenario,
+    subject: str,
+    at: str | None,
+    expect: Expectations | None = None,
+    replay: CheckedReplay | None = None,
+) -> Explanation:
+    """`subject` is one that `why` takes, the name of a check, or `VIOLATION`. Raises BadInput.
+
+    Pass the `replay` of a run that has been checked with `expectations_to_explain` already.
+    """
+    if not is_check(subject, run.spec):
+        recording = moment_of(run, at)
+        with showing_progress("Tracing the causes", recording.until):
+            return explain_subject(recording, subject)
+
+    expect = expect or expectations_of(run)
+    running = replay.running if replay else checked(run if at is None else moment_of(run, at), expect)
+    check = violation(running, "" if subject == VIOLATION else subject, expect)
+    with showing_progress("Tracing the causes", running.session.world.now):
         return of_violation(Graph.of(running.recording), check)
-    return explain_subject(moment_of(run, at), subject)
 
 
 def as_json(explanation: Explanation, notice: str = "") -> str:

@@ -6,6 +6,7 @@ The checkers never read the wall clock. This module does, and only for --time.
 from __future__ import annotations
 
 import math
+import sys
 import time
 from collections import Counter
 from collections.abc import Callable
@@ -55,8 +56,10 @@ from playground.io import (
     outputs,
     say,
     say_json,
+    showing_progress,
     standard_input,
     tell,
+    tick,
     visible,
     without_collector,
 )
@@ -128,6 +131,7 @@ class FileVerdict(msgspec.Struct, frozen=True):
         ).decode()
 
 
+@showing_progress("Checking")
 def check_files(files: tuple[str, ...], svg: str | None, html: str | None, force: bool, **typed: Any) -> int:
     """Print the verdict on each file, and write the pictures. Returns the exit code."""
     options = Options(**typed)
@@ -294,11 +298,19 @@ def _typed_value(text: str) -> Any:
 
 
 def deadline(timeout: float | None) -> Callable[[], bool]:
-    """Returns a function that says whether `timeout` seconds have passed since this call; None is no limit."""
-    if timeout is None:
+    """Returns a function that says whether `timeout` seconds have passed since this call; None is no limit.
+
+    Calling it also keeps the progress on a terminal up to date.
+    """
+    if timeout is None and not sys.stderr.isatty():  # The checkers have a faster path for `never`.
         return never
-    end = time.monotonic() + timeout
-    return lambda: time.monotonic() >= end
+    end = math.inf if timeout is None else time.monotonic() + timeout
+
+    def has_expired() -> bool:
+        tick()
+        return time.monotonic() >= end
+
+    return has_expired
 
 
 def _answer(result: HistoryResult) -> dict[str, Any]:

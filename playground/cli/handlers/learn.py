@@ -20,7 +20,9 @@ from playground.io import (
     say,
     say_file,
     say_json,
+    showing_progress,
     tell,
+    tick,
     visible,
 )
 from playground.model.catalogue import INTRODUCTIONS, system_called
@@ -240,10 +242,14 @@ def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) 
         say(table_text(counted))
 
 
+@showing_progress("Verifying")
 def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: bool) -> int:
     from tui.views.lesson_check import advice_on_pictures
 
-    lessons = {name: course.original(name) for name in names or (cover.name for cover in course.covers)}
+    lessons = {}
+    for name in names or [cover.name for cover in course.covers]:
+        tick()
+        lessons[name] = course.original(name)
     for lesson in lessons.values():
         lesson.require_consent()
     misplaced = [] if names else course.misplaced()
@@ -303,6 +309,7 @@ def _html(course: Course, name: str, page_file: Output | None) -> None:
     _write_page(lesson, links, page_file)
 
 
+@showing_progress("Recording the lesson")
 def _write_page(lesson: Lesson, links: list[tuple[str, str]], page_file: Output | None) -> None:
     """Write the web page of a lesson to the file, or print it if there is none."""
     from playground.teaching.lessons import web_page

@@ -1,12 +1,24 @@
 """What `playground sweep` and the comparisons of `playground run` share: their seeds, workers and progress."""
 
+import math
 import re
 from collections.abc import Callable
 from contextlib import nullcontext
 from importlib.util import find_spec
 
 from playground.experiments.sweeps import SeedResult, Sweep, SweepProgress
-from playground.io import WHOLE, BadInput, Workers, brief, cores, how_to_install, interrupts_noted, local_workers, tell
+from playground.io import (
+    WHOLE,
+    BadInput,
+    Workers,
+    brief,
+    cores,
+    how_to_install,
+    interrupts_noted,
+    local_workers,
+    tell,
+    with_deadline,
+)
 
 INTERRUPTED = "interrupted"
 
@@ -59,7 +71,7 @@ def follow(sweep: Sweep, workers: Workers, progress: SweepProgress, take: Callab
     # Raised at any point, Ctrl-C could leave a future locked. But a run in this process has to be broken off.
     ctrl_c = interrupts_noted() if workers.capacity > 1 else nullcontext(lambda: False)
     try:
-        with ctrl_c as interrupted:
+        with ctrl_c as interrupted, with_deadline(math.inf, on_tick=progress.show):  # A run here can be long.
             for results in sweep:
                 reason = take(results)
                 for loss in workers.losses(is_last=progress.done == progress.total):

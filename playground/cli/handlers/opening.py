@@ -1,6 +1,5 @@
 """How a command opens a run. A stored one is replayed first, so that no command takes another run for the saved one."""
 
-import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import NamedTuple
@@ -11,10 +10,12 @@ from msgspec.structs import replace
 from playground.cluster import Recording, StoredRun, Unplayable
 from playground.debugger import expectations_of
 from playground.debugger.saved_runs import (
+    CheckedReplay,
     Divergence,
     account,
     applicable,
     compare,
+    compare_and_check,
     is_known,
     unplayable_account,
     unverified,
@@ -22,7 +23,7 @@ from playground.debugger.saved_runs import (
     with_advice,
 )
 from playground.debugger.sharing import stored_or_scenario
-from playground.io import ANOTHER_RUN, BadInput, NothingFails, RunFailed, brief, read_duration, tell
+from playground.io import ANOTHER_RUN, BadInput, NothingFails, RunFailed, brief, read_duration, showing_progress, tell
 from playground.runner import Run
 from playground.scripts.files import Expectations, Scenario, announce_cost, edited
 from playground.system_api import planted_now, with_bug
@@ -40,6 +41,8 @@ class OpenRun(NamedTuple):
     """The scenario that `run` was recorded from, if that had to be played with an input file."""
     ending: str = ""
     """Why a run that has diverged ends before the saved one does, if it does."""
+    replay: CheckedReplay | None = None
+    """The replay that has verified a stored run, if `opened` was asked to check it too."""
 
     @property
     def expect(self) -> Expectations:
@@ -61,7 +64,7 @@ class OpenRun(NamedTuple):
             announce_cost([scenario])
         if given is None:
             return self._replace(run=scenario)
-        with Run.guarded(scenario, given=given) as running:
+        with showing_progress(f"Running {scenario.name}"), Run.guarded(scenario, given=given) as running:
             return OpenRun(running.play().recording, scenario=scenario)
 
     @property
@@ -110,11 +113,14 @@ def opened(
     label: str = "",
     follows: str = TODAY,
     settings: Sequence[str] = (),
+    checked_with: Callable[[OpenRun], Expectations | None] = lambda found: None,
 ) -> OpenRun:
     """The run that an argument names. Raises BadInput.
 
     If it diverges by the time `until`, standard error gets the account of the saved run, after a `label` and before
     the sentence `follows`. `settings` are those with which it will be `varied`.
+
+    If `checked_with` returns expectations for a stored run, the replay that verifies all of it runs its checks too.
     """
     with _showing_the_record():
         found = stored_or_scenario(argument, settings)
@@ -126,14 +132,17 @@ def opened(
     if seed not in (None, run.seed):
         return OpenRun(replace(run, seed=seed))
     end = run.until if until is None else read_duration(until)
-    with _showing_the_record(found):
-        divergence = compare(found, end, ReplayProgress(min(end, run.until)))
-    if divergence is None:
+    expect = checked_with(OpenRun(run, found)) if until is None else None
+    with _showing_the_record(found), showing_progress("Replaying", min(end, run.until)):
+        outcome = compare(found, end) if expect is None else compare_and_check(found, expect)
+    if not isinstance(outcome, Divergence):
         if warning := unverified(found):
             tell(f"{label}{warning}")
-        return OpenRun(run, found)
+        return OpenRun(run, found, replay=outcome)
+    divergence = outcome
     tell("\n".join((f"{label}{divergence}", *account(found.record, divergence))))
-    run, ending = applicable(run)
+    with showing_progress("Replaying", run.until):
+        run, ending = applicable(run)
     if follows:
         tell(f"{follows}\n{ending}".rstrip())
     return OpenRun(run, found, divergence, ending=ending)
@@ -162,27 +171,3 @@ def to_play(stored: StoredRun) -> Recording:
             f'the run was saved with the planted bug "{brief(own)}", which is applied automatically; omit --plant'
         )
     return replace(stored.recording, plant=asked or (own if is_known(own) else ""))
-
-
-class ReplayProgress:
-    """Tells on standard error how far a replay has come, if it will take more than some seconds. Times are in us."""
-
-    QUIET = 2.0
-    LONGEST_PAUSE = 30.0
-
-    def __init__(self, until: int, hint: str = "Ctrl-C stops it", clock: Callable[[], float] = time.monotonic) -> None:
-        self._until = until
-        self._hint = hint
-        self._clock = clock
-        self._began = clock()
-        self._next = self.QUIET
-
-    def __call__(self, now: int) -> None:
-        taken = self._clock() - self._began
-        if taken < self._next or not now:
-            return
-        self._next = taken + min(taken, self.LONGEST_PAUSE)
-        left = taken * (self._until - now) / now
-        if left > 5 * self.QUIET:
-            rest = f"{left / 60:,.0f} min" if left > 90 else f"{left:.0f} s"
-            tell(f"Replayed {now / 1e6:,.0f} s of {self._until / 1e6:,.0f} s; about {rest} to go ({self._hint}).")

@@ -11,7 +11,7 @@ from algorithms.units import SECOND
 from playground.checks import write_histories
 from playground.cli.event_options import FILE, NO_EVENTS, EventOptions
 from playground.cli.handlers.events import Recorder, chosen_events, output_events
-from playground.cli.handlers.opening import ReplayProgress, to_play
+from playground.cli.handlers.opening import to_play
 from playground.cluster import RunRecord, StoredRun, Unplayable, crash_handler
 from playground.debugger.saved_runs import (
     AsTyped,
@@ -32,7 +32,18 @@ from playground.debugger.saved_runs import (
     verdict_lines,
 )
 from playground.debugger.sharing import read_stored
-from playground.io import ANOTHER_RUN, BadInput, Output, RunFailed, outputs, read_duration, tell, this_release, visible
+from playground.io import (
+    ANOTHER_RUN,
+    BadInput,
+    Output,
+    RunFailed,
+    outputs,
+    read_duration,
+    showing_progress,
+    tell,
+    this_release,
+    visible,
+)
 from playground.runner import Run
 from playground.system_api import system_of
 
@@ -137,7 +148,8 @@ class _Replay:
 
         comparison = Comparison(self._stored)
         try:
-            self._play(comparison)
+            with showing_progress("Replaying", self._end):
+                self._play(comparison)
         except RunFailed:
             divergence = comparison.divergence if self._is_whole else self._divergence
             if divergence is not None:
@@ -152,8 +164,7 @@ class _Replay:
 
     def _play(self, comparison: Comparison) -> None:
         if not self._is_whole:  # Digests are taken at checkpoints, so another end needs a comparison of its own.
-            progress = ReplayProgress(min(self._end, self._stored.recording.until))
-            self._divergence = compare(self._stored, self._end, progress)
+            self._divergence = compare(self._stored, self._end)
         observers = (comparison.observe, *(self._recorder.observers if self._recorder else ()))
         with crash_handler(self._recording.spec, self._recording.seed) as handler, comparison.watching():
             running = Run.of(self._recording, observers=observers)
@@ -170,9 +181,8 @@ class _Replay:
             typed = AsTyped(running, self._recording)
             instants = typed.play()
             self._changes = typed.changes
-        show = ReplayProgress(self._end, "--until TIME stops earlier")
-        for now in instants:
-            show(now)
+        for _ in instants:
+            pass
 
     def _blame_selectors(self) -> None:
         """The comparison does not know of selectors, and without digests it cannot see what they have changed."""

@@ -16,7 +16,6 @@ need are imported inside functions, so that a plain run starts quickly.
 
 from __future__ import annotations
 
-import contextlib
 import os
 import time
 from collections.abc import Callable, Sequence
@@ -37,7 +36,7 @@ from playground.cli.handlers.run_options import (
 )
 from playground.cli.handlers.run_progress import RunProgress
 from playground.cli.handlers.run_recorders import Recorders, verify_determinism, write_events, write_unchecked_events
-from playground.cluster import before_each_stop, debugging_on_a_terminal, save
+from playground.cluster import debugging_on_a_terminal, save
 from playground.config import OPTIONS, as_options, node_of, set_lines, values_by_key
 from playground.io import (
     BUG,
@@ -49,6 +48,7 @@ from playground.io import (
     say,
     say_file,
     say_json,
+    showing_progress,
     tell,
     visible,
     with_lazy_collector,
@@ -140,6 +140,7 @@ class JointReports:
 # ---------------------------------------------------------------- entry points
 
 
+@showing_progress("Running")
 def run_all(
     names: list[str],
     options: Options,
@@ -337,7 +338,8 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
         # `with_evidence_verdict` withholds a pass from a run that has had too little activity to prove anything.
         result = with_evidence_verdict(result, evidence_of(run, result, programs))
     result = run.with_overview(result)
-    result = with_suspects_tested(result, scenario)  # This may run the scenario again, to confirm suspected causes.
+    with showing_progress("Testing the suspected causes"):
+        result = with_suspects_tested(result, scenario)  # This may run the scenario again.
 
     event_counts: dict[str, Any] = {}
     if recorders.events is not None:
@@ -353,10 +355,11 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
         result, determinism_lines = verify_determinism(recorders.first_run, scenario, options, result)
 
     reports = RunReports(result)
-    _write_reports(run, reports, wall_seconds, options, outputs, event_counts)
-    for line in determinism_lines:
-        tell(line)
-    joint_reports.add(run, reports, wall_seconds)
+    with showing_progress("Writing the report", run.session.world.now):  # A failure and a page need a replay.
+        _write_reports(run, reports, wall_seconds, options, outputs, event_counts)
+        for line in determinism_lines:
+            tell(line)
+        joint_reports.add(run, reports, wall_seconds)
 
     if interrupted:
         return INTERRUPTED
@@ -383,7 +386,7 @@ def _simulate(scenario: Scenario, options: Options, outputs: dict[str, Output], 
 
     with (
         debugging_on_a_terminal(),
-        contextlib.closing(progress),
+        progress.shown(),
         Run.guarded(scenario, options.seed, observers=observers, given=options.given) as run,
         saved_after_an_error(
             lambda: run,
@@ -405,9 +408,8 @@ def _run_to_end(run: Run, progress: RunProgress) -> bool:
     A run stops only between *turns* (a node's handling of one event), because half a turn could look like a violation.
     """
     with interrupts_noted() as interrupted:
-        before_each_stop(progress.close)  # Clear the progress bar if the user's code stops at a breakpoint.
         for now in run.go_on():
-            progress.move(now)
+            progress.log(now)
             if interrupted():
                 return True
     return False

@@ -1,35 +1,34 @@
-"""Shows on standard error how far a long run has come: as a bar on a terminal, and as a rare line in a log."""
+"""Shows on standard error how far a long run has come: as a live line on a terminal, and as a rare line in a log."""
 
+import sys
 import time
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import AbstractContextManager
 
-from rich.console import Console
-
-from algorithms.units import SECOND
 from nodes.observation import Observation, Turn, Watch
 from playground.config import HEAD_START
-from playground.io import tell
+from playground.io import checkpoint, showing_progress, simulated_time, tell
 from playground.scripts.files import Scenario
 from playground.scripts.steps import length_of
 
-Move = Callable[[int], None]
-
-QUICK = 0.2
-"""Real seconds. A shorter run gets no progress bar, which would only flicker and is slow to import."""
 BETWEEN_LINES = 20.0
 """Seconds of processor time, so that a short run stays silent on a busy machine too."""
 
 
 class RunProgress:
-    """The progress of one run, from the boot of its nodes on. Close it before the report is printed."""
+    """The progress of one run, from the boot of its nodes on."""
 
     def __init__(self, scenario: Scenario) -> None:
         self._scenario = scenario
-        self._shown = ExitStack()
-        self._move: Move | None = None
-        self._bar_is_due = time.perf_counter() + QUICK
+        self._is_logged = not sys.stderr.isatty()
         self._line_is_due = time.process_time() + BETWEEN_LINES
+
+    def shown(self) -> AbstractContextManager[None]:
+        """Show the live line inside the block. It has a bar if the steps say how long they take."""
+        scenario = self._scenario
+        length = length_of(line.step for line in scenario.lines)
+        if length is not None and scenario.chaos:
+            length = max(length, scenario.chaos.start + scenario.chaos.duration)
+        return showing_progress(f"Running {scenario.name}", length)
 
     @property
     def observers(self) -> tuple[Watch, ...]:
@@ -39,43 +38,11 @@ class RunProgress:
 
     def _observe(self, seen: Observation) -> None:
         if type(seen) is Turn and seen.at < 0:
-            self.move(seen.at)
+            checkpoint(seen.at)
+            self.log(seen.at)
 
-    def move(self, now: int) -> None:
-        """The run has reached this virtual time (us)."""
-        if self._move is not None:
-            self._move(now)
-        elif time.perf_counter() > self._bar_is_due:
-            console = Console(stderr=True)
-            self._move = self._shown.enter_context(_bar(console, self._scenario)) if console.is_terminal else self._log
-
-    def _log(self, now: int) -> None:
-        if time.process_time() >= self._line_is_due:
+    def log(self, now: int) -> None:
+        """Write a line to a log, if one is due. The run has reached the virtual time `now` (us)."""
+        if self._is_logged and time.process_time() >= self._line_is_due:
             self._line_is_due = time.process_time() + BETWEEN_LINES
-            tell(f"{self._scenario.name} is still running: {_in_words(now)}")
-
-    def close(self) -> None:
-        self._shown.close()
-
-
-@contextmanager
-def _bar(console: Console, scenario: Scenario) -> Iterator[Move]:
-    """It shows the share that is done, if the steps say how long they take."""
-    from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn, TimeElapsedColumn
-
-    length = length_of(line.step for line in scenario.lines)
-    if length is not None and scenario.chaos:
-        length = max(length, scenario.chaos.start + scenario.chaos.duration)
-    head_start = scenario.spec.head_start
-    virtual = TextColumn("{task.fields[virtual]}")
-    name = TextColumn("{task.description}", markup=False)
-    columns = (name, BarColumn(), TaskProgressColumn(), virtual, TimeElapsedColumn())
-    with Progress(*columns, console=console, transient=True) as progress:
-        task = progress.add_task(scenario.name, total=head_start + length if length else None, virtual="")
-        yield lambda now: progress.update(task, completed=head_start + now, virtual=_in_words(now))
-
-
-def _in_words(now: int) -> str:
-    if now < 0:
-        return f"{-now / SECOND:.1f} s of the head start left"
-    return f"{now / SECOND:.1f} s of simulated time"
+            tell(f"{self._scenario.name} is still running: {simulated_time(now)}")

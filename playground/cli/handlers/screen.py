@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from playground.cli.handlers.loading import load_argument
 from playground.config import OPTIONS, apply_set_options, is_hosted
-from playground.io import BadInput, brief, can_show_screen, tell
+from playground.io import BadInput, brief, can_show_screen, showing_progress, tell
 from playground.model import Spec
 from playground.model.catalogue import OWN_CODE
 from playground.scripts.files import Scenario, built_in_scenarios, is_built_in
@@ -122,9 +122,12 @@ def open_recording(run: str, why: bool, check: str, seed: int | None = None, set
 
     with found.playing():
         if found.divergence is not None:
-            return show(recording=recorded(found.run), saved_run=found.saved_run())
+            with showing_progress("Running"):
+                recording = recorded(found.run)
+            return show(recording=recording, saved_run=found.saved_run())
         if why or check:
-            recording, violation = fatal_moment(found.run, check, found.expect)
+            with showing_progress("Looking for the violation"):
+                recording, violation = fatal_moment(found.run, check, found.expect)
             return show(recording=recording, violation=violation)
         if isinstance(found.run, Recording):
             origin = found.stored.origin if found.stored else None
@@ -144,7 +147,8 @@ def _show_finished(scenario: Scenario) -> int:
     from tui.app import play as show
 
     recorder = OriginRecorder(scenario.spec, whole=False)
-    run = played(scenario, recorder.observers)
+    with showing_progress(f"Running {scenario.name}"):
+        run = played(scenario, recorder.observers)
     origin = recorder.origin(run, run.result())
     stops = stops_at(commentary_of(scenario.script_text).captions, run)
     captions = [Caption(*stop.position, stop.text) for stop in stops]

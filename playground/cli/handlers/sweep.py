@@ -32,6 +32,7 @@ from playground.io import (
     BadInput,
     Workers,
     cores,
+    showing_progress,
 )
 from playground.report import annotate
 from playground.runner import refuse_unknown_checks
@@ -79,6 +80,7 @@ def sweep_as_typed(
     return sweep_all(scenarios, Options(**options), path, Files(paths, force, (*scenarios, path or "")))
 
 
+@showing_progress("Sweeping")
 def sweep_all(names: Sequence[str], options: Options, path: str | None, files: Files) -> int:
     """Sweep the scenarios into the store at `path`, and write the `files`. Returns the exit code."""
     seeds = read_seeds(options.seeds if options.seeds is not None else str(USUAL_SEEDS), options.first)

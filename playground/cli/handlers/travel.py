@@ -15,13 +15,14 @@ from playground.debugger.time_travel import Divergence, divergence, with_setting
 from playground.experiments import Column, Experiment, Variant, unjudged
 from playground.experiments.compare import ComparisonTable, comparison_sections
 from playground.export import diff_as_json
-from playground.io import ANOTHER_RUN, BadInput, say, say_json, tell
+from playground.io import ANOTHER_RUN, BadInput, say, say_json, showing_progress, tell
 from playground.record import ELECTIONS, RunRecord
 from playground.scripts.files import Scenario, announce_cost, heading_of
 from playground.system_api import planted_now
 from playground.text import plain_lines, width_of_tables
 
 
+@showing_progress("Running")
 def share(
     argument: str,
     at: str | None,
@@ -55,6 +56,7 @@ def share(
     return found.code
 
 
+@showing_progress("Comparing")
 def compare(
     first: str,
     second: str | None,

@@ -6,14 +6,13 @@
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import counted
 from playground.debugger.sharing import script_in
-from playground.io import BadInput, inform, read_text, visible, warn
+from playground.io import BadInput, inform, read_text, showing_progress, visible, warn
 from playground.model.catalogue import system_called
 from playground.scripts.files import SCRIPT_SUFFIX, SCRIPTS, source_of
 from playground.teaching.lessons import HOME, Course, Flaw, LessonSession, Proof
@@ -55,8 +54,6 @@ def open_script(name: str, options: dict[str, Any], *, is_export: bool) -> Lesso
 
     if _is_link(name) and options["watch"]:
         raise BadInput("--watch requires a file, not a link")
-    if sys.stderr.isatty():  # A comparison can take many seconds.
-        inform(f"running {'the linked script' if _is_link(name) else visible(name)} to prepare its walkthrough")
     walkthrough = _read(name, options, compares=True)
     if is_export:
         for failure in walkthrough.failures:
@@ -75,6 +72,7 @@ def open_script(name: str, options: dict[str, Any], *, is_export: bool) -> Lesso
     return sitting
 
 
+@showing_progress("Verifying")
 def check_script(name: str, options: dict[str, Any]) -> Proof:
     """Check that a script's run passes, and that no caption stands too early. The captions' text is not verified."""
     walkthrough = _read(name, options, compares=False)
@@ -86,6 +84,7 @@ def check_script(name: str, options: dict[str, Any]) -> Proof:
     return Proof(lesson.name, lesson.cover.title, not flaws, [lesson.seed], [], flaws, advice)
 
 
+@showing_progress("Preparing the walkthrough")
 def _read(name: str, options: dict[str, Any], *, compares: bool) -> Walkthrough:
     """Build the walkthrough of a link, of a file or, if there is no such file, of the example with that name."""
     from playground.scripts.files import load

@@ -12,7 +12,17 @@ cluster write the recipe immediately, and then replay the run to add its record.
 
 # mypy: implicit-reexport
 lazy from .as_typed import AsTyped
-lazy from .comparing import Comparison, Divergence, applicable, compare, is_known, unverified, with_advice
+lazy from .comparing import (
+    CheckedReplay,
+    Comparison,
+    Divergence,
+    applicable,
+    compare,
+    compare_and_check,
+    is_known,
+    unverified,
+    with_advice,
+)
 lazy from .loading import NOT_SAVED, playable
 lazy from .saving import (
     OriginRecorder,

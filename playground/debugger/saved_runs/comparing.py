@@ -1,7 +1,7 @@
 """Holds a replay against what its file says, and tells where and why it has become another run."""
 
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
@@ -10,8 +10,10 @@ from msgspec.structs import replace
 from nodes.observation import Observation
 from nodes.world import World
 from playground.cluster import Digest, Recording, Session, StoredRun, Unplayable, crash_handler
-from playground.debugger.saved_runs.saving import changes_since
+from playground.debugger.saved_runs.saving import OriginRecorder, changes_since
 from playground.io import RELEASE_0BE8155, VERSION, BadInput, brief, hint, this_release
+from playground.runner import Run
+from playground.scripts.files import Expectations
 from playground.system_api import all_planted_bugs, planted_now, with_bug
 
 STRIDE = 100_000
@@ -39,6 +41,13 @@ class Applicable(NamedTuple):
 
     recording: Recording
     ending: str = ""
+
+
+class CheckedReplay(NamedTuple):
+    """A replay that has reached its end with all checks, and the recorder that has observed it for a share line."""
+
+    running: Run
+    recorder: OriginRecorder
 
 
 class Comparison:
@@ -164,12 +173,10 @@ def is_known(bug: str) -> bool:
     return bug in ("", planted_now()) or bug in all_planted_bugs()
 
 
-def compare(
-    stored: StoredRun, until: int | None = None, show: Callable[[int], object] = lambda now: None
-) -> Divergence | None:
+def compare(stored: StoredRun, until: int | None = None) -> Divergence | None:
     """Replay as far as is needed to tell whether the run is the saved one up to `until` (us; by default its end).
 
-    `show` gets the virtual time at intervals. Raises BadInput and RunFailed.
+    Raises BadInput and RunFailed.
     """
     recording = stored.recording
     comparison = Comparison(stored)
@@ -179,13 +186,32 @@ def compare(
         comparison.world = session.world
         handler.recording = session.recording
         for now in _played(session, stored):
-            show(now)
             if comparison.divergence or (comparison.agreed_until if stored.origin.checkpoints else now) > until:
                 break
         else:
             comparison.finish()
     found = comparison.divergence
     return found if found is not None and found.earliest <= until else None
+
+
+def compare_and_check(stored: StoredRun, expect: Expectations) -> CheckedReplay | Divergence:
+    """Compare the whole run like `compare`, but with its checks, so that a caller who needs them replays it only once.
+
+    Raises BadInput and RunFailed.
+    """
+    recording = stored.recording
+    comparison = Comparison(stored)
+    recorder = OriginRecorder(recording.spec, whole=False)
+    with crash_handler(recording.spec, recording.seed) as handler, comparison.watching():
+        running = Run.of(recording, observers=(comparison.observe, *recorder.observers), expect=expect)
+        comparison.world = running.session.world
+        handler.recording = running.session.recording
+        for _ in running.go_on():
+            if comparison.divergence:
+                break
+        else:
+            comparison.finish()
+    return comparison.divergence or CheckedReplay(running, recorder)
 
 
 def applicable(recording: Recording) -> Applicable:

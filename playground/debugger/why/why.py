@@ -17,10 +17,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from contextlib import suppress
 from typing import NamedTuple
 
 from playground.checks import CheckResult, Finding
-from playground.cluster import Recording, Session
+from playground.cluster import Recording, Session, play_again
 from playground.debugger.why.absence import (
     lost_by,
     stalled_by,
@@ -46,6 +47,8 @@ from playground.text import difference, format_value
 
 RECENT = 2_000_000
 """The final period of a run that is searched first for a change (us). Probing every turn can cost 1 ms per turn."""
+SAMPLE_INTERVAL = 200_000
+"""The time between two samples of a run that has no graph yet (us)."""
 MAX_UNABRIDGED_LENGTH = 40
 """The longest value that is shown in full in a change (characters). For longer ones, only the difference is shown."""
 
@@ -111,19 +114,48 @@ def explain_subject(recording: Recording, subject: str, service: str = "", graph
             recording, subject, service
         )  # The node has no turn since the keyframe, so search the whole run.
 
-    if FIELD.fullmatch(subject):
-        probe = field_probe(subject, service or recording.spec.services[0].name)
+    start_of_run = -recording.spec.head_start  # A cluster may boot before time zero.
+    if graph is None:
+        subject, probe, since = _sample(recording, subject, service)
     else:
-        session = (graph or Graph.of(recording)).session
-        subject, probe = question_probe(subject, session, service)
+        subject, probe = _probe_for(subject, graph.session, service)
+        since = recording.until - RECENT
 
     # Probing requires a graph that has not been played. Try the end of the run first, because probing is slow.
     keyframe = graph.start if graph else None
-    recent_change = _explain_last_change(Graph(recording, keyframe), subject, probe, since=recording.until - RECENT)
-    if recent_change.reasons:
+    recent_change = _explain_last_change(Graph(recording, keyframe), subject, probe, since)
+    if recent_change.reasons or (keyframe is None and since <= start_of_run):
         return recent_change
-    start_of_run = -recording.spec.head_start  # A cluster may boot before time zero.
     return _explain_last_change(Graph(recording), subject, probe, since=start_of_run)
+
+
+def _probe_for(subject: str, session: Session, service: str) -> tuple[str, Probe]:
+    """Return a field or a question with its implied services, and its probe. Raises BadInput."""
+    if FIELD.fullmatch(subject):
+        return subject, field_probe(subject, service or session.spec.services[0].name)
+    return question_probe(subject, session, service)
+
+
+def _sample(recording: Recording, subject: str, service: str) -> tuple[str, Probe, int]:
+    """Replay the run without a graph, which is cheap, and sample the subject. Raises BadInput if it is invalid.
+
+    Return `_probe_for` at the end of the run, and an instant after which the value has changed (us). That is the start
+    of the run if all samples are equal.
+    """
+    session = Session(recording.spec, recording.seed)
+    samples = []
+    for at in (*range(0, recording.until, SAMPLE_INTERVAL), recording.until):
+        play_again(session, recording, at)
+        with suppress(BadInput):  # The subject may name a node that joins later.
+            full_subject, probe = _probe_for(subject, session, service)
+            samples.append((at, full_subject, _probe_or_none(probe, session)))
+
+    full_subject, probe = _probe_for(subject, session, service)
+    final_value = _probe_or_none(probe, session)
+    different = [at for at, sampled, value in samples if sampled == full_subject and value != final_value]
+    # The value before the change is read at the first point from that instant on, so start one sample earlier.
+    since = different[-1] - SAMPLE_INTERVAL if different else -recording.spec.head_start
+    return full_subject, probe, since
 
 
 def _explain_message_number(recording: Recording, number: int, graph: Graph | None) -> Explanation:

@@ -10,12 +10,10 @@ import time
 from collections.abc import Sequence
 
 from playground.experiments.sweeps.batch import SeedResult
-from playground.io import tell, visible
+from playground.io import LIVE_LINE, bar, tell, visible
 
 LOG_EVERY = 30.0
 """Seconds."""
-BAR = 16
-"""Columns."""
 CURSOR_UP = "\x1b[A"
 ERASE_LINE = "\x1b[K"
 
@@ -52,10 +50,7 @@ def _fitted(lines: Sequence[str]) -> list[str]:
 
 
 class SweepProgress:
-    """The progress of a sweep that ends after `total` runs or after `limit` seconds. Either can be infinite.
-
-    Rich's live display is not used: it replaces the standard streams, and workers that are forked would inherit that.
-    """
+    """The progress of a sweep that ends after `total` runs or after `limit` seconds. Either can be infinite."""
 
     def __init__(self, total: float, limit: float, noun: str = "seeds") -> None:
         self.total = total
@@ -64,7 +59,6 @@ class SweepProgress:
         self.done = self.failed = 0
         self._began = time.monotonic()
         self._logged = 0.0
-        self._width = 0
         self.preview: Sequence[str] = ()
         """The lines that `show` draws above the live line. Set them only if `can_preview`."""
         self._drawn_preview: list[str] = []
@@ -92,9 +86,10 @@ class SweepProgress:
         if sys.stderr.isatty():
             if self.preview:
                 self._draw_preview(_fitted(self.preview))
-            full = round(BAR * min(1.0, max(self.done / self.total, elapsed / self.limit)))
-            bar = f"{'█' * full}{'─' * (BAR - full)} " if min(self.total, self.limit) < math.inf else ""
-            self._draw(f"{bar}{self.words(elapsed)}"[: shutil.get_terminal_size().columns - 1])
+            words = f"{self.words(elapsed)} ({span(elapsed)} elapsed)"
+            if min(self.total, self.limit) < math.inf:
+                words = f"{bar(max(self.done / self.total, elapsed / self.limit))} {words}"
+            LIVE_LINE.draw(words, self)
         elif elapsed >= self._logged + LOG_EVERY:
             self._logged = elapsed
             tell(self.words(elapsed))
@@ -102,7 +97,7 @@ class SweepProgress:
     def show_words(self, words: str) -> None:
         """Show something else in the live line, such as the progress of what comes before the sweep."""
         if sys.stderr.isatty():
-            self._draw(words)
+            LIVE_LINE.draw(words, self)
         elif self.elapsed >= self._logged + LOG_EVERY:
             self._logged = self.elapsed
             tell(words)
@@ -110,8 +105,7 @@ class SweepProgress:
     def hide(self) -> None:
         """Clear the live line and the preview, before anything else is printed."""
         self._draw_preview([])
-        if self._width:
-            self._draw("")
+        LIVE_LINE.erase()
 
     def _draw_preview(self, lines: list[str]) -> None:
         if lines == self._drawn_preview:
@@ -121,7 +115,3 @@ class SweepProgress:
         text = "".join(f"{line}\n" for line in lines)
         self._drawn_preview = lines
         print(f"\r{erase}{text}", end="", file=sys.stderr, flush=True)
-
-    def _draw(self, line: str) -> None:
-        print(f"\r{line:<{self._width}}\r", end="", file=sys.stderr, flush=True)
-        self._width = len(line)

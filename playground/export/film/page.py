@@ -12,12 +12,19 @@ from msgspec.structs import replace
 from playground.checks import CheckResult
 from playground.cluster import Origin, Recording, StoredRun
 from playground.debugger import Replicas, expectations_of
-from playground.debugger.saved_runs import OriginRecorder, about, of_the_systems, only_allowing, unrepeated_checks
+from playground.debugger.saved_runs import (
+    CheckedReplay,
+    OriginRecorder,
+    about,
+    of_the_systems,
+    only_allowing,
+    unrepeated_checks,
+)
 from playground.debugger.sharing import as_line
 from playground.export.film.film import MOST_TILES_OF_A_CLIP, film
 from playground.export.film.packing import CELLS_SCRIPT, packed
 from playground.health import Detail
-from playground.io import BadInput, brief, inform, visible, visible_json, visible_lines
+from playground.io import BadInput, brief, inform, showing_progress, visible, visible_json, visible_lines
 from playground.live_report import Ending
 from playground.record import RunRecord
 from playground.runner import Run, earned, in_background
@@ -38,6 +45,7 @@ def render_film_page(
     diverged: Mapping[str, Sequence[str]] | None = None,
     saved: Mapping[str, Origin] | None = None,
     tiles: tuple[str, ...] = (),
+    replays: Mapping[str, CheckedReplay] = {},
 ) -> str:
     """The HTML of a page that plays runs and shows their verdicts. Several runs are branches, by name.
 
@@ -45,6 +53,7 @@ def render_film_page(
     before the final checks. For a recording, that takes the origin with which it was `saved`.
 
     The services in `tiles` get a tile. By default, these are the ones that the run's brief report covers.
+    A run that is among the `replays` is not checked again.
     """
     diverged = diverged or {}
     saved = saved or {}
@@ -54,9 +63,11 @@ def render_film_page(
     for name, run in runs.items():
         try:
             with with_bug(run.plant if isinstance(run, Recording) else None):
-                recording, steps, result, checks, origin = _checked(run, saved.get(name), name in diverged)
+                replay = replays.get(name) or _played(run, saved.get(name))
+                recording, steps, result, checks, origin = _checked(run, replay, saved.get(name), name in diverged)
                 foreground = (service.name for service in steps.spec.services if service.name not in result.background)
-                played_film = film(steps, checks, result=result, tiles=tiles or tuple(foreground))
+                with showing_progress("Drawing the page", steps.until):
+                    played_film = film(steps, checks, result=result, tiles=tiles or tuple(foreground))
         except BadInput:
             if name not in diverged:
                 raise
@@ -128,12 +139,19 @@ class _CheckedRun(NamedTuple):
     origin: Origin
 
 
-def _checked(run: Recording | Scenario, saved: Origin | None, has_diverged: bool) -> _CheckedRun:
+def _played(run: Recording | Scenario, saved: Origin | None) -> CheckedReplay:
     """Play and check a run. A recording is checked with the expectations that it was `saved` with."""
     expect = only_allowing(expectations_of(run, saved), run) if isinstance(run, Recording) else None
     recorder = OriginRecorder((run.drawn_for_seed(run.seed) if isinstance(run, Scenario) else run).spec, whole=False)
     with Run.guarded(run, observers=recorder.observers, expect=expect) as running:
-        result = earned(running, running.play().result())
+        return CheckedReplay(running.play(), recorder)
+
+
+def _checked(run: Recording | Scenario, replay: CheckedReplay, saved: Origin | None, has_diverged: bool) -> _CheckedRun:
+    """Collect the verdicts of a run that has been played."""
+    running, recorder = replay
+    with running.guard():
+        result = earned(running, running.result())
         if isinstance(run, Scenario):
             origin = recorder.origin(running, result)
             return _CheckedRun(

@@ -1,11 +1,13 @@
 """Names that look like Rich markup or emoji codes are displayed literally."""
 
-from contextlib import closing
+import math
+import sys
 
 import pytest
 from rich.table import Table
 
 from playground.cli.handlers import run_progress
+from playground.io import checkpoint, progress
 from playground.scripts.files.scenario import script_scenario
 from playground.text.console import Report
 
@@ -13,12 +15,10 @@ pytestmark = pytest.mark.parametrize("name", ["kill[red].chaos", "a[/b]", "on:fi
 
 
 def test_the_progress_bar_shows_the_file_name(name, monkeypatch, capsys):
-    monkeypatch.setenv("FORCE_COLOR", "1")
-    monkeypatch.setenv("TERM", "xterm")
-    monkeypatch.setenv("COLUMNS", "120")
-    monkeypatch.setattr(run_progress, "QUICK", -1)
-    with closing(run_progress.RunProgress(script_scenario("wait 1s", name, name))) as progress:
-        progress.move(0)
+    monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
+    monkeypatch.setattr(progress, "QUIET", -math.inf)
+    with run_progress.RunProgress(script_scenario("wait 1s", name, name)).shown():
+        checkpoint(0)
     assert name in capsys.readouterr().err
 
 

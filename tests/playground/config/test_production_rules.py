@@ -146,7 +146,6 @@ def test_a_cluster_with_long_timeouts_is_ready_at_time_0(service, settings):
 
 @pytest.mark.slow
 def test_a_long_run_shows_its_progress_from_the_head_start_on(monkeypatch):
-    monkeypatch.setattr(run_progress, "QUICK", 0)
     monkeypatch.setattr(run_progress, "BETWEEN_LINES", 0)
     ran = playground("run", written(ETCD + "set head_start=16s\nwait 1s"), "--json", "-")
     assert json.loads(ran.out)["verdict"] == "pass"

@@ -10,7 +10,8 @@ from rich.console import Console
 
 from playground.debugger.event_report import story_of
 from playground.record.words.moves import _one_of
-from playground.report import report_of, run_document
+from playground.report import report as reports
+from playground.report import run_document
 from playground.text import print_document
 
 TOO_SOON = "set expect.settle=1ms\n"
@@ -23,7 +24,7 @@ def report_of(text):
     run, result = script(text)
     assert [check.name for check in result.checks if check.verdict == "fail"] == ["liveness"]
     console = Console(file=StringIO(), width=80)
-    print_document(run_document(report_of(result), wall_seconds=1.0, story=story_of(run, result)), console)
+    print_document(run_document(reports.report_of(result), wall_seconds=1.0, story=story_of(run, result)), console)
     return console.file.getvalue()
 
 

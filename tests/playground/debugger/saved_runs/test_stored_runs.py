@@ -16,7 +16,6 @@ import pytest
 from helpers.releases import other_code, other_random_numbers, playground
 
 from nodes import is_compiled
-from playground.cli.handlers.opening import ReplayProgress
 from playground.cluster import origin
 from playground.cluster.recording import Intervention, Recording, load, read, save
 from playground.cluster.session import Session, replay
@@ -433,12 +432,3 @@ def test_a_long_log_keeps_the_lines_around_the_violation(monkeypatch):
 def test_an_empty_run_says_why_it_has_no_diagram():
     ran = playground("trace", as_line(Recording(Spec(), 1, (), 0)))
     assert ran.err == "playground: nothing to draw because the run ends at 0s\n"
-
-
-def test_only_a_long_replay_tells_its_progress(capsys):
-    clock = iter([0, 1, 3, 4, 0, 3]).__next__
-    long = ReplayProgress(1_000_000_000, clock=clock)
-    for now in (1_000_000, 10_000_000, 11_000_000):
-        long(now)
-    ReplayProgress(2_000_000, clock=clock)(1_000_000)
-    assert capsys.readouterr().err == "Replayed 10 s of 1,000 s; about 5 min to go (Ctrl-C stops it).\n"
