@@ -6,14 +6,20 @@ from contextlib import closing
 from types import SimpleNamespace
 
 import pytest
+from helpers.counted_calls import counted_calls
 from helpers.screen.boards import alone
-from helpers.screen.piloting import opened, press
+from helpers.screen.piloting import newcomer, opened, press
+from helpers.screen.started import only_forwards
 from helpers.tiers import cases
 
 from playground.model.spec import Spec
 from tui.control import travel
+from tui.control.playback import FRAMES_PER_FULL_REPAINT
+from tui.dashboard.layout import TILE
 from tui.live import driver, runs
 from tui.live.health_cache import TICK
+from tui.live.keyframe_saver import KeyframeSaver
+from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace
 from tui.live.runs import new_cluster_run, run_at_moment
 
@@ -67,3 +73,46 @@ async def test_without_a_fault_the_key_for_going_back_replays_nothing(monkeypatc
     async with opened(at=100_000) as (app, pilot):
         await press(pilot, "less_than_sign")
         assert app.main.status.plain == "No fault found before this moment."
+
+
+def simulated_frames(app, frames, between=lambda: None):
+    """Play so many frames, and return how many of them have advanced the run."""
+    playback = app.main.playback
+    with counted_calls(LiveRun.advance) as calls:
+        for _ in range(frames):
+            playback._run_frame()
+            playback.run.work(600)
+            between()
+    return calls[LiveRun.advance]
+
+
+@pytest.mark.slow
+async def test_a_calm_dashboard_simulates_only_as_often_as_it_paints():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)):
+        run = only_forwards(app.main.run)
+        run.run_to(run.now + 1_000_000)
+        run.paused = False  # The frame timer stays stopped, so the test plays every frame itself.
+        simulated_frames(app, FRAMES_PER_FULL_REPAINT)
+        assert simulated_frames(app, 4 * FRAMES_PER_FULL_REPAINT) == 4
+        assert simulated_frames(app, 4 * FRAMES_PER_FULL_REPAINT, app.main.paint) == 4, "Keys do not stop time."
+
+        app.main.view.viewpoint.zoom = TILE
+        assert simulated_frames(app, 4) == 4
+        app.main.view.viewpoint.zoom = ""
+        run.do("kill leader(raft)")
+        assert simulated_frames(app, 4) == 4
+
+
+def test_calm_work_counts_less_towards_the_next_keyframe():
+    def slices_until_due(is_calm):
+        with alone("raft") as board:
+            saver = KeyframeSaver(board.run.session, board.run.log, board.run.monitor)
+            saver.postpone(1.0)
+            slices = 0
+            while not saver.pop_is_due():
+                saver.count_work(0.125, is_calm)
+                slices += 1
+            return slices
+
+    assert slices_until_due(is_calm=True) > slices_until_due(is_calm=False) == 8

@@ -59,7 +59,7 @@ class Controls:
         self.mounts = Mounts(screen)
         self.menus = Menus(screen, SETS[config.glyphs])
         self.voice = voice = Voice(self.status, transcript, paint)
-        self.playback = playback = Playback(run, config, voice, self.key_names)
+        self.playback = playback = Playback(run, config, voice, self.key_names, self.viewpoint)
         self.selection = selection = Selection(playback, voice)
         self.jobs = Jobs(screen, playback, voice)
         self.console = console = ConsoleControl(

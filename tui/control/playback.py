@@ -32,6 +32,7 @@ from tui.live.received_lines import ReceivedLines
 
 if TYPE_CHECKING:
     from playground.narration import Answer
+    from tui.dashboard.picture import Viewpoint
 
 
 FRAMES_PER_FULL_REPAINT = 3
@@ -48,7 +49,9 @@ class Playback:
     `run.paused` directly, call `update_frame_timer`: a stopped timer does not restart by itself.
     """
 
-    def __init__(self, run: LiveRun, config: Config, voice: Voice, keys: Mapping[str, str]) -> None:
+    def __init__(
+        self, run: LiveRun, config: Config, voice: Voice, keys: Mapping[str, str], viewpoint: Viewpoint
+    ) -> None:
         self.run = run
         self.frames = 0
         """The number of frames so far."""
@@ -71,6 +74,9 @@ class Playback:
         self._config = config
         self._voice = voice
         self._keys = keys
+        self._viewpoint = viewpoint
+        self._skipped_frames = 0
+        """The latest frames in a row that neither advanced the run nor painted it."""
         self._received = ReceivedLines(run)
         self._timer: Timer | None = None
         self._driver: Driver | None = None
@@ -95,15 +101,25 @@ class Playback:
     def _run_frame(self) -> None:
         """Advance the run by one frame, and repaint."""
         assert self._driver is not None, "Frames begin when the screen is mounted."
-        self._driver.frame()
         self.frames += 1
-
         is_full_repaint_due = self.frames >= self.painted_whole_at + FRAMES_PER_FULL_REPAINT
+        if not is_full_repaint_due and self._can_skip_frame():
+            self._skipped_frames += 1
+            return
+
+        self._driver.frame(skipped=self._skipped_frames / self._config.frames)
+        self._skipped_frames = 0
         if self.run.is_time_stopped:  # The run has stopped by itself, for example at a breakpoint.
             self.update_frame_timer()
         elif is_full_repaint_due or not self.run.keyframe_saver.is_saving:
             # While a keyframe is being saved the world does not advance, but full repaints keep animations going.
             self._voice.paint(everything=is_full_repaint_due)
+
+    def _can_skip_frame(self) -> bool:
+        """Return whether nothing moves between full repaints. One longer stretch of simulation then costs less."""
+        # A key that is held down keeps postponing the full repaint, and must not stop time.
+        is_overdue = self._skipped_frames + 1 >= FRAMES_PER_FULL_REPAINT
+        return self.run.is_calm and not self._viewpoint.zoom and not is_overdue
 
     def update_frame_timer(self) -> None:
         """Start or stop the frame timer to match the run's state, and repaint.

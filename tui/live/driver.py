@@ -45,10 +45,10 @@ class Driver:
         """Start counting now. Time before this call is ignored."""
         self._last = perf_counter()
 
-    def frame(self) -> None:
-        """Start the next frame."""
+    def frame(self, skipped: float = 0.0) -> None:
+        """Start the next frame. It also covers the real seconds of any frames that were `skipped` on purpose."""
         now = perf_counter()
-        seconds = min(now - self._last, LONGEST_FRAME)
+        seconds = min(now - self._last, LONGEST_FRAME + skipped)
         if not self.run.keyframe_saver.is_saving:  # The world gets the time of these frames when the keyframe is done.
             self._frames += 1
             if self._frames > FIRST_FRAMES:

@@ -21,6 +21,11 @@ TIME_PER_KEYFRAME = 7
 """The least real time between two keyframes, as a multiple of the time that it took to save the earlier one."""
 QUICK_REPLAY = 0.11
 """Real seconds of simulation between two keyframes, where there is time for them. Going back repeats that work."""
+CALM_WORK = 0.5
+"""The share of the simulation that counts towards `QUICK_REPLAY` while nothing happens, which few questions are about.
+
+Keyframes would otherwise take a fifth of a calm screen's CPU time.
+"""
 FEWEST_TURNS = 500
 """The fewest turns between two keyframes. A slow-motion run mostly idles, which needs no keyframes."""
 LONG_JUMP = 3_000_000
@@ -68,9 +73,9 @@ class KeyframeSaver:
         """Count a frame that had time to spare towards the next keyframe."""
         self._time_left -= seconds
 
-    def count_work(self, seconds: float) -> None:
+    def count_work(self, seconds: float, is_calm: bool) -> None:
         """Count time spent on simulation towards the next keyframe."""
-        self._work_left -= seconds
+        self._work_left -= CALM_WORK * seconds if is_calm else seconds
         self._time_left -= seconds
 
     def plan_landing(self, goal: int) -> None:

@@ -348,6 +348,14 @@ class LiveRun:
             return self.pacing.pacer.is_in_motion(service)
         return bool(self.monitor.services[service].latest.episode)
 
+    @property
+    def is_calm(self) -> bool:
+        """Whether the run is keeping up with the automatic pace, and nothing calls for a closer look than usual."""
+        is_playing = not (self.is_time_stopped or self.seeking or self._is_jumping)
+        is_keeping_up = not (self.behind or self.keyframe_saver.is_saving)
+        is_automatic = self.pace.automatic and self.following is None
+        return is_playing and is_keeping_up and is_automatic and self.pacing.pacer.is_calm(self.watched)
+
     def next_step(self) -> NextStep | None:
         """Return the next step of the scenario or of the replay, or None if there is none."""
         return self.story.next_step() if isinstance(self.story, Scripted | Remembered) else None
@@ -364,7 +372,7 @@ class LiveRun:
                 self.keyframe_saver.take_step()
             else:
                 is_at_horizon, elapsed = self.runner.run_slice(time_left, is_jump=seconds >= UNNOTICED_DELAY)
-                self.keyframe_saver.count_work(elapsed)
+                self.keyframe_saver.count_work(elapsed, self.is_calm)
                 if not is_at_horizon:
                     continue
                 if not self.closed:

@@ -236,6 +236,12 @@ class Pacer:
         is_quiet = self._world.now + long_stride < self._quiet_until
         return max(long_stride if is_quiet else self._latency // 4, 100)
 
+    def is_calm(self, watched: Sequence[str]) -> bool:
+        """Whether time passes at the calm speed, without news, and none of these services has an episode."""
+        if self.tempo.speed != self._calm or self._monitor.told != self._read:
+            return False
+        return not any(self._monitor.services[name].latest.episode or self.is_in_motion(name) for name in watched)
+
     def is_in_motion(self, service: str) -> bool:
         """Whether messages in slow motion, or data, move through the service's picture."""
         is_moving_data = self._monitor.services[service].latest.progress is not None
