@@ -154,16 +154,19 @@ def steps_of(
     for event in (span for span in overview.faults if not span.is_command):
         cause = step_behind(event, boundaries)
         events.append((_step_of(event, starts) if cause is None else cause, event))
+    in_force: list[list[FaultSpan]] = [[] for _ in boundaries]
+    for span in commands:
+        for number in range(bisect_right(starts, span.since), bisect_left(starts, span.until)):
+            in_force[number].append(span)
     steps = []
     for number in range(first, len(boundaries)):
         boundary = boundaries[number]
-        in_force = [span for span in commands if span.since < boundary.at < span.until]
         steps.append(
             Step(
                 time=times[number],
                 faults=boundary.faults,
                 ended=boundary.ended,
-                earlier=[span for span in in_force if span not in boundary.ended],
+                earlier=[span for span in in_force[number] if span not in boundary.ended],
                 events=[span for step, span in events if step == number],
                 reactions={service: by_step[number] for service, by_step in reactions.items()},
                 repairs=boundary.repairs,

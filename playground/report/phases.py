@@ -9,6 +9,7 @@ the phase in which it started, with its whole length.
 
 from bisect import bisect_right
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from itertools import chain
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -226,6 +227,7 @@ def draft_phases(
     earlier_outages: dict[str, list[Period]] = {service: [] for service in overview.experiences}
 
     used = {service: _TopicUse.of(own) for service, own in overview.experiences.items()}
+    started = {service: _outages_by_step(overview.incidents[service], steps) for service in overview.experiences}
 
     phases = []
     for numbers, is_folded in _step_groups(steps, kept):
@@ -237,7 +239,7 @@ def draft_phases(
         slices = {}
         for service, experience in overview.experiences.items():
             own_requests = [request for number in numbers for request in requests[service][number]]
-            outages = _outages_started(overview.incidents[service], own_steps)
+            outages = [outage for number in numbers for outage in started[service][number]]
             threshold = experience.slow_threshold
             continuing = [outage for outage in earlier_outages[service] if outage.until >= since + threshold]
             overloads = overview.figures[service].overloads
@@ -267,7 +269,7 @@ def fault_phase(overview: Overview, steps: Sequence[Step]) -> Phase | None:
     for service, experience in overview.experiences.items():
         requests = _sent_during(windows[service], experience.requests, experience.slow_threshold)
         baseline = requests_by_step(service, experience, steps)[0] if steps[0].is_start else []
-        outages = _outages_started(overview.incidents[service], own_steps)
+        outages = list(chain.from_iterable(_outages_by_step(overview.incidents[service], own_steps)))
         topics = _TopicUse.of(experience)
         slices[service] = _Slice(requests, outages, (), baseline, experience.slow_threshold, topics=topics)
 
@@ -385,10 +387,14 @@ def _step_groups(steps: Sequence[Step], kept: Collection[int] | None) -> list[tu
     return merged
 
 
-def _outages_started(incidents: Incidents, steps: Sequence[Step]) -> list[Period]:
-    """Return the outages that started during these steps, without those that no request encountered."""
-    outages = [outage for outage in incidents.outages if outage.period.is_asked]
-    return [outage.period for outage in outages if any(outage.onset in step.time for step in steps)]
+def _outages_by_step(incidents: Incidents, steps: Sequence[Step]) -> list[list[Period]]:
+    """Return the outages that started during each step, without those that no request encountered."""
+    by_step: list[list[Period]] = [[] for _ in steps]
+    for outage in incidents.outages:
+        place = bisect_right(steps, outage.onset, key=lambda step: step.time.start) - 1
+        if outage.period.is_asked and outage.onset in steps[place].time:
+            by_step[place].append(outage.period)
+    return by_step
 
 
 def phase_of(draft: PhaseDraft) -> Phase:

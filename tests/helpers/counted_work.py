@@ -3,6 +3,7 @@
 import sys
 from collections import Counter
 from collections.abc import Callable
+from contextlib import contextmanager
 from pathlib import Path
 from types import CodeType
 
@@ -37,3 +38,21 @@ def work_by_file(action: Callable[[], object]) -> Counter[str]:
 def work(action: Callable[[], object]) -> int:
     """Return the total of `work_by_file`."""
     return work_by_file(action).total()
+
+
+@contextmanager
+def counted_calls(*functions):
+    """Yield a counter of the calls of these functions inside the block, by function. Nothing is patched."""
+    by_code = {function.__code__: function for function in functions}
+    calls = Counter()
+    monitoring = sys.monitoring
+    monitoring.use_tool_id(TOOL, "counted calls")
+    monitoring.register_callback(TOOL, monitoring.events.PY_START, lambda code, _: calls.update([by_code[code]]))
+    for code in by_code:
+        monitoring.set_local_events(TOOL, code, monitoring.events.PY_START)
+    try:
+        yield calls
+    finally:
+        for code in by_code:
+            monitoring.set_local_events(TOOL, code, 0)
+        monitoring.free_tool_id(TOOL)

@@ -6,7 +6,7 @@ from contextlib import closing
 from types import SimpleNamespace
 
 import pytest
-from helpers.counted_calls import counted_calls
+from helpers.counted_work import counted_calls
 from helpers.screen.boards import alone
 from helpers.screen.piloting import newcomer, opened, press
 from helpers.screen.started import only_forwards

@@ -4,7 +4,7 @@ import math
 import sys
 
 import pytest
-from helpers.counted_calls import counted_calls
+from helpers.counted_work import counted_calls
 
 from playground.cli.main import _main
 from playground.cluster import Session

@@ -1,7 +1,7 @@
 """The work for a walkthrough grows with its captions, and no faster."""
 
 import pytest
-from helpers.counted_calls import counted_calls
+from helpers.counted_work import counted_calls
 
 from playground.cli.main import _main
 from playground.teaching.lessons.lesson import Lesson

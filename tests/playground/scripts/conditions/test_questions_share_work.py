@@ -1,7 +1,7 @@
 """Steps that ask in the same moment share their work, and a later moment gets a new answer."""
 
 import pytest
-from helpers.counted_calls import counted_calls
+from helpers.counted_work import counted_calls
 from helpers.drawn_scripts import drawn_script, members_script
 from helpers.tiers import cases
 
