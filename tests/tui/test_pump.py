@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import signal
 import threading
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
@@ -171,3 +172,14 @@ def test_a_guest_that_does_not_end_is_reported_with_the_cause(monkeypatch: pytes
         pump.close()
     release.set()
     pump.close()
+
+
+@pytest.mark.parametrize("then", [Pump.run, Pump.close])
+def test_ctrl_c_between_two_steps_reaches_the_caller(then, request) -> None:
+    previous = signal.signal(signal.SIGINT, signal.default_int_handler)  # Trio replaces only this handler.
+    request.addfinalizer(lambda: signal.signal(signal.SIGINT, previous))
+    with pumping(sleeper([]), horizon=25_000) as pump:
+        pump.run()
+        signal.raise_signal(signal.SIGINT)
+        with pytest.raises(KeyboardInterrupt):
+            then(pump)

@@ -77,13 +77,19 @@ class Pump:
         """The exception that ended the guest, if one did."""
         return self.outcome.error if isinstance(self.outcome, Error) else None
 
+    def _tick(self) -> None:
+        """Run the guest's next step. Trio delivers Ctrl-C to the guest, but it is meant for the pump's caller."""
+        self._queue.popleft()()
+        if (failure := self.failure) and BaseExceptionGroup("", [failure]).subgroup(KeyboardInterrupt):
+            raise KeyboardInterrupt from None
+
     def run(self, budget: float = float("inf")) -> bool:
         """Run the guest until everything up to the horizon is done (True), or for `budget` real seconds (False)."""
         end = perf_counter() + budget
         quiet = ticks = 0
         self.clock.idle = False
         while self._queue and self.outcome is None:
-            self._queue.popleft()()
+            self._tick()
             ticks += 1
             quiet = quiet + 1 if self.clock.idle else 0
             self.clock.idle = False
@@ -99,5 +105,5 @@ class Pump:
         for _ in range(CLOSING_TICKS):
             if self.outcome is not None or not self._queue:
                 break
-            self._queue.popleft()()
+            self._tick()
         assert self.outcome is not None, "The guest would not leave: one of its tasks is shielded from being cancelled."
