@@ -11,6 +11,7 @@ import asyncio
 import json
 import os
 import sys
+import threading
 from collections.abc import Callable
 from contextlib import chdir
 from functools import partial
@@ -171,6 +172,9 @@ def cost_of(interface: str, size: Size) -> Cost:
     memory = resident()
     began = sum(os.times()[:4])
     INTERFACES[interface](size)
+    for thread in threading.enumerate():  # The dashboard checks a finished run in the background.
+        if thread is not threading.current_thread():
+            thread.join()
     return Cost(sum(os.times()[:4]) - began, resident() - memory)
 
 

@@ -127,7 +127,7 @@ def test_a_reassignment_that_a_fault_interrupts_has_one_count():
     held = result.figures["broker"].spread.counts["n6"]
     assert held < 3
     text = sentences(entries(result)[0], "broker")
-    assert re.search(f"3 of 18 replicas are reassigned to n6, and {held} (has|have) arrived", text)
+    assert f"3 of 18 replicas are reassigned to n6, and the reassignment of {3 - held} has not completed" in text
     assert f"{held} of the broker's 18 replicas moved" in flowing(result)
 
 

@@ -85,7 +85,7 @@ def test_an_outage_that_outlasts_a_success_is_caught(monkeypatch):
 
 
 def test_an_incident_that_no_step_gets_is_caught(monkeypatch):
-    monkeypatch.setattr(incident._Summaries, "_step_of", lambda *_: -1)
+    monkeypatch.setattr(incident._Summaries, "_add", lambda *_: None)
     assert ("raft", "impact table") in disagreeing_views(uncached(QUORUM_LOST, RAFT)[1])
 
 
