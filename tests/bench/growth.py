@@ -194,6 +194,7 @@ def column(interface: str, large: dict[str, Size], events: dict[str, float], fac
     """Measure an interface. Return its cells, and whether each is within its target."""
     sizes = {name: size for name, size in large.items() if name not in IGNORED.get(interface, ())}
     usual, *others = (Cost(*cost) for cost in forked(partial(costs_of, interface, [Size(), *sizes.values()])))
+    Figure(f"{interface}, the usual input", usual.seconds, "s").report()
     cells = dict.fromkeys(large, "")
     is_met = True
     for name, cost in zip(sizes, others, strict=True):

@@ -192,6 +192,7 @@ def serve_figures(seconds: int) -> list[Figure]:
 
 
 def main() -> int:
+    os.environ["PLAYGROUND_RUN_PROGRAMS"] = "1"  # The only programs are those in `SCRIPTS`.
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--rounds", type=int, default=1_000, help="round trips of each connection of the echo cluster")
     parser.add_argument("--seconds", type=int, default=30, help="the length of the Kafka test")
