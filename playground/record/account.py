@@ -125,6 +125,8 @@ class ReportBlock(Record, frozen=True):
     """The one whose holdings the table has."""
     summary: str = ""
     """A line for the timeline, which takes the place of a table of holdings in a brief report."""
+    listing: tuple[str, ...] = ()
+    """A one-line account of holdings as a heading and its clauses, for a view that has room for several lines."""
 
     @property
     def answers(self) -> list[str]:

@@ -258,6 +258,21 @@ async def test_a_late_answer_is_shown_when_it_comes(monkeypatch: pytest.MonkeyPa
         assert main.status.plain == "True"
 
 
+async def test_only_a_click_on_its_window_cancels_a_job_and_the_status_line_reports_that(monkeypatch) -> None:
+    monkeypatch.setattr(Waiting, "after", 0.0)
+    main, is_known = screen(), Event()
+    async with PlaygroundApp(main).run_test() as pilot:
+        main.controls.jobs.work_out("thinking", is_known.wait, str)
+        await pilot.pause()
+        await pilot.click(offset=(1, 1))
+        assert isinstance(pilot.app.screen, Waiting)
+        await pilot.click("#waiting")
+        await pilot.pause()
+        is_known.set()
+        assert pilot.app.screen is main
+        assert "Cancelled" in main.status.plain
+
+
 async def test_harm_that_no_check_forbids_is_not_denied() -> None:
     main = screen()
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:

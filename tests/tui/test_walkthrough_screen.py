@@ -2,19 +2,24 @@
 
 import pytest
 from helpers.lesson_pages import scenes_in
+from helpers.measured import scenario_of
+from helpers.screen.piloting import click_on
 from helpers.screen.readers import SIZES, reading, written
 
+from playground.runner import Run
 from playground.teaching.lessons import Stage
 from playground.teaching.lessons.library import load
 from playground.teaching.lessons.slides import slides_of
 from playground.teaching.lessons.web import web_page
 from playground.teaching.walkthroughs import WalkthroughSession, walkthrough_of
+from tui.dialogs.menu import Menu
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.style import Look
 from tui.drawing.theme import DARK
 from tui.screens.lesson_keys import LessonControl
 from tui.views.lesson_layout import LOWER_PANE
+from tui.widgets.part import Part
 
 pytestmark = pytest.mark.slow
 
@@ -113,6 +118,36 @@ async def test_the_footer_offers_enter_only_when_it_works(monkeypatch):
         assert "enter Play" in reader.footer
         await reader.press("enter")
         assert "Result:" in reader.sees
+
+
+async def test_a_late_click_in_the_footer_does_nothing(monkeypatch):
+    monkeypatch.setattr(LessonControl, "reaction_time", 600.0)
+    async with reading(WalkthroughSession(walkthrough_of(SEAT), "my.chaos")) as reader:
+        await reader.press("enter", "enter")
+        player = reader.screen.lesson.player
+        page = player.number
+        await click_on(reader.pilot, "Back")
+        assert player.number == page > 0
+
+
+@pytest.mark.parametrize("size", [(44, 40), (80, 24)])
+async def test_a_stop_offers_to_break_a_node_and_a_tap_on_one_lists_its_actions(size, monkeypatch):
+    async with reading(WalkthroughSession(walkthrough_of(SEAT), "my.chaos"), size) as reader:
+        await click_on(reader.pilot, "Break")
+        assert isinstance(reader.pilot.app.screen, Menu)
+        await reader.press("escape")
+        monkeypatch.setattr(Part, "clicks_are_taps", True)
+        await click_on(reader.pilot, "n2")
+        await click_on(reader.pilot, "Kill n2")
+        assert not reader.screen.run.session.world.node("n2").up
+
+
+def test_holdings_are_listed_with_a_line_for_each():
+    lesson = walkthrough_of("wait 1s\n# Who holds what?\nshow holdings\n").lesson
+    passages = [passage for page in lesson.pages for passage in (*page.earlier_results, *page.results)]
+    (block, *_) = Run(scenario_of("wait 1s\nshow holdings\n")).play().script.shown
+    assert [passage.text.splitlines()[1:] for passage in passages] == [list(block.listing[1:])]
+    assert len(block.listing) > 3
 
 
 async def test_the_help_omits_the_keys_for_goals_and_further_lessons():

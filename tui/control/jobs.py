@@ -35,7 +35,8 @@ class Jobs:
         if job.has_ended(within=Waiting.after):
             return then(job.result())
         self._playback.stand_still()
-        app.push_screen(Waiting(doing, job, lambda: voice.attempt(lambda: voice.say(then(job.result())))))
+        waiting = Waiting(doing, job, lambda: voice.attempt(lambda: voice.say(then(job.result()))))
+        app.push_screen(waiting, lambda has_ended: has_ended or voice.say(f"Cancelled while {doing}."))
         return f"{doing} ..."
 
     def meanwhile[T](self, doing: str, job: Job[T], then: Callable[[T], str]) -> str:

@@ -18,7 +18,7 @@ from tui.screens.lesson_ending import Ending
 from tui.views.lesson import LessonView
 from tui.widgets.keybar import Button
 
-GIVE_WAY = ("leave", "back")
+GIVE_WAY = ("leave", "back", "break")
 """The labels of the buttons that a full footer drops, in this order."""
 FOR_A_GOAL = ("pause", "forth", "heal", "links", "partition", "grow", "kill")
 """The dashboard's actions that the footer can offer for a goal. They give way next, in this order."""
@@ -50,7 +50,8 @@ class LessonFooter:
     def buttons(self, page: int, wanted_action: str, is_guarded: bool = False) -> list[Button]:
         """Return the buttons for the `page` on the screen. The key of any `wanted_action` comes first.
 
-        While the continue key `is_guarded`, its place is blank, so that the other buttons do not move.
+        While the continue key `is_guarded`, its place is blank, so that the other buttons do not move. No button
+        can be clicked meanwhile.
         """
         if self._screen.has_class("typing"):
             return [self._button("out", "out")]
@@ -61,14 +62,23 @@ class LessonFooter:
             keys["tutor"] = "lesson"
         if page or view.index or view.run.walk is not None:
             keys["branches"] = "back"
+        if self._can_break_things():
+            keys["node_menu"] = "break"
         keys |= {"help": "help", "leave": "leave"}
 
         buttons = [self._button(action, label_id) for action, label_id in keys.items()]
         if is_guarded and view.run.walk is None and keys.get("onward") in GUARDED:
             buttons = [_blank(button) if button.action == "onward" else button for button in buttons]
+        if is_guarded and view.run.walk is None:  # A late click on a button of the run must not hit its successor.
+            buttons = [button._replace(action="") for button in buttons]
         if wanted_action:
             buttons.insert(0, self._wanted_button(wanted_action))
         return buttons
+
+    def _can_break_things(self) -> bool:
+        """Return whether a walkthrough is at a stop. Its captions, unlike a lesson's, never say that the reader may."""
+        player = self._player
+        return player.lesson.is_walkthrough and player.stage is not Stage.RUNNING and self._view.run.walk is None
 
     def labels(self, usual: dict[str, str]) -> dict[str, str]:
         """Translate the labels of the dashboard's keys that the open goal needs, and blank all others."""

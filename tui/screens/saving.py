@@ -151,7 +151,7 @@ class Saving:
         jobs = self._controls.jobs
         if runs_user_code(recording):
             path = self.record(recording)
-            doing = f"saved: {path}; adding its digests and events"
+            doing = f"adding digests and events to the saved file {path}"
             return jobs.work_out(doing, self._writes.results[path].attempt, lambda done: done.message)
 
         try:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from typing import ClassVar
 
 from rich.style import Style
 from textual import events
@@ -83,6 +84,8 @@ class Part(Widget):
 
     can_focus = True
     ALLOW_SELECT = False  # Textual cannot read text that is drawn line by line, and would copy the widget's name.
+    clicks_are_taps: ClassVar[bool] = False
+    """Whether a finger makes the clicks, which only the browser's page can tell. A tap on a node opens its menu."""
 
     def __init__(self, part: str, painter: Painter, glyphs: Glyphs, id: str = "") -> None:
         super().__init__(id=id or f"board-{part}")
@@ -225,7 +228,7 @@ class Part(Widget):
     def on_click(self, event: events.Click) -> None:
         if self._has_dragged:
             return
-        if event.button == RIGHT_BUTTON and (node := self._machine_at(event)):
+        if (event.button == RIGHT_BUTTON or self.clicks_are_taps) and (node := self._machine_at(event)):
             self.post_message(NodeRightClicked(node, self.marks.service, event.screen_offset))
             return
         target = self.marks.at(event.x, event.y)

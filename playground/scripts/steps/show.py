@@ -63,8 +63,9 @@ class ShowEvaluator:
             shown[-1] = replace(shown[-1], lines=(*shown[-1].lines, *others))
             shown = self._with_summary(shown, label, others)
         elif others:
-            line = f"{label or HOLDINGS}: {'; '.join(others)}"
-            shown.append(ReportBlock(at, label or HOLDINGS, (), (), (line,), is_of_holdings=True))
+            listing = (label or HOLDINGS, *others)
+            lines = (_in_one_line(*listing),)
+            shown.append(ReportBlock(at, label or HOLDINGS, (), (), lines, is_of_holdings=True, listing=listing))
         else:
             kinds = " or ".join(system for system in names() if load_system(system).inspection.is_sharded)
             raise BadInput(f"cannot show holdings: no {kinds} server is up")
@@ -75,8 +76,8 @@ class ShowEvaluator:
         if not all(self.session.spec.work(table.service) for table in tables):
             return tables
         clauses = [clause for table in tables for clause in self._shares(table.service)]
-        summary = f"{label or HOLDINGS}: {'; '.join([*clauses, *others])}"
-        return [replace(table, summary=summary) for table in tables]
+        listing = (label or HOLDINGS, *clauses, *others)
+        return [replace(table, summary=_in_one_line(*listing), listing=listing) for table in tables]
 
     def _shares(self, service: str) -> Iterator[str]:
         """A clause for each holding of a service."""
@@ -85,3 +86,7 @@ class ShowEvaluator:
             if holding.shares.is_worth_a_row or holding.shares.kind is Held.VOTES:
                 counts = ", ".join(f"{node} {count:,}" for node, count in holding.shares.counts.items())
                 yield f"{holding.shares.label_in(service)}: {counts}"
+
+
+def _in_one_line(heading: str, *clauses: str) -> str:
+    return f"{heading}: {'; '.join(clauses)}"

@@ -53,8 +53,11 @@ def _shown_values(run: Run) -> Iterator[StepResult]:
 
 def _format_block(block: ReportBlock) -> Passage:
     label = f"At {in_tenths(block.at)}:"
-    if block.summary or not block.columns:
-        return Passage("plain", visible(block.summary or " ".join(block.lines)), label, is_literal=True)
+    if block.listing:
+        heading, *clauses = block.listing
+        return Passage("table", "\n".join(map(visible, (f"{label} {heading}", *clauses))))
+    if not block.columns:
+        return Passage("plain", visible(" ".join(block.lines)), label, is_literal=True)
     lines = [f"{label} {block.label}", *aligned([block.columns, *block.rows]), *block.lines]
     return Passage("table", "\n".join(map(visible, lines)))
 

@@ -20,6 +20,7 @@ from tui.browser.inside.opening import Target, show
 from tui.browser.inside.slices import InSlices
 from tui.control.refusals import refuse_programs
 from tui.screens.main import MainScreen
+from tui.widgets.part import Part
 
 
 class Tab:
@@ -46,6 +47,8 @@ class Tab:
                     app.driver.resize(columns, rows)
             case {"kind": "typed", "text": text} if app and app.driver:
                 app.driver.feed(text)
+            case {"kind": "pointer", "isFinger": is_finger}:
+                Part.clicks_are_taps = is_finger
             case {"kind": "share"} if app:
                 app.attempt(app.share)
             case {"kind": "record"} if app:

@@ -171,6 +171,8 @@ function hideKeyboard() {
   $("#keyboard").hidden = false;
 }
 addEventListener("touchstart", hideKeyboard, { once: true, capture: true });
+// The terminal reports a tap as a click. A finger has no right button, so its tap opens a node's menu.
+addEventListener("pointerdown", ({ pointerType }) => send("pointer", { isFinger: pointerType === "touch" }), { capture: true });
 
 const buttons = {
   keyboard() {
