@@ -92,12 +92,11 @@ def open_a_link_to_a_walkthrough(page):
     page.click("share")
     page.until("The link opens this walkthrough")
     assert page.browser.value("location.hash") == f"#{fragment}"
-    page.browser.call("Emulation.setDeviceMetricsOverride", width=390, height=800, deviceScaleFactor=1, mobile=True)
-    page.browser.until(lambda: page.size[0] < 60)
+    page.click_on("app2", with_finger=True)
+    page.until("Kill app2")
+    page.browser.call("Emulation.setDeviceMetricsOverride", width=390, height=800, deviceScaleFactor=1, mobile=False)
     page.click("share")
     page.browser.until(lambda: page.browser.value("document.getElementById('notice').clientWidth") > 300)
-    page.click_on("n2", with_finger=True)
-    page.until("Kill n2")
 
 
 @pytest.mark.slow
