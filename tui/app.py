@@ -408,6 +408,7 @@ def play(
     settings: Sequence[str] = (),
     origin: Origin | None = None,
     comments: ScriptComments | None = None,
+    present: str = "",
 ) -> int:
     """Open the dashboard on a cluster, a scenario, a lesson or the end of a recording, and return the exit code.
 
@@ -419,6 +420,7 @@ def play(
     - `settings` change the cluster or the scenario, as `--set` does.
     - `origin` is the origin of the recording's file.
     - `comments` are those of the chaos script that the recording was made from.
+    - `present` names the service whose lecture screen is shown first, for a plain cluster.
 
     Raises BadInput for an invalid setting, and RunFailed after an exception in the run.
     """
@@ -437,6 +439,7 @@ def play(
         settings=settings,
         origin=origin,
         comments=comments,
+        present=present,
     ) as show:
         return asyncio.run(show)
 
@@ -458,6 +461,7 @@ def prepared(
     settings: Sequence[str] = (),
     origin: Origin | None = None,
     comments: ScriptComments | None = None,
+    present: str = "",
 ) -> Iterator[Coroutine[None, None, int]]:
     """Set up the dashboard as `play` does, and yield a coroutine that shows it and returns the exit code.
 
@@ -499,6 +503,8 @@ def prepared(
             app.main.inquiry.fatal = violation
         elif starts_when_ready:
             app.main.start_when_ready(coach and config.coach)
+        if present:
+            app.main.start_lecture(present)
         yield _show(app, ending)
 
 

@@ -557,6 +557,11 @@ PLAY_SECTIONS = {
     help="Character set for the dashboard (default: unicode if the terminal supports it).",
 )
 @click.option("--from-zero", is_flag=True, help="Start at time zero to show the initial elections.")
+@click.option(
+    "--present",
+    is_flag=True,
+    help="Show the system NAME (default: ring) for a lecture: enlarged, idle, and with a caption at each result.",
+)
 @plantable
 @node_options
 def play(
@@ -570,6 +575,7 @@ def play(
     writes: tuple[str, ...] = (),
     variables: str = "",
     profile: str | None = None,
+    present: bool = False,
 ) -> int:
     """Watch a cluster on the dashboard and inject faults manually.
 
@@ -581,6 +587,16 @@ def play(
     watch your own cluster, pass the command that starts each server: playground play "raft.py 0" "raft.py 1" "raft.py
     2".
     """
+    if present:
+        if programs or writes or variables or profile is not None:
+            raise click.UsageError(
+                "--present takes one system's name, and no server commands, --write, --variables or --profile"
+            )
+        from playground.cli.handlers.screen import show_lecture
+
+        with without_collector():
+            return show_lecture(scenario, seed, speed, glyphs, from_zero, settings)
+
     if profile is not None and (programs or not scenario):
         raise click.UsageError('--profile requires a script or scenario, as in "play outage.chaos --profile leaders"')
 

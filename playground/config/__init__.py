@@ -17,6 +17,7 @@ lazy from .default_cluster import (
     PRODUCTION,
     TILES,
     is_screen_load,
+    lecture_cluster,
     named_cluster,
     showcase,
     unlimited_showcase,

@@ -58,6 +58,15 @@ DASHBOARD_SETTINGS = (
 )
 """How the preset `dashboard` differs from `side-by-side`, apart from its further services."""
 
+LECTURE_SETTINGS = (
+    # Each workload ends before its first request, so the only requests are the lecturer's.
+    *(f"workload.{system}.until=1ms" for system in SIDE_BY_SIDE),
+    # The ring:
+    # Raft:
+    # The broker:
+)
+"""How the quiet cluster of `playground play --present` differs from `side-by-side`, apart from its further services."""
+
 
 def named_cluster(name: str, where: str, source: str = "") -> Spec:
     """Return the preset that `use NAME` selects, in the text `source` if there is one. Raises BadInput.
@@ -78,6 +87,11 @@ def named_cluster(name: str, where: str, source: str = "") -> Spec:
 def showcase() -> Spec:
     """Return the cluster that `playground` opens: the preset `dashboard`, with any plug-ins that take part."""
     return _dashboard_of(demo_systems())
+
+
+def lecture_cluster() -> Spec:
+    """Return the cluster that `playground play --present` opens."""
+    return apply_set_options(_cluster_of(SIDE_BY_SIDE), LECTURE_SETTINGS)
 
 
 def unlimited_showcase() -> Spec:

@@ -125,7 +125,7 @@ class ClientControl:
         following = self._playback.run.following
         if following is not None and following.shown:
             raise CannotNow(f"Press {self.view.keys['out']} to stop following, and then use the client panel.")
-        if not has_room_for_panel(self.view):
+        if not (has_room_for_panel(self.view) or self.view.is_lecture):
             self.show_tiles()
 
         open_tab(self.view, CLIENTS)

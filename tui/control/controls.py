@@ -79,7 +79,7 @@ class Controls:
         self.following = FollowControl(playback, selection, voice, self.travel, self.jobs, console, self._marked_cell)
         self.travel.verbs["follow"] = self.following.follow
         self.concluding = Concluding(screen, playback, voice)
-        self.presenting = Presenting(playback, self.travel, voice, self.key_names)
+        self.presenting = Presenting(playback, self.travel, voice, self.viewpoint)
         self.client = ClientControl(playback, voice, self.following, self.viewpoint, lambda: self.view.show_tiles())
         console.readers.insert(0, self.client.read)
         self.own_key = OwnKeyControl(screen, playback, selection, voice, self.client)

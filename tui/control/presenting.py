@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from tui.control.playback import Playback
 from tui.control.travel import Travel, outcome_words
 from tui.control.voice import Voice
+from tui.dashboard.picture import Viewpoint
 from tui.input.key_commands import CannotNow
 from tui.live.live import LiveRun
 
@@ -14,17 +13,20 @@ from tui.live.live import LiveRun
 class Presenting:
     """Nothing here changes a history. Call `look` before each picture."""
 
-    def __init__(self, playback: Playback, travel: Travel, voice: Voice, keys: Mapping[str, str]) -> None:
+    def __init__(self, playback: Playback, travel: Travel, voice: Voice, view: Viewpoint) -> None:
         self._playback = playback
         self._travel = travel
         self._voice = voice
-        self._keys = keys
-        self.is_on = False
-        """Whether time stops at each outcome."""
+        self._view = view
         self._announced: object = None
         self._advice = ""
         """What the status line says about a stop. It is taken back when time goes on."""
         playback.before_new_run.append(self._pass_on)
+
+    @property
+    def is_on(self) -> bool:
+        """Whether time stops at each outcome."""
+        return self._view.is_presenting
 
     def _pass_on(self, run: LiveRun) -> None:
         """A run with real clients goes on out of sight, and must not stop there."""
@@ -35,9 +37,15 @@ class Presenting:
             run.stops.instants.append(run.finale.at)
 
     def look(self) -> None:
-        """Say why time has stopped."""
+        """Say why time has stopped. On the lecture screen the caption does that, and a command resumes time."""
         run = self._playback.run
-        if self.is_on and run.paused and self._announced != (run, run.now):
+        has_new_command = run.stops.has_new_command
+        run.stops.has_new_command = False
+        if self._view.is_lecture:
+            if has_new_command and run.paused and run.following is None:
+                run.paused = False
+                self._playback.update_frame_timer()
+        elif self.is_on and run.paused and self._announced != (run, run.now):
             self._announce(run)
         if self._advice and not run.paused:
             if self._voice.said == self._advice:
@@ -49,7 +57,7 @@ class Presenting:
         self._voice.say(text)
 
     def _key(self, action: str) -> str:
-        name = self._keys[action]
+        name = self._view.keys[action]
         return name.capitalize() if len(name) > 1 else name
 
     def action_present(self) -> None:
@@ -70,7 +78,7 @@ class Presenting:
     def turn(self, is_on: bool) -> None:
         """Switch the mode without a word."""
         run = self._playback.run
-        self.is_on = run.stops.at_outcomes = is_on
+        self._view.is_presenting = run.stops.at_outcomes = is_on
         self._travel.unit = "outcome" if is_on else "fault"
         self._announced = run, run.now
 

@@ -278,6 +278,7 @@ def _moment_of(run: LiveRun, view: Viewpoint) -> Moment:
         everything=view.everything,
         hidden=view.hidden,
         is_staged=view.staging is not None,
+        is_lecture=view.is_lecture,
     )
     views = {name: display.view for name, display in run.log.displays.items()}
     return Moment(run.session.world, aim, run.log.services, views)

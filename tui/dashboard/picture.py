@@ -169,6 +169,8 @@ class Viewpoint(Struct):
     """Whether the screen is so narrow, as on a phone, that it shows one tile at a time."""
     is_lesson: bool = False
     """Whether this is a lesson, whose tiles keep their details however small they are."""
+    is_presenting: bool = False
+    """Whether time stops at each result."""
     link: tuple[str, str] | None = None
     """The two ends of the selected link."""
     events: EventPlace = field(default_factory=EventPlace)
@@ -212,7 +214,7 @@ class Viewpoint(Struct):
     replicas: Replicas | None = None
     """A lesson's diagram of the replicas of one key, which replaces the system's own diagram."""
     hidden: frozenset[Detail] = frozenset()
-    """The details that a lesson's page omits."""
+    """The details that a lesson's page or the lecture screen omits."""
     hides_plans: bool = False
     """Whether to omit the planned steps of a followed request, because they would answer a lesson's question."""
     staging: Staging | None = None
@@ -237,6 +239,11 @@ class Viewpoint(Struct):
     def watched(self) -> tuple[str, ...]:
         """The services that the story covers: the enlarged one, or else all that have a tile."""
         return (self.service,) if self.zoom == TILE else self.tiles
+
+    @property
+    def is_lecture(self) -> bool:
+        """Whether this is the lecture screen: presentation mode, with one tile on the whole screen above a caption."""
+        return self.is_presenting and self.zoom == TILE and self.is_full and self.tour is None
 
     @property
     def cost_table_services(self) -> tuple[str, ...]:

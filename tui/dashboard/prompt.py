@@ -15,6 +15,7 @@ from playground.model import load_of
 from playground.text import listed
 from tui.dashboard.followed import following_keys
 from tui.dashboard.layout import OPENING, REQUEST, RESULT
+from tui.dashboard.lecture import draw_caption
 from tui.dashboard.other_systems import other_systems
 from tui.dashboard.picture import Picture, Viewpoint
 from tui.drawing.canvas import Canvas
@@ -59,7 +60,9 @@ def draw_prompt(canvas: Canvas, picture: Picture) -> None:
     """Draw the prompt on a canvas of `prompt_rows`."""
     view = picture.view
     colors = canvas.colors
-    if view.tour is not None:
+    if view.is_lecture:
+        draw_caption(canvas, picture)
+    elif view.tour is not None:
         _highlight(canvas)
         for y, row in enumerate(_tour_rows(*view.tour, canvas.width - 2)):
             x = canvas.text(1, y, f"{row.text} " if row.text else "", colors.text)

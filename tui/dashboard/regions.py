@@ -28,6 +28,7 @@ from tui.dashboard.layout import (
     has_log_beside_pane,
     tile_id,
 )
+from tui.dashboard.lecture import ROWS_BELOW_TILE
 from tui.dashboard.picture import Picture, Viewpoint
 from tui.dashboard.prompt import prompt_rows
 from tui.dashboard.telling import choose_telling
@@ -75,6 +76,9 @@ def paint_board(picture: Picture, size: Size, look: Look) -> Paper:
 
 def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
     """Return the region of each visible part."""
+    if view.is_lecture:
+        return _lecture_regions(width, height, view)
+
     above = _above_pane(width, height + view.covered_rows, view)
     top = max(region.bottom for region in above.values())
     found = above | _below_tiles(Region(0, top, width, max(0, height - top)), view)
@@ -84,6 +88,14 @@ def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
     board = Region(0, 0, width, height)
     clipped = {name: region.intersection(board) for name, region in found.items()}
     return {name: region for name, region in clipped.items() if region.area}
+
+
+def _lecture_regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
+    """Return the regions of the header, the enlarged tile and the caption."""
+    header, rest = Region(0, 0, width, height).split_horizontal(1)
+    tile, caption = rest.split_horizontal(max(0, rest.height - ROWS_BELOW_TILE))
+    found = {HEADER: header, tile_id(view.tiles.index(view.service)): tile, PROMPT: caption}
+    return {name: region for name, region in found.items() if region.area}
 
 
 def _above_pane(width: int, height: int, view: Viewpoint) -> dict[str, Region]:

@@ -152,7 +152,7 @@ def _draw_frame(canvas: Canvas, picture: Picture, service: str) -> None:
 
     # While a request is being followed, the same key ends that instead of zooming out.
     hints = []
-    can_zoom_out = view.zoom and view.focus != "node" and picture.followed is None
+    can_zoom_out = view.zoom and view.focus != "node" and picture.followed is None and not view.is_lecture
     if can_zoom_out and view.keys and len(picture.run.log.services) > 1:
         hints.append(f"{view.keys['out']}: zoom out")
 

@@ -44,6 +44,8 @@ class Aim(Struct, frozen=True):
     """Whether what is usually hidden is wanted too, such as internal topics."""
     hidden: frozenset[Detail] = frozenset()
     """What a lesson's page leaves out."""
+    is_lecture: bool = False
+    """Whether the tile fills the lecture screen."""
     is_staged: bool = False
     """Whether the picture is that of a lesson's scene, and must keep its shape from one to the next."""
     own_key: str = ""

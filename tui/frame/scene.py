@@ -132,6 +132,11 @@ class Scene:
         return self.moment.aim.everything
 
     @property
+    def is_lecture(self) -> bool:
+        """Whether the tile fills the lecture screen, for an audience that sees the system for the first time."""
+        return self.moment.aim.is_lecture
+
+    @property
     def is_walk(self) -> bool:
         """Whether the service's reaction is followed. That has no client, and usually no key."""
         return self.followed is not None and not self.followed.client

@@ -234,6 +234,7 @@ FIRST_PAGE = {
         "step_back": "Step back",
         "jump_back": "Rewind to before the fault",
         "repeat": "Replay the last action",
+        "present": "Present: stop at results",
     },
     "Navigate": {
         "forth": "Select a node",
@@ -292,6 +293,9 @@ OPTIONAL = (
     "partition",
 )
 """The actions that the footer drops, in this order, until the others fit into one row."""
+
+LECTURE_FOOTER = {"pause": "", "service": "Next system", "help": ""}
+"""The actions that follow a system's own on the lecture screen, each with its label or "" for the usual one."""
 
 SHORT_LABELS = {"forth": "Pick", "links": "Link", "grow": "Add", "library": "Lessons"}
 """The labels that the footer uses for some actions, because they are shorter or easier to recognize."""

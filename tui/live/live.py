@@ -23,15 +23,17 @@ Textual.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from contextlib import contextmanager
 from functools import partial
+from itertools import takewhile
 from time import perf_counter
 from typing import TYPE_CHECKING
 
 from nodes.observation import Lost, Observation, Turn
 from playground.cluster import Session
 from playground.debugger.time_travel import NO_PAST, Branches, Chronicle, Journal, past_of
+from playground.health import Line
 from playground.language import write_command
 from playground.meters import LiveRecorder
 from playground.model import Command
@@ -356,6 +358,11 @@ class LiveRun:
         is_automatic = self.pace.automatic and self.following is None
         return is_playing and is_keeping_up and is_automatic and self.pacing.pacer.is_calm(self.watched)
 
+    def results_now(self, services: Container[str]) -> list[Line]:
+        """Return the results in these services at the present instant, oldest first."""
+        lines = takewhile(lambda line: line.at == self.now, reversed(self.monitor.story))
+        return [line for line in lines if line.is_outcome and line.service in services][::-1]
+
     def next_step(self) -> NextStep | None:
         """Return the next step of the scenario or of the replay, or None if there is none."""
         return self.story.next_step() if isinstance(self.story, Scripted | Remembered) else None
@@ -584,6 +591,7 @@ class LiveRun:
 
         self.pacing.pacer.skip()
         self.pacing.allows_slow_motion = True
+        self.stops.has_new_command = True
         if self.following is not None:
             self.following.show_all()
         self.rushing_to = None

@@ -96,7 +96,8 @@ def _poll_readiness(run: LiveRun, services: deque[str]) -> bool:
     """
     for _ in range(len(services)):
         service = services[0]
-        has_workload = run.session.spec.work(service) is not None
+        workload = run.session.spec.work(service)
+        has_workload = workload is not None and not 0 < workload.until <= run.now
         if not run.monitor.is_ready(service, has_workload):
             return False
         services.rotate()

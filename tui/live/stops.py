@@ -14,6 +14,8 @@ class Stops:
     def __init__(self) -> None:
         self.at_outcomes = False
         self.instants: list[int] = []
+        self.has_new_command = False
+        """Whether the user has given a command. The screen clears it, and may resume time to show the effect."""
         self._looked_at: int | None = None
 
     def next_after(self, now: int) -> int | None:

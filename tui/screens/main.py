@@ -37,7 +37,7 @@ from tui.dashboard.other_systems import other_systems
 from tui.dashboard.telling import waits_to_start
 from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers
-from tui.input.keys import BY_ACTION, FOOTER, KEYS, LONGEST_LABELS, OPTIONAL, SHORT_LABELS
+from tui.input.keys import BY_ACTION, FOOTER, KEYS, LECTURE_FOOTER, LONGEST_LABELS, OPTIONAL, SHORT_LABELS
 from tui.input.layouts import in_latin, why_nothing
 from tui.input.remedies import has_bad_links, remedy_for
 from tui.input.typed_key import TypedKey
@@ -140,6 +140,15 @@ class MainScreen(SteadyScreen[None]):
         if coached and is_newcomer():
             self.controls.touring.begin()
 
+    def start_lecture(self, service: str) -> None:
+        """Pause on the lecture screen of a service. Call this before the screen is shown."""
+        self.selection.select_service(service)
+        self.selection.node = self.run.session.leader(service) or self.selection.node
+        self.controls.presenting.turn(True)
+        self.view.viewpoint.zoom = TILE
+        self.view.viewpoint.is_full = True
+        self.run.paused = True
+
     @property
     def shown(self) -> Shown:
         """The state that another screen needs in order to show this run."""
@@ -159,6 +168,7 @@ class MainScreen(SteadyScreen[None]):
         self.view.tile_choice.wanted = other.view.tile_choice.wanted
         if other.view.viewpoint.zoom == TILE and other.run.following is None:
             self.view.viewpoint.zoom = TILE
+            self.view.viewpoint.is_full = other.view.viewpoint.is_lecture
 
     def mark_key_of(self, other: MainScreen) -> None:
         """Place the key that the user has placed on the screen `other`, if any."""
@@ -265,8 +275,13 @@ class MainScreen(SteadyScreen[None]):
         suggested = tour.step.action if tour is not None else ""
         drop_order.pop(suggested, None)
 
+        actions: Iterable[str] = FOOTER
+        if self.view.viewpoint.is_lecture:
+            actions = labels = self._lecture_labels(labels)
+            drop_order = {"help": 1, "service": 2}
+
         buttons: dict[str, Button] = {}
-        for action in FOOTER:
+        for action in actions:
             if action not in key_names or not labels[action]:
                 continue
             longest_label = self.translated(LONGEST_LABELS.get(action, ""))
@@ -280,10 +295,15 @@ class MainScreen(SteadyScreen[None]):
                 is_dim=action in idle_actions,
             )
 
-        if "diagram" in key_names and "heal" in buttons:
+        if "diagram" in key_names and "heal" in buttons and not self.view.viewpoint.is_lecture:
             is_offered = "heal" in idle_actions and "diagram" not in idle_actions and suggested != "links"
             _share_with_diagram(buttons, key_names["diagram"], self.app.size.width, is_offered)
         return tuple(buttons.values())
+
+    def _lecture_labels(self, usual: dict[str, str]) -> dict[str, str]:
+        """Return the labels of the keys that matter for the system on the lecture screen, by action."""
+        wanted = {**self.run.log.displays[self.selection.service].lecture.keys, **LECTURE_FOOTER}
+        return {action: label or usual.get(action, BY_ACTION[action].label) for action, label in wanted.items()}
 
     def translated(self, label: str) -> str:
         """Return a key's label in the screen's language. Subclasses override this."""

@@ -6,7 +6,7 @@ Health, leaders and the story are not here: the screen takes them from the servi
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Container, Iterable, Mapping
+from collections.abc import Callable, Collection, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 from typing import Any
@@ -16,7 +16,7 @@ from msgspec import Struct
 from algorithms.machine import Record
 from nodes.world import World
 from playground.cluster import Session
-from playground.health import Detail
+from playground.health import Detail, Line
 from playground.io import BadInput, visible
 from playground.system_api import Speech, holds, is_named_response, load_system
 from tui.drawing.canvas import Canvas
@@ -76,6 +76,24 @@ class Inspection:
 
 
 NOTHING = Inspection()
+
+
+LECTURE_HIDES: frozenset[Detail] = frozenset({"pre-votes", "status", "captions", "notes"})
+"""The details that the lecture screen omits by default. Its caption replaces the tile's own sentence."""
+
+
+@dataclass(frozen=True, slots=True)
+class Lecture:
+    """How a system appears on the lecture screen, as with `playground play --present`."""
+
+    keys: Mapping[str, str] = field(default_factory=lambda: {"kill": "", "partition": "", "heal": ""})
+    """The footer's actions, each with its label or "" for the usual one. The keys that all systems share follow."""
+    hidden: frozenset[Detail] = LECTURE_HIDES
+    caption: Callable[[Scene, Sequence[Line]], str] = lambda scene, results: ""
+    """Returns the caption, given the results at which time has stopped. There are none at the start.
+
+    With "", the caption is the last of those results, or else the tile's sentence.
+    """
 
 
 @cache
@@ -145,6 +163,7 @@ class Display:
     """The servers that have been removed from the named service, or are being removed, whether or not they run."""
     data_holders: Callable[[Session, str], Collection[str]] = lambda session, service: ()
     """The servers to which the named service assigns data. A former member among them is still handing it over."""
+    lecture: Lecture = Lecture()
 
     @property
     def speech(self) -> Speech:

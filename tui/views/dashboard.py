@@ -169,6 +169,8 @@ class DashboardView:
 
         self.navigation.zoom_for_following()
         self._controls.touring.aim(view)  # The tour may select another service, so this precedes the layout.
+        if not view.is_lesson:  # A lesson's page chooses what to hide.
+            view.hidden = run.log.displays[selection.service].lecture.hidden if view.is_lecture else frozenset()
         self._update_message(now)
         view.clicked_cell = selection.cell
         self._update_details(now)
@@ -189,7 +191,7 @@ class DashboardView:
         if NODE in self.arrangement.placed:
             self.inspector.update(shown_run)
 
-        if self._controls.presenting.is_on:
+        if view.is_presenting:
             view.pace = f"presenting, {view.pace}"
         if len(run.branches.all) > 1:
             view.pace = f"branch {run.branches.current.name}, {view.pace}"

@@ -7,7 +7,7 @@ from playground.cli.handlers.loading import load_argument
 from playground.config import OPTIONS, apply_set_options, is_hosted
 from playground.io import BadInput, brief, can_show_screen, showing_progress, tell
 from playground.model import Spec
-from playground.model.catalogue import OWN_CODE
+from playground.model.catalogue import FIRST_SYSTEMS, OWN_CODE, SIDE_BY_SIDE, system_called
 from playground.scripts.files import Scenario, built_in_scenarios, is_built_in
 
 SCRIPTING = ("faults", "time", "nemesis_interval", "server_latency", "recovery")
@@ -49,6 +49,41 @@ def show_cluster(
     if loaded and scenario and profile is None and (spec := _cluster_to_watch(scenario, loaded)):
         return show(spec, seed, speed, glyphs=glyphs, from_zero=from_zero, settings=settings)
     return show(None, seed, speed, loaded, None, glyphs, from_zero, coach=coach, settings=settings)
+
+
+def show_lecture(
+    name: str | None,
+    seed: int | None,
+    speed: float | None,
+    glyphs: str | None,
+    from_zero: bool,
+    settings: Sequence[str],
+) -> int:
+    """Show the lecture screen of the system that `name` stands for, on the quiet cluster. Returns the exit code."""
+    from playground.config import lecture_cluster
+    from playground.scripts.files import edited
+
+    system = FIRST_SYSTEMS[0] if name is None else system_called(name)
+    if system not in SIDE_BY_SIDE:
+        raise BadInput(
+            f'--present cannot show "{brief(name or "")}"; valid systems: {", ".join(SIDE_BY_SIDE)}. '
+            "To stop at each result of a scenario, open it without --present and press P."
+        )
+    if OPTIONS.get().node:
+        raise BadInput("--present shows the built-in systems, and cannot be combined with --node")
+
+    spec = lecture_cluster()
+    services = edited(Scenario.of_spec(spec), settings).spec.services
+    service = next((service.name for service in services if service.kind == system), None)
+    if service is None:
+        raise BadInput(f'--present cannot show "{system}", because the settings remove it from the cluster')
+
+    _needs_terminal("playground run raft-leader-crash")
+    announce()
+    from tui.app import play as show
+
+    seed = 1 if seed is None else seed
+    return show(spec, seed, speed, glyphs=glyphs, from_zero=from_zero, settings=settings, present=service)
 
 
 def show_programs(
