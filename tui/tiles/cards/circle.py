@@ -11,7 +11,8 @@ from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
 from tui.tiles.broken_links import BrokenLinks
 from tui.tiles.cards.card import badges_of, cards_of, draw_card
-from tui.tiles.cards.layout import Box, Layout, lay_out
+from tui.tiles.cards.layout import Layout, lay_out
+from tui.tiles.cards.seats import Box
 from tui.tiles.graph import TALLEST, WITH_CLIENTS, Graph, Painter, clients_shown, spokes_of
 from tui.tiles.member import Member, abbreviate, as_shown, draw_chip, mark_acting, wall_column
 from tui.tiles.parting import CLIENT_ROWS
@@ -20,7 +21,7 @@ from tui.tiles.traffic import Cell, Traffic
 
 def card_rows(scene: Scene, width: int, height: int) -> int:
     """The rows that each card gets at this size; 0 if the cards do not fit."""
-    layout = lay_out(width, min(height, TALLEST), scene.topology)
+    layout = lay_out(width, min(height, TALLEST), scene.topology, founders=_founders(scene))
     return 0 if layout is None else max(box.height for box in layout.boxes.values())
 
 
@@ -68,9 +69,15 @@ def draw_circle(canvas: Canvas, scene: Scene, graph: Graph) -> None:
 CARDS = Painter(fits, draw_circle)
 
 
+def _founders(scene: Scene) -> tuple[str, ...]:
+    """Return the servers that have seats. A lesson's scene has none, since it is arranged for its own moment."""
+    aim = scene.moment.aim
+    return () if aim.is_staged else aim.nodes
+
+
 def _layout(canvas: Canvas, scene: Scene, clients: Sequence[Member]) -> Layout:
     names = tuple(client.name for client in clients)
-    layout = lay_out(canvas.width, canvas.height, scene.topology, names, scene.moment.aim.is_staged)
+    layout = lay_out(canvas.width, canvas.height, scene.topology, names, scene.moment.aim.is_staged, _founders(scene))
     assert layout is not None, "The caller has asked whether the cards fit."
     return layout
 

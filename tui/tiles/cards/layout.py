@@ -3,6 +3,9 @@
 The cards stand in a circle, clockwise from the top. Several shapes of card are tried, the roomiest first, and an
 arrangement counts only once its boxes are seen to be apart. So the places depend on the size and on who can reach
 whom, and never on what a card says.
+
+A card's *seat* is its place in the circle of the cluster's initial servers. If there is room, a card leaves its seat
+only to get to its side of a wall, and a new server takes a free place. Otherwise all cards are arranged anew.
 """
 
 from __future__ import annotations
@@ -15,6 +18,7 @@ from typing import NamedTuple
 
 from playground.cluster import Side, Topology
 from tui.drawing.dots import Point
+from tui.tiles.cards.seats import Box, seated
 from tui.tiles.parting import CLIENT_ROWS
 
 NARROWEST = 11
@@ -43,24 +47,6 @@ WALLS = (3, 1)
 Names = tuple[str, ...]
 
 
-class Box(NamedTuple):
-    """The cells that one machine may fill."""
-
-    x: int
-    y: int
-    width: int
-    height: int
-
-    @property
-    def middle(self) -> int:
-        return self.x + self.width // 2
-
-    def touches(self, other: Box) -> bool:
-        """Whether they overlap, or stand side by side without a column between them."""
-        shares_columns = self.x <= other.x + other.width and other.x <= self.x + self.width
-        return shares_columns and self.y < other.y + other.height and other.y < self.y + self.height
-
-
 class Layout(NamedTuple):
     """Each machine's box, the point at which its messages and lines end, and the columns of the walls."""
 
@@ -83,17 +69,64 @@ class Shape(NamedTuple):
 
 
 @lru_cache(maxsize=256)
-def lay_out(width: int, height: int, topology: Topology, clients: Names = (), may_swap: bool = False) -> Layout | None:
+def lay_out(
+    width: int, height: int, topology: Topology, clients: Names = (), may_swap: bool = False, founders: Names = ()
+) -> Layout | None:
     """The roomiest arrangement; None if the cards do not fit. Clients are left out only if no shape has room for them.
 
-    The largest side of a partition is on the left, unless the picture `may_swap` them so that no card moves.
+    The largest side of a partition is on the left, unless the picture `may_swap` them so that no card moves. Only the
+    `founders`, which are the initial servers, have seats.
     """
+    if founders and (layout := _from_seats(Box(0, 0, width, height), topology, clients, founders)):
+        return layout
     for shown in dict.fromkeys((clients, ())):
         for wall, shape in product(WALLS, _shapes(width)):
             for layout in _arrangements(Box(0, 0, width, height), topology, shown, shape, may_swap, wall):
                 if layout is not None and _is_clear(layout, width, height, margin=wall // 2):
                     return layout
     return None
+
+
+def _from_seats(room: Box, topology: Topology, clients: Names, founders: Names) -> Layout | None:
+    """Return the arrangement in which the fewest cards leave their seats; None if none does, or if it does not fit."""
+    servers = topology.servers
+    if topology.is_split:
+        before = lay_out(room.width, room.height, Topology((Side(servers),), servers=servers), clients, False, founders)
+        return _with_wall(room, before, topology) if before and len(topology.sides) == 2 else None
+
+    seat_holders = tuple(name for name in servers if name in founders)
+    if not seat_holders or seat_holders == servers:
+        return None
+    before = lay_out(room.width, room.height, Topology((Side(seat_holders),), servers=seat_holders), clients)
+    if before is None:
+        return None
+    seat = before.boxes[seat_holders[0]]
+    bottom = seat._replace(y=room.height - seat.height)
+    boxes = seated(room, {name: bottom for name in servers if name not in founders}, list(before.boxes.values()))
+    return None if boxes is None else _moved(before, boxes)
+
+
+def _with_wall(room: Box, before: Layout, topology: Topology) -> Layout | None:
+    """Put a wall through the middle of an arrangement, and move the machines that are not on their side of it."""
+    wall = room.width // 2
+    right = topology.sides[1]
+    on_right = [name for name in (*right.servers, *right.clients) if name in before.boxes]
+    on_left = [name for name in before.boxes if name not in on_right]  # This includes clients that reach both sides.
+    for margin in (1, 0):
+        start = wall + margin + 1
+        halves = room._replace(width=wall - margin), room._replace(x=start, width=room.width - start)
+        boxes: dict[str, Box] = {}
+        for half, own in zip(halves, (on_left, on_right), strict=True):
+            boxes |= seated(half, {name: before.boxes[name] for name in own}) or {}
+        if len(boxes) == len(before.boxes):
+            return _moved(before, boxes)._replace(walls=(wall,))
+    return None
+
+
+def _moved(before: Layout, boxes: Mapping[str, Box]) -> Layout:
+    """Return the arrangement with some new or changed boxes."""
+    ports = {name: _centre(box) for name, box in boxes.items() if box != before.boxes.get(name)}
+    return Layout({**before.boxes, **boxes}, {**before.ports, **ports})
 
 
 def _shapes(width: int) -> Iterator[Shape]:

@@ -2,7 +2,7 @@
 
 import random
 from collections import Counter
-from itertools import product
+from itertools import combinations, product
 
 import pytest
 
@@ -40,7 +40,8 @@ def check_drawn_cases(count):
     seen = Counter()
     for _ in range(count):
         (width, height), topology, clients = drawn_case(chance)
-        found = lay_out.__wrapped__(width, height, topology, clients, chance.random() < 0.5)
+        founders = topology.servers[: chance.choice((0, 3, 5))]
+        found = lay_out.__wrapped__(width, height, topology, clients, chance.random() < 0.5, founders)
         if found is None:
             continue
         seen[len(topology.sides)] += 1
@@ -87,3 +88,24 @@ def test_a_wall_cuts_a_corner_off_a_lessons_triangle_without_moving_a_card(corne
     before = lay_out(76, 15, split(servers(3)), CLIENTS).boxes
     after = lay_out(76, 15, split(servers(3), (corner, "c2")), CLIENTS, may_swap=True).boxes
     assert all(after[name] == before[name] for name in servers(3))
+
+
+@pytest.mark.parametrize("size", [(30, 16), (36, 13), (41, 14), (63, 18)])
+@pytest.mark.parametrize("minority", [*combinations(servers(5), 2)])
+def test_a_card_leaves_its_seat_only_to_get_to_its_side_of_the_wall(size, minority):
+    names = servers(5)
+    seats = lay_out(*size, split(names), founders=names).boxes
+    topology = split(names, minority)
+    found = lay_out(*size, topology, founders=names)
+    (wall,) = found.walls
+    left, right = topology.sides
+    staying = [name for name in left.servers if seats[name].x + seats[name].width < wall]
+    staying += [name for name in right.servers if seats[name].x > wall + 1]
+    assert {name: found.boxes[name] for name in staying} == {name: seats[name] for name in staying}
+
+
+def test_a_new_server_takes_a_free_place():
+    founders = servers(5)
+    seats = lay_out(63, 18, split(founders), founders=founders).boxes
+    grown = lay_out(63, 18, split(servers(6)), founders=founders).boxes
+    assert grown == {**seats, "n6": grown["n6"]}
