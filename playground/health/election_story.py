@@ -234,7 +234,8 @@ class ElectionNarrator(Narrator):
         if returned and all(_has_caught_up(state, name, target) for name, target in returned.items()):
             subject = they(list(returned), "is", "are")
             have = "has" if len(returned) == 1 else "have"
-            self.say(f"{subject} following {leader} and {have} caught up.", (*returned, leader), is_outcome=True)
+            text = f"{subject} following {leader} and {have} caught up."
+            self.say(text, (*returned, leader), is_outcome=True, kind=LineKind.CAUGHT_UP)
             returned = {}
             self._has_reported_unwinnable = False
         self._catch_up_targets = {**dict.fromkeys(missing), **returned}
@@ -271,9 +272,12 @@ class ElectionNarrator(Narrator):
             self.say(f"The {state.quorum_noun} is lost.", (), Health.DOWN)  # The status line shows the count.
         elif self._has_leader and old_leader in state.voters and old_leader not in eligible:
             cause = self.servers.trouble(old_leader)
+            kind = LineKind.OTHER
             if cause == CUT_OFF:
+                kind = LineKind.LEADER_ISOLATED
                 cause = f"cut off from the {state.quorum_noun}"
-            self.say(f"The leader {old_leader} is {cause}, so writes are blocked.", (old_leader,), Health.DOWN)
+            text = f"The leader {old_leader} is {cause}, so writes are blocked."
+            self.say(text, (old_leader,), Health.DOWN, kind=kind)
 
         self._has_leader = False
         self._has_quorum = bool(eligible)

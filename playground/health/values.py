@@ -85,6 +85,12 @@ class LineKind(Enum):
     REBALANCED = "rebalanced"
     SESSION_EXPIRED = "session expired"
     DATA_LOST = "data lost"
+    LEADER_ISOLATED = "leader isolated"
+    """A running leader is cut off from its quorum."""
+    ENTRIES_REPLACED = "entries replaced"
+    CAUGHT_UP = "caught up"
+    USER_WRITE = "user write"
+    """A stage in the life of a write that a command has sent. Only the screen reports these."""
 
 
 class Line(Record, frozen=True):

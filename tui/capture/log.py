@@ -26,6 +26,7 @@ from playground.model import LogLine, ServiceSpec, Sort, Spec
 from tui.capture.changes import Changes
 from tui.capture.log_excerpt import LogExcerpt
 from tui.capture.sent_requests import SentRequests
+from tui.capture.write_tracer import WriteTracer
 from tui.systems.registry import display_of
 
 MAX_LINES = 5_000
@@ -72,6 +73,8 @@ class ScreenLog(EventLog):
         """The latest change in each service, for stepping forwards and backwards."""
         self.sent = SentRequests(clients)
         """The circumstances of the requests that commands have sent, for the client panel."""
+        self.tracer = WriteTracer({service.name: service.kind for service in services}, clients)
+        """What has become of the user's writes in the replicated logs."""
 
         self._workload_rules = {name: self.services[name].routine_under_load for name in busy}
         """For each busy service, the log rules that describe its normal work under load."""
@@ -89,8 +92,11 @@ class ScreenLog(EventLog):
         if type(seen) is Turn:
             self.last_turns[seen.node, seen.service] = seen
             self._turn(seen)
-            if self.sent.pending or type(seen.event) is Asked:
+            is_request = type(seen.event) is Asked
+            if is_request or self.sent.pending:
                 self.sent.observe(seen, self.world)
+            if (is_request or seen.service in self.tracer.open_services) and self.world is not None:
+                self.tracer.observe(seen, self.world)
             return
 
         is_fault_without_effect = type(seen) is Injected and self.world and changes_nothing(seen.fault, self.world)

@@ -59,7 +59,9 @@ class ClientControl:
     def _write(self) -> None:
         self.open()
         panel = self.view.client_panel
-        self._send({panel.client: write_commands(self._responses, self._services, panel.acks, panel.value)})
+        commands = write_commands(self._responses, self._services, panel.acks, panel.value)
+        has_captions = all(self._playback.run.log.displays[service].log is not None for service in commands)
+        self._send({panel.client: commands}, is_shown=has_captions or not self.view.is_lecture)
         panel.value = ""
 
     def action_client_read(self) -> None:
@@ -69,10 +71,16 @@ class ClientControl:
     def _read(self) -> None:
         self.open()
         clients = readers(self._playback.run.session, self.view.client_panel.client)
-        self._send({client: self._responses.read_commands(self._services, client) for client in clients})
+        if self.view.is_lecture:  # Its status line has room for one response.
+            clients = [self.view.client_panel.client]
+        commands = {client: self._responses.read_commands(self._services, client) for client in clients}
+        self._send(commands, is_shown=not self.view.is_lecture)
 
-    def _send(self, commands: dict[str, dict[str, str]]) -> None:
-        """Send the commands, by client and service, of each client that is up. Raises CannotNow if there are none."""
+    def _send(self, commands: dict[str, dict[str, str]], is_shown: bool) -> None:
+        """Send the commands, by client and service, of each client that is up. Raises CannotNow if there are none.
+
+        Unless the response `is_shown` by the panel or by a caption, the status line reports it.
+        """
         run = self._playback.run
         clients = list(commands)
         running = [client for client in clients if run.session.world.node(client).up]
@@ -86,7 +94,7 @@ class ClientControl:
         panel = self.view.client_panel
         with panel.sending(run):
             for client in running:
-                send(run, commands[client], [client])
+                send(run, commands[client], [client], is_shown)
         panel.selected = None
         self._voice.say("")
 
@@ -101,7 +109,7 @@ class ClientControl:
         if len(clients) == 1:
             raise CannotNow(f"{panel.client} is the only client of this cluster.")
         panel.client = clients[(clients.index(panel.client) + 1) % len(clients)]
-        self._voice.say("")
+        self._voice.say(f"{panel.client} now sends your requests." if self.view.is_lecture else "")
 
     def action_client_acks(self) -> None:
         """Switch the broker's next writes between acks=all and acks=1."""
@@ -113,7 +121,7 @@ class ClientControl:
             raise CannotNow("Only a broker has the setting acks, and none is visible.")
         panel = self.view.client_panel
         panel.acks = "1" if panel.acks == "all" else "all"
-        self._voice.say("")
+        self._voice.say(f"Your writes now use acks={panel.acks}." if self.view.is_lecture else "")
 
     def open(self) -> None:
         """Open the panel, with a valid client. Raises CannotNow if the cluster cannot use it."""
@@ -138,7 +146,8 @@ class ClientControl:
         clients = application_clients(self._playback.run.session)
         panel = self.view.client_panel
         if clients and panel.client not in clients:
-            panel.client = clients[0]
+            # The ready-made partition puts the last client on the leader's side, where a lecture needs its write.
+            panel.client = clients[-1] if self.view.is_lecture else clients[0]
 
     # ------------------------------------------------------------ the selected response
 

@@ -42,7 +42,9 @@ class Presenting:
         has_new_command = run.stops.has_new_command
         run.stops.has_new_command = False
         if self._view.is_lecture:
-            if has_new_command and run.paused and run.following is None:
+            self._drop_repeated_result(run)
+            is_waiting = has_new_command and run.paused and run.following is None
+            if is_waiting and run.immediate_result(self._view.service) is None:
                 run.paused = False
                 self._playback.update_frame_timer()
         elif self.is_on and run.paused and self._announced != (run, run.now):
@@ -51,6 +53,12 @@ class Presenting:
             if self._voice.said == self._advice:
                 self._voice.say("")
             self._advice = ""
+
+    def _drop_repeated_result(self, run: LiveRun) -> None:
+        """Clear the status line if a jump has put a result there, which the caption has too."""
+        said = self._voice.said
+        if said and any(line.text == said for line in run.results_since(run.now, run.watched)):
+            self._voice.say("")
 
     def _advise(self, text: str) -> None:
         self._advice = text
@@ -84,5 +92,5 @@ class Presenting:
 
     def _announce(self, run: LiveRun) -> None:
         self._announced = run, run.now
-        if run.following is None and (words := outcome_words(run, run.monitor.story, run.now)):
+        if run.following is None and (words := outcome_words(run, run.results_since(run.now, run.watched), run.now)):
             self._advise(words)

@@ -205,6 +205,8 @@ class Board:
             stale_read=service_monitor.harm.example_since(stale_reads_since),
             down=run.readings.of(service).outcome.down,
             recorder=run.recorder,
+            # A lesson and a followed request choose themselves which entry stands out.
+            writes=() if view.is_lesson or followed is not None else run.log.tracer.writes(service),
         )
 
     def _all_flights(self, run: LiveRun, service: str) -> list[Flight]:

@@ -38,11 +38,11 @@ def write_commands(responses: Responses, services: Sequence[str], acks: Acks, va
     return {service: command for service, command in commands.items() if command}
 
 
-def send(run: LiveRun, commands: Mapping[str, str], clients: Sequence[str]) -> None:
-    """Send each service's command from each client, all at the same instant."""
+def send(run: LiveRun, commands: Mapping[str, str], clients: Sequence[str], is_shown: bool = True) -> None:
+    """Send each service's command from each client at one instant. See `UserRequests.assign_to_panel`."""
     with run.one_action():
         for client in clients:
             for service, command in commands.items():
                 done = run.do(f"{service}: {command} on {client}", "key")
                 if done.request_id is not None:
-                    run.requests.assign_to_panel(done.request_id)
+                    run.requests.assign_to_panel(done.request_id, is_shown)

@@ -28,7 +28,7 @@ from tui.dashboard.layout import (
     has_log_beside_pane,
     tile_id,
 )
-from tui.dashboard.lecture import ROWS_BELOW_TILE
+from tui.dashboard.lecture import ROWS_BELOW_TILE, lecture_rows
 from tui.dashboard.picture import Picture, Viewpoint
 from tui.dashboard.prompt import prompt_rows
 from tui.dashboard.telling import choose_telling
@@ -93,7 +93,8 @@ def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
 def _lecture_regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
     """Return the regions of the header, the enlarged tile and the caption."""
     header, rest = Region(0, 0, width, height).split_horizontal(1)
-    tile, caption = rest.split_horizontal(max(0, rest.height - ROWS_BELOW_TILE))
+    tile, _ = rest.split_horizontal(max(0, rest.height - ROWS_BELOW_TILE))
+    _, caption = rest.split_horizontal(max(0, rest.height - lecture_rows(view, width)))
     found = {HEADER: header, tile_id(view.tiles.index(view.service)): tile, PROMPT: caption}
     return {name: region for name, region in found.items() if region.area}
 

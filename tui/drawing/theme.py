@@ -2,7 +2,7 @@
 
 No information is carried by colour alone: a glyph, a word or a border carries it too. The hues are those of Okabe and
 Ito, lightened for a dark ground and darkened for a light one. Green, yellow and red mean state, so no node has one of
-them. The nodes have the other hues, which leaves the terms of a log shades of stone.
+them. The nodes have the other hues, and the terms of a log have pale shades that no text has.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ OWN = {"playground": DARK, "playground-light": LIGHT, "playground-contrast": CON
 """The playground's palettes by name, the default first."""
 
 
-TERM_COLORS = ("#c5cad1", "#a39a88", "#dfd6c0", "#879299", "#b0c0b2", "#b39f9f")
+TERM_COLORS = ("#c5cad1", "#f0d58c", "#a3dab4", "#b39f9f", "#b9c470", "#8fb5b0")
 ON_TERM = DARK.ink
 """The entries of a log are dark on pale in every palette, as in the Raft paper."""
 

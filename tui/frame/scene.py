@@ -21,6 +21,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.frame.moment import Moment
 from tui.frame.screen_time import Glide, ScreenTime
+from tui.frame.traced_write import TracedWrite
 
 FRESH = 0.12
 """Seconds of screen time for which a costly value is used again."""
@@ -91,6 +92,8 @@ class Scene:
     """The shards that the meter counts as down now. The servers' state alone misses those that are only too slow."""
     recorder: LiveRecorder | None = None
     """What measures the run; None in a picture of a run that is not measured."""
+    writes: Sequence[TracedWrite] = ()
+    """The user's latest writes to the service's replicated log, oldest first."""
 
     @property
     def world(self) -> World:

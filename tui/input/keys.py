@@ -231,7 +231,6 @@ FIRST_PAGE = {
         "faster": "Faster",
         "slower": "Slower",
         "step": "Step to the next change",
-        "step_back": "Step back",
         "jump_back": "Rewind to before the fault",
         "repeat": "Replay the last action",
         "present": "Present: stop at results",

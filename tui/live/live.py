@@ -33,7 +33,7 @@ from typing import TYPE_CHECKING
 from nodes.observation import Lost, Observation, Turn
 from playground.cluster import Session
 from playground.debugger.time_travel import NO_PAST, Branches, Chronicle, Journal, past_of
-from playground.health import Line
+from playground.health import Line, LineKind
 from playground.language import write_command
 from playground.meters import LiveRecorder
 from playground.model import Command
@@ -238,7 +238,7 @@ class LiveRun:
         self.settle()
         branch = self.branches.current
         if self.now >= branch.seen.until:
-            branch.seen = Chronicle.of(self.monitor, self.now)
+            branch.seen = Chronicle.of(self.monitor, self.now, self.results_since(0, self.monitor.services))
         if not self.is_past:
             branch.extend_to(self.session)
             branch.violation = self.verdict.violation
@@ -358,10 +358,32 @@ class LiveRun:
         is_automatic = self.pace.automatic and self.following is None
         return is_playing and is_keeping_up and is_automatic and self.pacing.pacer.is_calm(self.watched)
 
-    def results_now(self, services: Container[str]) -> list[Line]:
-        """Return the results in these services at the present instant, oldest first."""
-        lines = takewhile(lambda line: line.at == self.now, reversed(self.monitor.story))
-        return [line for line in lines if line.is_outcome and line.service in services][::-1]
+    def results_since(self, since: int, services: Container[str]) -> list[Line]:
+        """Return the results in these services from the instant `since` on, oldest first.
+
+        They are the story's outcomes, and the stages of the user's writes.
+        """
+        tracer = self.log.tracer
+        results = []
+        for lines in (tracer.results, self.monitor.story):
+            for line in takewhile(lambda line: line.at >= since, reversed(lines)):
+                if line.is_outcome and line.service in services and not tracer.repeats(line):
+                    results.append(line)
+        results.reverse()
+        return sorted(results, key=lambda line: line.at)
+
+    def immediate_result(self, service: str) -> Line | None:
+        """Return the line on an isolated leader, if the latest command has caused that at this very instant.
+
+        Time need not pass for this result, and the next election would end it.
+        """
+        interventions = self.session.interventions
+        if not interventions or interventions[-1].is_request:
+            return None
+        for line in takewhile(lambda line: line.at == self.now and line.service, reversed(self.monitor.story)):
+            if line.kind is LineKind.LEADER_ISOLATED and line.service == service:
+                return line
+        return None
 
     def next_step(self) -> NextStep | None:
         """Return the next step of the scenario or of the replay, or None if there is none."""
@@ -403,8 +425,7 @@ class LiveRun:
             self._update_following(self.following)
         has_own_stops = self.following is not None and self.following.sets_the_pace
         services_to_stop_for = () if has_own_stops else self.watched
-        narration = self.monitor.story
-        if self.stops.is_reached(narration, services_to_stop_for, self.now):
+        if self.stops.is_reached(self.now, lambda since: self.results_since(since, services_to_stop_for)):
             self._pause_unless_jumping()
 
         self._story_due_at = self.story.due() if self.story else None

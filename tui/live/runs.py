@@ -97,7 +97,7 @@ def _poll_readiness(run: LiveRun, services: deque[str]) -> bool:
     for _ in range(len(services)):
         service = services[0]
         workload = run.session.spec.work(service)
-        has_workload = workload is not None and not 0 < workload.until <= run.now
+        has_workload = workload is not None and not 0 < workload.until <= workload.start
         if not run.monitor.is_ready(service, has_workload):
             return False
         services.rotate()

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Sequence
-from itertools import takewhile
+from collections.abc import Callable, Sequence
 
 from playground.health import Line
 
@@ -22,7 +21,7 @@ class Stops:
         """The instant that the horizon must not pass."""
         return min((at for at in self.instants if at > now), default=None)
 
-    def is_reached(self, story: Sequence[Line], services: Container[str], now: int) -> bool:
+    def is_reached(self, now: int, results_since: Callable[[int], Sequence[Line]]) -> bool:
         """Whether a stop has come since the last call. What a command causes at once is none: the user is watching."""
         before = self._looked_at
         self._looked_at = now
@@ -30,5 +29,4 @@ class Stops:
             return False
         if now in self.instants:
             return True
-        news = takewhile(lambda line: line.at > before, reversed(story)) if self.at_outcomes else ()
-        return any(line.is_outcome and line.service in services for line in news)
+        return self.at_outcomes and bool(results_since(before + 1))

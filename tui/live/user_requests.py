@@ -19,15 +19,18 @@ class UserRequests:
         self.from_panel: dict[int, int] = {}
         """When each request of the client panel was sent, by request id, until it has a response."""
 
-    def assign_to_panel(self, request_id: int) -> None:
-        """Let the client panel, instead of the status line, show the response to a request that was just sent."""
-        del self.awaited[request_id]
+    def assign_to_panel(self, request_id: int, is_shown: bool) -> None:
+        """Record a request of the panel. If its response `is_shown` elsewhere, the status line omits it."""
+        if is_shown:
+            del self.awaited[request_id]
         self.from_panel[request_id] = self._session.world.now
 
     def awaits_timeout(self) -> bool:
         """Return whether a request of the client panel is blocked, and forget those that have a response."""
-        outcome = self._session.outcome
-        self.from_panel = {request: at for request, at in self.from_panel.items() if outcome(request) is None}
+        for request_id in list(self.from_panel):
+            # Taking an outcome removes it, so that of an awaited request is left to `pop_completed`.
+            if request_id not in self.awaited and self._session.outcome(request_id) is not None:
+                del self.from_panel[request_id]
         now = self._session.world.now
         return any(now - sent_at in BLOCKED for sent_at in self.from_panel.values())
 
@@ -43,4 +46,5 @@ class UserRequests:
     def _pop_text(self, request_id: int) -> str:
         """Remove a request from `awaited`, and return its command or, for a file read back, whether it matches."""
         command = self.awaited.pop(request_id)
+        self.from_panel.pop(request_id, None)
         return self._session.remark(request_id) or command

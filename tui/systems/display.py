@@ -78,6 +78,31 @@ class Inspection:
 NOTHING = Inspection()
 
 
+class LogReading(Struct, frozen=True):
+    """Where one server's log has a write. A position is an index, a slot or a zxid."""
+
+    terms: dict[int, int]
+    """The term of each entry that has the write, by its position."""
+    committed: int
+    """The position up to which the server knows its log to be committed."""
+    compacted: int
+    """The position up to which a snapshot has replaced the entries."""
+
+
+@dataclass(frozen=True, slots=True)
+class LogAccess:
+    """How the user's writes are found in a system's replicated log, so that the screen can follow them."""
+
+    label: Callable[[Record], str]
+    """Formats a request as `key=value`; returns "" unless it is a write."""
+    read: Callable[[object, Record, int], LogReading | None]
+    """Searches a machine's log for a request, after a position. Returns None unless the machine is a server."""
+    place: Callable[[int], str]
+    """Formats a position for the end of a clause, as in " at index 2"."""
+    final: str = "committed"
+    """The system's word for an entry that can no longer be lost."""
+
+
 LECTURE_HIDES: frozenset[Detail] = frozenset({"pre-votes", "status", "captions", "notes"})
 """The details that the lecture screen omits by default. Its caption replaces the tile's own sentence."""
 
@@ -164,6 +189,8 @@ class Display:
     data_holders: Callable[[Session, str], Collection[str]] = lambda session, service: ()
     """The servers to which the named service assigns data. A former member among them is still handing it over."""
     lecture: Lecture = Lecture()
+    log: LogAccess | None = None
+    """None unless the system has one replicated log, in which its picture labels the user's writes."""
 
     @property
     def speech(self) -> Speech:

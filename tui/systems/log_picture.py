@@ -15,6 +15,7 @@ from playground.io import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
+from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Flight, Scene
 from tui.tiles.cards.circle import CARDS, card_rows
 from tui.tiles.cards.rows import CardRows
@@ -23,6 +24,7 @@ from tui.tiles.graph import Graph
 from tui.tiles.holdings import pair_written, requested_first, with_store
 from tui.tiles.log_grid import LogGrid
 from tui.tiles.log_lengths import draw_length, draw_lengths
+from tui.tiles.log_marks import lecture_clients
 from tui.tiles.log_table import Column, LogTable
 from tui.tiles.logs import Logs
 from tui.tiles.member import Member
@@ -30,6 +32,9 @@ from tui.tiles.replicas import DETAILED, ROOMY_GRAPH, draw_with_graph
 
 NOTES = 5
 """Rows that are left for the notes, before the logs get empty rows between them."""
+
+KEY_ROWS = 2
+"""The same on the lecture screen, whose only notes are the key."""
 
 MOST_PAIRS = 30
 
@@ -65,6 +70,8 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
     graph = consensus.graph._replace(written=pair_written)
     if not scene.shows("table"):
         graph = graph._replace(members=[_with_store(scene, consensus, member) for member in graph.members])
+    if scene.is_lecture:
+        graph = graph._replace(clients=lecture_clients(scene))
     if not scene.shows("logs"):
         _draw_without_logs(canvas, scene, graph)
     elif scene.is_calm and scene.followed is None:
@@ -118,9 +125,12 @@ def _draw_with_table(canvas: Canvas, scene: Scene, graph: Graph, consensus: Cons
         has_columns = is_detailed and scene.shows("table")
         columns = [*_followed_key(scene, consensus), *consensus.columns()] if has_columns else []
         above_key = panel.part(0, 0, panel.width, max(servers + 1, panel.height - 1))
+        if scene.is_lecture:  # `note_rows` reserves the rows of its key.
+            above_key = panel
         table = LogTable(above_key, scene, consensus.logs(), columns, is_detailed)
-        used = table.draw(NOTES)
-        used += panel.height - used > NOTES
+        note_rows = KEY_ROWS if scene.is_lecture else NOTES
+        used = table.draw(note_rows)
+        used += panel.height - used > note_rows
         flow = Flow(panel.part(0, used, panel.width, panel.height))
         if is_detailed:
             _notes(flow, scene, consensus, table)
@@ -207,6 +217,11 @@ def payload_words(payload: object, room: int) -> str:
             return clip("record", room)
         case _:
             return clip("config", room)
+
+
+def lecture_words(payload: object, room: int) -> str:
+    """Format a client's command as `payload_words` does. The algorithm's own entries are not named."""
+    return payload_words(payload, room) if isinstance(payload, ClientCommand) else first_fit(("(no data)",), room)
 
 
 def _assigned(key: str, sign: str, value: kv.Value, room: int) -> str:

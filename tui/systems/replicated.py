@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from algorithms import kv
 from algorithms.machine import Record
 from algorithms.replicated.messages import (
     ChangeConfiguration,
+    ClientCommand,
     ClientRequest,
     ClientResponse,
     KeepAlive,
@@ -13,6 +15,7 @@ from algorithms.replicated.messages import (
 from nodes.world import World
 from playground.cluster import Session
 from playground.health import Timeline
+from playground.io import visible
 from playground.systems.replicated import in_role
 from tui.drawing.glyphs import Kind
 from tui.input.key_commands import CannotNow
@@ -25,6 +28,16 @@ MESSAGES: dict[type[Record], Label] = {
     TransferLeadership: Label(Kind.CLIENT),
     KeepAlive: Label(Kind.BEAT, "alive"),
 }
+
+
+def write_label(request: Record) -> str:
+    """See `LogAccess.label`."""
+    return visible(f"{request.key}={kv.text_of(request.value)}") if isinstance(request, kv.Put) else ""
+
+
+def carries(payload: object, request: Record) -> bool:
+    """Return whether an entry's payload is this request of a client."""
+    return isinstance(payload, ClientCommand) and payload.command == request
 
 
 def heir(world: World, service: str, node: str, clients: tuple[str, ...]) -> str:

@@ -263,7 +263,7 @@ def clients_shown(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member
     if aim.is_staged and is_roomy and len(aim.clients) <= FEW_CLIENTS:
         return _lesson_clients(scene, graph)
     if scene.followed is None:
-        return _default_clients(scene, graph) if is_roomy else ()
+        return _default_clients(scene, graph) if is_roomy or scene.is_lecture else ()
     if scene.is_walk:
         return _walk_clients(scene, scene.followed, graph)
 

@@ -2,6 +2,9 @@
 
 A cell has its term's colour, and with room to spare its command. A bar stands at the server's commit index, and `≠`
 before an entry that conflicts. If a log ends far behind the others, all rows show its end, and then a mark for the gap.
+
+The column of a user's write (a `Mark`) always shows its label, struck out on the servers that have discarded it. It has
+one width for the write's whole life, and stays in view while it is pinned.
 """
 
 from __future__ import annotations
@@ -19,7 +22,7 @@ from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.drawing.theme import ON_TERM, ink, term_color
 from tui.drawing.wrapping import first_fit
-from tui.tiles.logs import Entry, Log, Logs, has_unsaved_entries
+from tui.tiles.logs import Entry, Log, Logs, Mark, has_unsaved_entries
 
 IN_TRANSIT = 2
 """So many entries are not final for a moment in any healthy log. Only a longer tail is pointed out."""
@@ -30,9 +33,15 @@ END = 3
 COMMIT_POINT = "┃"
 GAP = "⋯"
 CONFLICT = "≠"
+STRUCK = "✕"
+
+MARK_FRAME = len(f"{CONFLICT}[ ]")
+"""The columns of a marked cell besides its term and its label. A struck label needs as many."""
 
 USUAL_COMMAND = 14
 """Columns. Only in a wide grid does a command get more."""
+
+MOST_TERMS_IN_KEY = 3
 
 QUIET = 0.14
 """The share of its term's colour that an entry keeps once nothing about it will change."""
@@ -60,9 +69,18 @@ class Setting(Protocol):
 
 
 class LogGrid:
-    """The indexes that fit into `room` columns. If `has_commands`, the cells show those too, unless that hides news."""
+    """The indexes that fit into `room` columns. If `has_commands`, the cells show those too, unless that hides news.
 
-    def __init__(self, scene: Setting, logs: Logs, room: int, has_commands: bool = False) -> None:
+    With `is_lecture`, only the user's writes have labels, and every entry keeps the full colour of its term.
+    """
+
+    def __init__(
+        self, scene: Setting, logs: Logs, room: int, has_commands: bool = False, is_lecture: bool = False
+    ) -> None:
+        self._is_lecture = is_lecture
+        marks = sorted(logs.marks, key=lambda mark: not mark.struck_on) if has_commands else []
+        self._marks = {mark.at: mark for mark in reversed(marks)}
+        """By index. Of several writes there, a struck one wins, because no log shows it any more."""
         self._logs = logs
         self._room = room
         self._followed = scene.followed
@@ -79,7 +97,7 @@ class LogGrid:
         self._is_tight = False
         """Whether bare cells on which all logs agree do without room for the sign of a conflict."""
         self._tighten_if_all_fit()
-        self._first_command = self._choose_commands() if has_commands else logs.last + 1
+        self._first_command = self._choose_commands() if has_commands and not is_lecture else logs.last + 1
         """The entries from this index on show their commands."""
         self._cells = self._choose(self._first_command)
 
@@ -107,6 +125,8 @@ class LogGrid:
         if self._is_plain or (self._followed is not None and not self._is_walk):
             return 1
         last = self._logs.last
+        if any(mark.is_pinned for mark in self._marks.values()):  # The user's write stands out as the only label.
+            return last + 1
         bare = {cell.at for cell in self._choose(last + 1)}
         if self._news(bare) - {cell.at for cell in self._choose(1)}:
             return last + 1
@@ -132,6 +152,13 @@ class LogGrid:
             earlier = range(followed - 1, 0, -1)
             shown = extended(extended({followed}, earlier[:1]), range(followed + 1, last + 1))
             return self._placed(extended(shown, earlier), first_command)
+        pinned = set[int]()
+        for mark in self._logs.marks:
+            if mark.is_pinned and mark.at in self._marks and span({*pinned, mark.at}) <= self._room:
+                pinned.add(mark.at)
+        if pinned:
+            return self._placed(extended(pinned, range(last, 0, -1)), first_command)
+
         newest = extended({last} - {0}, range(last - 1, 0, -1))
         first = min(newest, default=0)
         behind = sorted({log.last for log in self._logs.copies.values() if 0 < log.last < first}, reverse=True)
@@ -160,6 +187,8 @@ class LogGrid:
 
     def _measure(self, index: int, has_command: bool) -> int:
         """A bare cell has room for the sign of a conflict, so that the columns stay in place when one appears."""
+        if mark := self._marks.get(index):
+            return min(self._room - 1, len(str(mark.term)) + MARK_FRAME + cell_len(self._label(mark)))
         entries = self._logs.entries(index)
         terms = max((len(self._term(entry)) for entry in entries.values()), default=1)
         if not has_command:
@@ -184,6 +213,8 @@ class LogGrid:
             label = self._logs.label(cell.at)
             spare = cell.width - len(label)
             x = cell.x + (min(1, spare) if cell.at >= self._first_command else spare)
+            if cell.at in self._marks:
+                x = cell.x + min(len(f"{CONFLICT}["), spare)
             row.text(x, 0, label, row.colors.bright if is_followed else "", is_followed)
 
     def draw_row(self, row: Canvas, name: str) -> None:
@@ -193,7 +224,7 @@ class LogGrid:
             absent = "no log" if row.is_up(name) else "down"
             row.fitted(0, 0, "empty" if log is not None else absent)
             return
-        own = [cell for cell in self._cells if cell.at <= log.last]
+        own = [cell for cell in self._cells if cell.at <= log.last or self._is_struck(name, cell.at)]
         for cell in own:
             if cell.follows_gap:
                 row.sign(cell.x - len(GAP) - 1, 0, GAP, row.colors.dim, "log entries not shown")
@@ -218,6 +249,9 @@ class LogGrid:
         has_commands = self._first_command <= logs.last
         known = max((it.known for it in logs.copies.values()), default=0)
         flow.line()
+        if self._is_lecture:
+            self._draw_lecture_key(flow)
+            return
         if self._has_terms:
             flow.key(" #", sample(), logs.terms.term)
         if any(map(self._conflicts, shown)):
@@ -233,6 +267,25 @@ class LogGrid:
             flow.key("[#]", sample(), logs.terms.open).key("(#)", sample(italic=True), "not on disk yet")
         elif any(log.open_tail > IN_TRANSIT for log in logs.copies.values()):
             flow.key(" #", sample(underline=True), f"underlined: {logs.terms.open}")
+
+    def _draw_lecture_key(self, flow: Flow) -> None:
+        """Name the colour of each term that is in view, and the signs of an uncommitted and a committed entry."""
+        logs = self._logs
+        colors = flow.canvas.colors
+        terms = {entry.term for cell in self._cells for entry in logs.entries(cell.at).values() if entry.term}
+        sign = partial(ink, ground=flow.canvas.ground, bold=True)
+        for term in sorted(terms)[-MOST_TERMS_IN_KEY:]:
+            flow.key(f" {term} ", ink(ON_TERM, term_color(term)), f"{logs.terms.term} {term}")
+        if any(self._conflicts(cell.at) for cell in self._cells):
+            flow.key(CONFLICT, sign(colors.vermilion), "conflict")
+
+        flow.line()
+        flow.key(COMMIT_POINT, sign(colors.bright), f"{logs.terms.final} up to here")
+        entries = (entry for at in self._marks for entry in logs.entries(at).values())
+        if any(entry.is_final is False for entry in entries):
+            flow.key("[ ]", sign(colors.bright), logs.terms.open)
+        if any(mark.struck_on for mark in self._marks.values()):
+            flow.key(STRUCK, sign(colors.vermilion), "overwritten")
 
     def _name_snapshot(self, row: Canvas, log: Log) -> None:
         """Join the shaded cells and say what they are, if they have room for the word."""
@@ -257,16 +310,35 @@ class LogGrid:
         glyphs = cell.look.glyphs
         colors = cell.colors
         entry = log.entry(index)
-        if entry is None and index <= log.compacted:
+        if self._is_struck(name, index):
+            self._draw_struck(cell, name, log, self._marks[index])
+        elif entry is None and index <= log.compacted:
             cell.sign(0, 0, glyphs.compacted * cell.width, colors.faint, "a log entry in a snapshot")
         elif entry is None:
             cell.sign(0, 0, glyphs.missing * cell.width, colors.faint, "a gap in a log")
         else:
-            x = 0
+            x = len(CONFLICT) if index in self._marks else 0
             if name in self._conflicts(index):
                 other = "the leader's" if self._logs.leader in self._logs.entries(index) else "that of other logs"
                 x = cell.sign(0, 0, CONFLICT, colors.vermilion, f"a log entry that conflicts with {other}")
             self._draw_entry(cell.part(x, 0, cell.width, 1), name, log, index, entry)
+
+    def _draw_struck(self, cell: Canvas, name: str, log: Log, mark: Mark) -> None:
+        """Draw the term of the entry that has replaced the user's write, if there is one, and the write's label."""
+        color = cell.colors.vermilion
+        label = self._label(mark)
+        x = cell.width - cell_len(label) - len(STRUCK)
+        if entry := log.entry(mark.at):
+            term = f" {self._term(entry)}".ljust(x - len(CONFLICT))
+            cell.put(len(CONFLICT), 0, term, ink(ON_TERM, term_color(entry.term or 0)))
+        x = cell.sign(x, 0, STRUCK, color, "your write, which the node has discarded for the leader's log")
+        cell.put(x, 0, label, ink(color, cell.ground, bold=True, strike=True))
+
+    def _is_struck(self, name: str, index: int) -> bool:
+        return index in self._marks and name in self._marks[index].struck_on
+
+    def _label(self, mark: Mark) -> str:
+        return clip(mark.label, max(1, min(self._room - 2 * MARK_FRAME, max(USUAL_COMMAND, self._room // 3))))
 
     def _draw_entry(self, cell: Canvas, name: str, log: Log, index: int, entry: Entry) -> None:
         terms = self._logs.terms
@@ -275,12 +347,12 @@ class LogGrid:
         own = term_color((entry.term or 0) if self._has_terms else 1)
         pen, color = (cell.colors.ink, cell.colors.bright) if is_followed else (ON_TERM, own)
         style = ink(pen, color)
-        has_command = index >= self._first_command
+        has_command = index >= self._first_command or index in self._marks
         if not self._has_commits:
             meaning = "in the log"
         elif self._is_plain and not cell.look.monochrome:
             style, meaning = (ink(pen, cell.colors.mint), terms.final) if entry.is_final else (style, "in the log")
-        elif not log.is_on_disk(index) and (has_command or entry.is_final):
+        elif not (self._is_lecture or log.is_on_disk(index)) and (has_command or entry.is_final):
             ends = "()"
             style = ink(pen, color, italic=True)
             meaning = "not on disk yet"
@@ -293,7 +365,7 @@ class LogGrid:
             ends = "[]"
             meaning = f"{terms.open}: it may be lost"
             style = ink(pen, color, underline=not has_command)
-        elif self._is_shared(cell, index) and not is_followed:
+        elif self._is_shared(cell, index) and not (is_followed or self._is_lecture or index in self._marks):
             style = ink(cell.colors.dim, cell.look.tint(cell.ground, color, QUIET))
             meaning = f"{terms.final}, and on every node that is up"
         else:
@@ -320,6 +392,9 @@ class LogGrid:
 
     def _with_command(self, name: str, index: int, entry: Entry) -> str:
         command = self._logs.words(entry.payload, self._longest)
+        if mark := self._marks.get(index):
+            label = self._label(mark)
+            command = label if entry.term == mark.term else self._logs.words(entry.payload, cell_len(label))
         if self._followed is not None and self._is_followed(name, index):
             command = clip(self._followed.label, self._room // 2)
         return command if entry.term is None or not self._has_terms else f"{entry.term} {command}"

@@ -55,14 +55,16 @@ class LogTable:
         self._left = max(len(logs.terms.place), *(len(f"{name} ♛") for name in scene.moment.servers)) + 1
         needed = self._left + min(LEAST_ROOM, USUAL_CELL * logs.last)
         least = self._left + 3 * USUAL_CELL if scene.moment.aim.is_staged else 0  # Or columns would come and go.
-        shown = [column for column in columns if scene.shows(column.detail)]
+        shown = [column for column in columns if scene.shows(column.detail) and not scene.is_lecture]
+        if any(mark.is_pinned for mark in logs.marks):
+            least = self._left + LEAST_ROOM
         kept = bool(scene.followed and scene.followed.key)
         while len(shown) > kept and max(least, needed) + sum(column.width for column in shown) > canvas.width:
             shown.pop()
         self._columns = shown
         self._right = canvas.width - sum(column.width for column in shown)
         has_commands = is_detailed or canvas.width >= WITH_COMMANDS or needed <= canvas.width or bool(scene.followed)
-        self.grid = LogGrid(scene, logs, self._right - self._left, has_commands)
+        self.grid = LogGrid(scene, logs, self._right - self._left, has_commands, scene.is_lecture)
 
     def draw(self, notes: int = 0) -> int:
         """Returns the rows used. The logs get empty rows between them if that leaves `notes` rows free."""

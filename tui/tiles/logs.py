@@ -9,7 +9,7 @@ at 1.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 
@@ -75,6 +75,18 @@ class Terms(NamedTuple):
     """The word for an entry that is not final: "uncommitted"."""
 
 
+class Mark(NamedTuple):
+    """An index at which a write of the user has been appended."""
+
+    at: int
+    term: int
+    label: str
+    struck_on: tuple[str, ...]
+    """The servers that have discarded the write."""
+    is_pinned: bool
+    """Whether the index must stay in view."""
+
+
 class Logs(NamedTuple):
     """All replicas of one log, and how to label them."""
 
@@ -94,6 +106,8 @@ class Logs(NamedTuple):
 
     This default and that of `label` leave the number unchanged.
     """
+    marks: Sequence[Mark] = ()
+    """The user's writes, the most important first."""
 
     @property
     def last(self) -> int:

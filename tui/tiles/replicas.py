@@ -23,6 +23,12 @@ ROOMY_GRAPH = 16
 CROWD = 7
 """A lesson with so many servers has no room for words in its graph, so its logs get those columns."""
 
+LECTURE_GRAPH = 30
+"""The columns of the graph on a narrow lecture screen. They leave the logs room for a write and its retry."""
+
+LARGEST_LECTURE = 124, 28
+"""The most columns and rows that the graph and the logs take there, so that they stay close to each other."""
+
 Panel = Callable[[Canvas], None]
 Row = Callable[[Canvas, str], None]
 
@@ -42,13 +48,20 @@ def draw_with_graph(
     The panel needs `rows`. Below a graph it gets the `wanted` rows, as far as the graph can spare them. One that
     `is_long`, such as a log, gets the full width whenever that leaves a roomy graph above it.
     """
+    if is_long and scene.is_lecture:
+        columns, lines = LARGEST_LECTURE
+        canvas = canvas.part(max(0, canvas.width - columns) // 2, max(0, canvas.height - lines) // 2, columns, lines)
     width, height = canvas.width, canvas.height
     half = min(max(33, width * 10 // 21 if width > 90 else width * 11 // 20), 4 * height)
     if is_long and scene.moment.aim.is_staged and len(graph.members) >= CROWD and width <= 90:
         half = 33
+    if is_long and scene.is_lecture and width <= 90:
+        half = LECTURE_GRAPH
     can_stand_beside = width - half > 18 and height >= rows and painter.fits(scene, half, height)
     above = max(height - max(rows, wanted), min(height - rows, 12))
     is_better_beside = (width >= 90 and not (is_long and above >= ROOMY_GRAPH)) or (width >= 66 and above < 12)
+    if is_long and scene.is_lecture:  # The logs keep their place, however many servers and sides there are.
+        is_better_beside = True
     if is_long and not scene.shows("table"):  # A lesson's quoted messages need the full width, too.
         above = min(height - rows, max(above, ROOMY_GRAPH))
         is_better_beside = False

@@ -49,6 +49,8 @@ class Navigation:
         """The request or reaction, followed step by step, to which the zoom was last adapted."""
         self._zoom_before_following = ALL_TILES
         """The zoom to restore when the user stops following a request."""
+        self._is_on_detour = False
+        """Whether the user has left the lecture screen for another view, whose end leads back to it."""
 
     # ------------------------------------------------------------ zoom
 
@@ -58,6 +60,7 @@ class Navigation:
         The focus moves to `focus`, or by default to what is now shown.
         """
         view = self._view
+        self._is_on_detour = part != ALL_TILES and (self._is_on_detour or view.is_lecture)
         view.zoom = part
         view.is_full = False
         default_focus = part if part in (EVENTS, CHARTS) else TILES
@@ -170,14 +173,23 @@ class Navigation:
         if following is None:
             if view.zoom == TILE:
                 view.zoom = self._zoom_before_following
+                self._end_detour()
         elif not was_following or view.zoom != TILE:
             if not was_following:
                 self._zoom_before_following = view.zoom
+                self._is_on_detour = self._is_on_detour or view.is_lecture
             view.zoom = TILE
             view.focus = TILES
             view.line = None
             view.is_full = False
         self._following = following
+
+    def _end_detour(self) -> None:
+        """Return to the lecture screen if the view for which the user has left it is closed."""
+        view = self._view
+        if self._is_on_detour and view.zoom == TILE and view.focus == TILES and self._controls.run.following is None:
+            self._is_on_detour = False
+            view.is_full = True
 
     # ------------------------------------------------------------ focus
 
@@ -231,6 +243,7 @@ class Navigation:
         self.events.follow()
         if focus != NODE:
             self.inspector.release()
+        self._end_detour()
         self._voice.paint()
 
     # ------------------------------------------------------------ the pane's tabs

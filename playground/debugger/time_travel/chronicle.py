@@ -24,13 +24,13 @@ class Chronicle(Struct, frozen=True):
     """By service: what its clients got."""
 
     @classmethod
-    def of(cls, monitor: Monitor, now: int) -> Chronicle:
-        """What the monitor has seen. The result does not change when the run goes on."""
+    def of(cls, monitor: Monitor, now: int, outcomes: Sequence[Line]) -> Chronicle:
+        """Return what the monitor has seen, with these `outcomes`. That does not change when the run goes on."""
         services = monitor.services
         return cls(
             until=now,
             losses={name: tuple(service.losses.marks) for name, service in services.items()},
-            outcomes=tuple(line for line in monitor.story if line.is_outcome),
+            outcomes=tuple(outcomes),
             requests={name: service.recorder.measurement.history(now) for name, service in services.items()},
         )
 

@@ -319,7 +319,7 @@ def test_a_keeper_that_is_down_is_shown_with_the_log_on_its_disk(cluster):
     board = cluster('services = ["keeper"]', "nodes = 3")
     board.do("create /a 1", then=500 * MS)
     board.do("kill n1", then=10 * MS)
-    assert re.search(r"n1 .*1 create /a.*\n(.*\n)?.*n2 .*1 create /a", text_of(board, "keeper", ZOOM))
+    assert re.search(r"n1 .*1 /a=1.*\n(.*\n)?.*n2 .*1 /a=1", text_of(board, "keeper", ZOOM))
 
 
 def test_a_log_that_is_only_shorter_is_behind_even_if_its_end_is_uncommitted():

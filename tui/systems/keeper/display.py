@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 from algorithms.keeper.client.commands import FENCED
-from algorithms.keeper.commands import Elect, Guarded, Lock
+from algorithms.keeper.commands import Create, Elect, Guarded, Lock, SetData
 from algorithms.keeper.machine import KeeperMachine
+from algorithms.keeper.txns import CreateTxn, SetDataTxn, Txn
 from algorithms.keeper.view import view_of
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Failed, Ok, Record
 from nodes.world import World
+from playground.io import visible
 from playground.systems.keeper import carried, zxid_words
 from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
-from tui.systems.display import Display
+from tui.systems.display import Display, LogAccess, LogReading
 from tui.systems.keeper.words import MESSAGES, alias
+from tui.systems.log_lecture import log_lecture
 
 
 def light_view(world: World, node: str, service: str) -> Record | None:
@@ -41,6 +44,26 @@ def _draw_tile(canvas: Canvas, scene: Scene) -> None:
     draw_tile(canvas, scene)
 
 
+def write_label(request: Record) -> str:
+    """See `LogAccess.label`."""
+    return visible(f"{request.path}={request.data}") if isinstance(request, Create | SetData) else ""
+
+
+def find_write(machine: object, request: Record, after: int) -> LogReading | None:
+    """See `LogAccess.read`. A position is the number of a zxid."""
+    if not isinstance(machine, KeeperMachine) or not isinstance(request, Create | SetData):
+        return None
+    state = machine.state.zab.state
+    epochs = {}
+    for transaction in state.log.between(max(zxid_of(after), state.log.floor), state.log.last_zxid):
+        body = transaction.txn.body if isinstance(transaction.txn, Txn) else None
+        if isinstance(body, CreateTxn | SetDataTxn) and (body.path, body.data) == (request.path, request.data):
+            epochs[transaction.zxid.number] = transaction.zxid.epoch
+    return LogReading(epochs, state.last_committed.number, state.log.floor.number)
+
+
+LOG = LogAccess(write_label, find_write, place=lambda zxid: "")  # The tile shows zxids only on request.
+
 DISPLAY = Display(
     name="keeper",
     help="Shows the nodes, the client sessions, and the selected node's tree with its watches and locks. In the logs "
@@ -52,5 +75,7 @@ DISPLAY = Display(
     messages=MESSAGES,
     alias=alias,
     unwrap=carried,
+    log=LOG,
+    lecture=log_lecture(LOG, "tree", "sessions"),
     main_fields=("role", "phase", "leader", "current_epoch", "last_logged", "last_committed", "sessions", "znodes"),
 )

@@ -9,13 +9,14 @@ from algorithms.keeper.txns import ErrorTxn, Txn
 from algorithms.keeper.zab.log import Log as ZabLog
 from algorithms.keeper.zab.messages import Snapshot, Transaction
 from algorithms.keeper.zab.state import LOG, SNAPSHOT
-from algorithms.keeper.zxid import Zxid
+from algorithms.keeper.zxid import Zxid, zxid_of
 from algorithms.machine import Record, Saved
 from playground.io import visible
 from playground.systems.keeper import txn_words, zxid_words
 from tui.drawing.paper import clip
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
+from tui.tiles.log_marks import marks_of
 from tui.tiles.logs import Entry, Log, Logs, Terms
 
 TERMS = Terms("zxid", "epoch", "committed", "uncommitted")
@@ -29,13 +30,14 @@ def logs_of(scene: Scene) -> Logs:
     stored = {name: _on_disk(scene.world.node(name).disk.saved(scene.spec.name)) for name in down}
     stored |= {name: (state.log, state.last_committed) for name, state in states.items()}
     txns = {transaction.zxid.number: transaction for log, _ in stored.values() for transaction in log.transactions}
-    numbers = sorted(txns)
+    written = (position for write in scene.writes for position in write.terms)
+    numbers = sorted({*txns, *written})  # A discarded write keeps its column, although no log has it any more.
     leader = scene.timeline.leader
     # Only lessons, walks and a chosen znode speak of zxids. Elsewhere, the epoch in the cell is enough.
     has_zxids = scene.moment.aim.is_staged or scene.followed is not None or bool(scene.chosen)
 
     def label(index: int) -> str:
-        zxid = txns[numbers[index - 1]].zxid
+        zxid = zxid_of(numbers[index - 1])
         return zxid_words(zxid) if has_zxids else str(zxid.counter)
 
     def rank(zxid: Zxid) -> int:
@@ -43,7 +45,7 @@ def logs_of(scene: Scene) -> Logs:
 
     def copy_of(log: ZabLog, committed: Zxid) -> Log:
         def entry(index: int) -> Entry | None:
-            if not 0 < index <= len(numbers) or not log.knows(zxid := txns[numbers[index - 1]].zxid):
+            if not 0 < index <= len(numbers) or not log.knows(zxid := zxid_of(numbers[index - 1])):
                 return None
             is_final = any(zxid <= state.last_committed and state.log.knows(zxid) for state in states.values())
             is_orphan = leader in states and _has_skipped(states[leader].log, zxid)
@@ -59,6 +61,7 @@ def logs_of(scene: Scene) -> Logs:
         leader,
         label=label,
         index_of=lambda number: bisect_right(numbers, number) if number in txns else 0,
+        marks=marks_of(scene, lambda number: bisect_right(numbers, number)),
     )
 
 

@@ -26,7 +26,7 @@ from playground.systems.raft import backers
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Flight, Scene
-from tui.systems.log_picture import Consensus, client_words, draw_consensus, payload_words, unsynced
+from tui.systems.log_picture import Consensus, client_words, draw_consensus, lecture_words, payload_words, unsynced
 from tui.tiles.election import (
     NO_VOTE,
     RESULT_DISPLAY_SECONDS,
@@ -39,6 +39,7 @@ from tui.tiles.election import (
     voting,
 )
 from tui.tiles.graph import Graph, Spoke
+from tui.tiles.log_marks import marks_of
 from tui.tiles.log_table import Column
 from tui.tiles.logs import Entry, Log, Logs, Terms
 from tui.tiles.member import Member, Tally, leaders
@@ -114,8 +115,10 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
         return stored[most_up_to_date]
 
     format_payload = payload_words if scene.shows("table") else _format_payload_for_lesson
+    if scene.is_lecture:
+        format_payload = lecture_words
     logs = {name: _build_log(scene, states, name, log, cluster_commit, reference_log) for name, log in stored.items()}
-    return Logs(copies=logs, terms=TERMS, words=format_payload, leader=leader)
+    return Logs(copies=logs, terms=TERMS, words=format_payload, leader=leader, marks=marks_of(scene))
 
 
 def _build_log(
@@ -397,7 +400,8 @@ def _label_message(scene: Scene, flight: Flight) -> str:
     match flight.message:
         case AppendEntries(entries=entries):
             if len(entries) == 1:
-                return payload_words(entries[0].payload, _MESSAGE_LABEL_WIDTH)
+                format_payload = lecture_words if scene.is_lecture else payload_words
+                return format_payload(entries[0].payload, _MESSAGE_LABEL_WIDTH)
             return f"{len(entries)} entries"
         case RequestVote(pre_vote=True) | RequestVoteResponse(pre_vote=True) if not scene.shows("pre-votes"):
             return ""

@@ -7,7 +7,7 @@ from algorithms.raft import rules
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import RequestVote, RequestVoteResponse, TimeoutNow
 from nodes.observation import Turn
-from playground.health import ElectionNarrator, Health, cites
+from playground.health import ElectionNarrator, Health, LineKind, cites
 
 
 class RaftNarrator(ElectionNarrator):
@@ -27,4 +27,4 @@ class RaftNarrator(ElectionNarrator):
             is_whole = not isinstance(leader, RaftMachine) or leader.state.log.last_index >= self.timeline.committed
             kind = "committed " if cites(turn, rules.LOST_COMMIT) else "uncommitted " if is_whole else ""
             text = f"{turn.node} replaces its {kind}entries from index {index} onward with the leader's."
-            self.say(text, (turn.node,), Health.DEGRADED, is_outcome=True)
+            self.say(text, (turn.node,), Health.DEGRADED, is_outcome=True, kind=LineKind.ENTRIES_REPLACED)

@@ -1,0 +1,52 @@
+"""The lecture screen of a system with a leader and a replicated log: its keys, its hidden details and its captions."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+
+from playground.health import Detail, Line, LineKind
+from tui.frame.scene import Scene
+from tui.systems.display import LECTURE_HIDES, Lecture, LogAccess
+
+KEYS = {"partition": "", "client_write": "", "heal": "", "kill": ""}
+
+
+def log_lecture(access: LogAccess, *also_hidden: Detail) -> Lecture:
+    """Return the lecture screen of a system whose logs are read through `access`."""
+    return Lecture(keys=KEYS, hidden=LECTURE_HIDES.union(also_hidden), caption=partial(_caption, access))
+
+
+def _caption(access: LogAccess, scene: Scene, results: Sequence[Line]) -> str:
+    """Return the result of the user's write if there is one, or else the service's, with any write that is stranded."""
+    from tui.systems.write_sentences import stranded  # The first screen has no caption.
+
+    own_results = [line for line in results if line.kind is LineKind.USER_WRITE]
+    if own_results:
+        return own_results[-1].text
+
+    state = scene.state
+    if not results and scene.before is None and not scene.writes and state.leader:
+        return (
+            f"Each server keeps a copy of the log. {state.leader} is the leader: it takes the clients' writes. A write "
+            f"is {access.final} once a majority (quorum) of the servers has stored it."
+        )
+
+    text = _result_sentence(scene, results[-1]) if results else scene.sentence
+    stranded_writes = (stranded(write, state, access) for write in reversed(scene.writes))
+    return f"{text} {next(filter(None, stranded_writes), '')}".strip()
+
+
+def _result_sentence(scene: Scene, result: Line) -> str:
+    """Return the result's text. That of an isolated leader would suggest that it accepts no writes."""
+    if result.kind is not LineKind.LEADER_ISOLATED:
+        return result.text
+    leader = result.nodes[0]
+    state = scene.state
+    if all(leadership.node != leader for leadership in state.leaders):
+        return result.text
+    reached = [name for name in state.voters if name == leader or state.servers.talk(leader, name)]
+    return (
+        f"The leader {leader} is cut off (partitioned) from the majority: it reaches only {len(reached)} of "
+        f"{len(state.voters)} servers, including itself. It has not noticed, and still acts as the leader."
+    )
