@@ -58,28 +58,33 @@ DASHBOARD_SETTINGS = (
 )
 """How the preset `dashboard` differs from `side-by-side`, apart from its further services."""
 
-_LOG_IN_LECTURE = (
-    # A few reads during the start show both clients the leader, so the first write goes straight there.
-    "workload.{}.start=250ms",
-    "workload.{}.until=280ms",
-    "workload.{}.kind=closed",
-    "workload.{}.think=10ms",
-    "workload.{}.put=0",
-    "workload.{}.cas=0",
-    # As in the papers, an isolated leader does not step down by itself.
-    "{}.check_quorum=false",
-    # A wider range of timeouts makes split votes rare, so the next leader usually has the next term.
-    "{}.election_timeout_longest=600ms",
-    # The client retries only after an election and a repair of the logs have had time to end.
-    "{}.client.try_timeout=1500ms",
-    "{}.client.request_timeout=5s",
-)
 LECTURE_SETTINGS = (
     # Each workload ends before its first request, so the only requests are the lecturer's.
     *(f"workload.{system}.until=1ms" for system in SIDE_BY_SIDE),
     # The ring:
-    # Raft and Multi-Paxos:
-    *(setting.format(system) for system in ("raft", "paxos") for setting in _LOG_IN_LECTURE),
+    # Raft: a few reads during the start show both clients the leader, so the first write goes straight there.
+    "workload.raft.until=280ms",
+    "workload.raft.kind=closed",
+    "workload.raft.think=10ms",
+    "workload.raft.put=0",
+    # As in the paper, an isolated leader does not step down by itself.
+    "raft.check_quorum=false",
+    # A wider range of timeouts makes split votes rare, so the next leader usually has the next term.
+    "raft.election_timeout_longest=600ms",
+    # A client retries only after an election and a repair of the logs have had time to end.
+    "raft.client.try_timeout=1500ms",
+    "raft.client.request_timeout=5s",
+    # Multi-Paxos, for the same reasons:
+    "workload.paxos.start=250ms",
+    "workload.paxos.until=280ms",
+    "workload.paxos.kind=closed",
+    "workload.paxos.think=10ms",
+    "workload.paxos.put=0",
+    "workload.paxos.cas=0",
+    "paxos.check_quorum=false",
+    "paxos.election_timeout_longest=600ms",
+    "paxos.client.try_timeout=1500ms",
+    "paxos.client.request_timeout=5s",
     # The broker:
 )
 """How the quiet cluster of `playground play --present` differs from `side-by-side`, apart from its further services."""
