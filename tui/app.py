@@ -519,7 +519,8 @@ class ScriptComments(NamedTuple):
         """Return the notes that a recording has stored; None if it has none."""
         if origin is None or not origin.notes:
             return None
-        return cls(Preface(), [Caption(note.at, note.commands, visible(note.text)) for note in origin.notes])
+        notes = [Caption(note.at, note.commands, visible(note.text), note.markup) for note in origin.notes]
+        return cls(Preface(), notes)
 
 
 class _Cluster(NamedTuple):

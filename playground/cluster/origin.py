@@ -45,12 +45,14 @@ class SavedCheck(Struct, frozen=True):
     at: Instant | None = None
 
 
-class SavedNote(Struct, frozen=True):
+class SavedNote(Struct, frozen=True, omit_defaults=True):
     """A note of the user or a caption of a script, with its instant (us) and the number of commands before it."""
 
     at: Instant
     commands: Natural
     text: str
+    markup: tuple[str, ...] = ()
+    """The comment lines with its question and its directives."""
 
 
 class PackedLines(Struct, frozen=True):

@@ -26,6 +26,8 @@ from playground.io.folders import state_folder
 from playground.runner.run import played
 from playground.scripts.files.scenario import load, read_file
 from playground.scripts.files.script_comments import commentary_of, tiles_in
+from playground.teaching.lessons.player import decided_bets
+from playground.teaching.walkthroughs import walkthrough_of
 from playground.teaching.walkthroughs.stops import stops_at
 from tui.app import PlaygroundApp, play
 from tui.dialogs.waiting import Waiting
@@ -283,6 +285,48 @@ def test_a_command_and_a_note_in_the_middle_of_a_script_are_saved_with_the_rest_
     first, *others = comments_of(WALKTHROUGH)[-1]
     assert comments_of(script)[-1] == [first, (1_400_000, "Mine."), *others]
     assert "pear" in script
+
+
+QUESTION = "# ```predict\n# Up?\n# - Yes. {up(old)}\n#   why Not\n#     killed.\n# - No. {not up(old)}\n# ```\n"
+ASKING = f"""\
+set services=["ring", "raft"]
+set nodes=3
+let old = leader(raft)
+# zoom: raft
+# A crash.
+{QUESTION}kill old
+wait 20ms
+{QUESTION}restart old
+"""
+
+
+def questions_of(script):
+    """Return each question of a script with its answer, and the tiles of its scene."""
+    lesson = walkthrough_of(script).lesson
+    return [(bet.asked, bet.truths, lesson.pages[bet.page].focus.tiles) for bet in decided_bets(lesson).values()]
+
+
+ANSWERED_AT_THE_END = f"""\
+set services=["raft"]
+set nodes=3
+{QUESTION.replace("old", "n1")}wait 500ms
+kill n1
+wait 100ms
+"""
+
+
+@pytest.mark.parametrize("script", [ASKING, ANSWERED_AT_THE_END], ids=["names", "end"])
+@pytest.mark.parametrize(("opening", "line"), [("play", "go 200ms"), ("play", "go 9s"), ("open", "note")])
+def test_a_script_that_is_saved_again_has_its_questions_and_their_answers(user, script, opening, line):
+    async def actions(app, pilot):
+        answer(app, line)
+        answer(app, "save again.chaos")
+        app.exit(0)
+
+    Path("a.chaos").write_text(script)
+    user(actions)
+    OPENINGS[opening]()
+    assert questions_of(Path("again.chaos").read_text()) == questions_of(script)
 
 
 CHECKED = """\

@@ -101,7 +101,7 @@ async def test_results_precede_the_next_caption_and_leave_when_the_run_continues
         assert [passage.text for passage in slides_of(player)[0].passages] == ["Reading."]
         await reader.settle()
         assert reader.sees.index("At 1.5 s: get seat") < reader.sees.index("Result:")
-        assert "Next" in reader.footer
+        assert player.stage is Stage.OVER
 
 
 async def test_the_footer_offers_enter_only_when_it_works(monkeypatch):

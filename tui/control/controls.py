@@ -73,7 +73,7 @@ class Controls:
         node_menu = NodeMenu(playback, selection, self.faults, self.menus, self.key_names, self.press)
         growth = Growth(playback, selection, voice)
         self.travel = Travel(playback, selection, voice, self.jobs, self.menus)
-        console.readers += [self.travel.read, NoteControl(playback, self.key_names).read]
+        console.readers += [self.travel.read, NoteControl(playback, self.viewpoint).read]
         self.playback.selected_service = lambda: self.selection.service
         breakpoints = BreakpointControl(playback, selection, voice, self.menus, console)
         self.following = FollowControl(playback, selection, voice, self.travel, self.jobs, console, self._marked_cell)

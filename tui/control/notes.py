@@ -3,22 +3,25 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 
 from playground.cluster import read_command
 from playground.debugger.time_travel import Caption
 from playground.io import BadInput, visible
 from tui.control.playback import Playback
+from tui.dashboard import layout
+from tui.dashboard.picture import Viewpoint
 
 _QUOTED = re.compile(r'"([^"]*)"')
+_QUESTION = "(a question)"
+"""Stands for the text of a script's question that has no caption."""
 
 
 class NoteControl:
     """A reader of console lines. Notes are not recorded, so they leave the run's digest as it is."""
 
-    def __init__(self, playback: Playback, keys: Mapping[str, str]) -> None:
+    def __init__(self, playback: Playback, view: Viewpoint) -> None:
         self._playback = playback
-        self._keys = keys
+        self._view = view
 
     def read(self, line: str) -> str | None:
         """Add or list the notes, and return the response; None for any other line. Raises BadInput."""
@@ -38,7 +41,7 @@ class NoteControl:
 
     def _add(self, text: str) -> str:
         from playground.debugger.sharing import header_of
-        from playground.scripts.files import MOST_CAPTIONS
+        from playground.scripts.files import MOST_CAPTIONS, ZOOM
 
         run = self._playback.run
         branch = run.branches.current
@@ -50,19 +53,21 @@ class NoteControl:
                 "start from the dashboard or from a chaos script"
             )
 
-        note = Caption(run.now, len(run.session.interventions), text)
+        is_enlarged = self._view.zoom == layout.TILE and len(run.session.spec.services) > 1
+        markup = (f"{ZOOM} {self._view.service}",) if is_enlarged else ()
+        note = Caption(run.now, len(run.session.interventions), text, markup)
         branch.add_caption(note)
         run.branches.unsaved_notes[note] = branch
-        how_to_save = f'enter "save FILE.chaos", or press Esc and then {self._keys["save"]}'
+        how_to_save = f'enter "save FILE.chaos", or press Esc and then {self._view.keys["save"]}'
         return f"Added a note at {run.now / 1e6:.3f} s. To save the walkthrough, {how_to_save}."
 
     def _list(self) -> str:
         branch = self._playback.run.branches.current
         lines = [format_note(note) for note in branch.captions]
-        lines += (f"later    {caption.text}" for caption in branch.upcoming)
+        lines += (f"later    {caption.text or _QUESTION}" for caption in branch.upcoming)
         return "\n".join(lines) or 'This branch has no notes. Add one, as in "note Now the leader crashes."'
 
 
 def format_note(note: Caption) -> str:
     """Format a note with its time, as one line of a list."""
-    return f"{note.at / 1e6:.3f} s  {visible(note.text)}"
+    return f"{note.at / 1e6:.3f} s  {visible(note.text) or _QUESTION}"

@@ -13,7 +13,7 @@ from playground.debugger.sharing import (
     PlacedStep,
     Preface,
     UpcomingCaption,
-    checks_in,
+    depends_on_whole_run,
     history_of,
     in_order,
     placed_steps,
@@ -70,7 +70,9 @@ class Draft(NamedTuple):
         preface = run.branches.preface
         draft = cls(recording_of(run, branch), tiles, tuple(branch.captions), preface)
         scenario = preface.scenario
-        if scenario is None or runs_user_code(draft.recording) or not (branch.upcoming or checks_in(scenario)):
+        if scenario is None or runs_user_code(draft.recording):
+            return draft
+        if not (branch.upcoming or depends_on_whole_run(scenario)):
             return draft
         return draft._replace(source=_Source(scenario, branch.spec, dict(branch.typed)))
 
@@ -98,7 +100,7 @@ class Draft(NamedTuple):
     def completed(self) -> Draft:
         """Simulate the script, to add its checks and the captions that are still to come. Call this in a job."""
         source = self.source
-        if source is None or not (source.is_unfinished or checks_in(source.scenario)):
+        if source is None or not (source.is_unfinished or depends_on_whole_run(source.scenario)):
             return self
         script = source.play(self.recording)
         draft = self._with_rest(source, script) if source.is_unfinished else self._before_settling(source, script)

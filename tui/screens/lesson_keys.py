@@ -412,7 +412,8 @@ class LessonControl:
             self.view.turn(-1)
             return
 
-        if is_running or self.player.is_explaining or self.player.stage is Stage.OVER:
+        is_at_score = self.player.stage is Stage.OVER and not self.player.lesson.is_walkthrough
+        if is_running or self.player.is_explaining or is_at_score:
             self.player.turn_to(self._page)
         elif self._page:
             self.player.back()

@@ -50,7 +50,15 @@ from tui.views.dashboard import DashboardView
 from tui.views.guidance import TILES, TIME
 from tui.views.lesson_layout import LOWER_PANE, TUTOR, room_for_pane
 from tui.views.lesson_pane import paint_pane, pane_of, pane_rows
-from tui.views.lesson_stage import choose_pane, hide_details, hide_for_step, spotlight_of, staging_of, staging_of_step
+from tui.views.lesson_stage import (
+    choose_pane,
+    hide_details,
+    hide_for_step,
+    service_of,
+    spotlight_of,
+    staging_of,
+    staging_of_step,
+)
 from tui.widgets.part import Part
 from tui.widgets.tutor import Captions, Passages, Tutor
 
@@ -222,7 +230,8 @@ class LessonView:
             # The modulo turns a `first_slide` of -1 into the last index.
             self.index = min(run.taught.first_slide, len(self._slides) - 1) % len(self._slides)
             run.taught.first_slide = 0
-        if (is_new_page or player.scene is not self._scene) and player.stage is not Stage.OVER:
+        has_page = player.stage is not Stage.OVER or player.lesson.is_walkthrough  # Its ending is a page.
+        if (is_new_page or player.scene is not self._scene) and has_page:
             self._aim_at_page()
         self._scene = player.scene
 
@@ -344,7 +353,7 @@ class LessonView:
     def _follow_commands(self) -> None:
         """Return to the present after a new command, and select the service of the latest new request.
 
-        The selection stays if the page names a service and its script is running.
+        While the page's script is running, the selection stays on the service or the tiles that the page names.
         """
         commands = self.run.session.interventions
         new_commands = commands[self._seen_command_count :]
@@ -352,11 +361,12 @@ class LessonView:
         if new_commands:
             self._board.camera.past = None
 
-        is_service_fixed = self.player.page.focus.service and self.player.is_running
+        focus = self.player.page.focus
+        is_service_fixed = (focus.service or focus.tiles) and self.player.is_running
         for intervention in reversed(new_commands):
             command = parse(intervention.text)
             if isinstance(command, Ask):  # A client's request, as opposed to a fault.
-                if command.service and not is_service_fixed:
+                if command.service and (command.service in focus.tiles or not is_service_fixed):
                     self._selection.select_service(command.service)
                 return
 
@@ -367,11 +377,11 @@ class LessonView:
         board = self._board
         view = board.viewpoint
 
-        selection.select_service(focus.service or selection.service)
+        selection.select_service(service_of(focus, focus.service or selection.service))
         selection.filter = focus.events
         selection.is_on_node = False
         choose_pane(view, self.player)
-        board.tile_choice.wanted = (focus.tiles or tuple(self.run.log.services)) if focus.pane == "overview" else ()
+        board.tile_choice.wanted = focus.tiles or (tuple(self.run.log.services) if focus.pane == "overview" else ())
         if focus.node is not None:
             selection.node = self.player.scene.node(focus.node) or selection.node
 

@@ -25,7 +25,15 @@ from tui.views import lesson_layout
 from tui.views.events import excerpt_of, without_details
 from tui.views.lesson_frames import FRAME, Album, Frame, FramePainter
 from tui.views.lesson_pane import pane_of
-from tui.views.lesson_stage import choose_pane, hide_details, hide_for_step, spotlight_of, staging_of, staging_of_step
+from tui.views.lesson_stage import (
+    choose_pane,
+    hide_details,
+    hide_for_step,
+    service_of,
+    spotlight_of,
+    staging_of,
+    staging_of_step,
+)
 
 SLOW_FRAMES = 24
 """The number of frames after which a run starts to speed up."""
@@ -78,7 +86,7 @@ class LessonCamera:
         view = self._view
         focus = player.page.focus
         self.follow(player)
-        view.service = focus.service or view.service
+        view.service = service_of(focus, focus.service or view.service)
         if focus.node is not None:
             view.node = player.scene.node(focus.node) or view.node
         choose_pane(view, player)
@@ -113,7 +121,7 @@ class LessonCamera:
         requests = [command for command in new_commands if isinstance(command, Ask)]
         is_service_fixed = player.page.focus.service and player.is_running
         if requests and not is_service_fixed:
-            self._view.service = requests[-1].service or self._view.service
+            self._view.service = service_of(player.page.focus, requests[-1].service or self._view.service)
 
     def _stage(self, player: LessonPlayer, slide: Slide) -> None:
         hide_details(self._view, player, slide)

@@ -36,6 +36,11 @@ def choose_pane(view: Viewpoint, player: LessonPlayer) -> None:
     view.diagram = diagram_of(player) if pane == "diagram" else None
 
 
+def service_of(focus: Focus, wanted: str) -> str:
+    """Return the service to select. One that is not among a page's own tiles would displace one of them."""
+    return wanted if not focus.tiles or wanted in focus.tiles else focus.tiles[0]
+
+
 def spotlight_of(focus: Focus, service: str, node: str) -> Spotlight:
     """Return what a page points at, given the `service` and the `node` that are selected on it."""
     if focus.key:
@@ -71,7 +76,8 @@ def staging_of(player: LessonPlayer, slide: Slide, later: int) -> Staging:
     say = player.say
     scenes = last_scenes(player)
     total = scenes[-1]
-    place = total if player.stage is Stage.OVER else scenes[player.number] - later
+    is_past_last_page = player.stage is Stage.OVER and not lesson.is_walkthrough
+    place = total if is_past_last_page else scenes[player.number] - later
     if player.is_explaining:  # Its answers count as the first slides of the next page.
         place += len(player.decided)
     named = mentions_in(slide.subject, player.scene.session)

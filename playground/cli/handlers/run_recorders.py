@@ -77,7 +77,7 @@ class Recorders:
 
         assert self.origin is not None, "--save was given, and nothing was recorded"
         captions = commentary_of(run.scenario.script_text).captions if run.has_ended else ()
-        notes = tuple(SavedNote(*stop.position, stop.text) for stop in stops_at(captions, run))
+        notes = tuple(SavedNote(*stop.position, stop.text, stop.comment.markup) for stop in stops_at(captions, run))
         return save(run.recording, msgspec.structs.replace(self.origin.origin(run, result), notes=notes)) + b"\n"
 
     def origin_after_error(self, run: Run, error: Exception) -> Origin:

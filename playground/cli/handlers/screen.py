@@ -186,5 +186,5 @@ def _show_finished(scenario: Scenario) -> int:
         run = played(scenario, recorder.observers)
     origin = recorder.origin(run, run.result())
     stops = stops_at(commentary_of(scenario.script_text).captions, run)
-    captions = [Caption(*stop.position, stop.text) for stop in stops]
+    captions = [Caption(*stop.position, stop.text, stop.comment.markup) for stop in stops]
     return show(recording=run.recording, origin=origin, comments=ScriptComments(Preface.of(scenario), captions))

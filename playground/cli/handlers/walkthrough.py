@@ -14,7 +14,7 @@ from algorithms.machine import counted
 from playground.debugger.sharing import script_in
 from playground.io import BadInput, inform, read_text, showing_progress, visible, warn
 from playground.model.catalogue import system_called
-from playground.scripts.files import SCRIPT_SUFFIX, SCRIPTS, source_of
+from playground.scripts.files import LECTURES, SCRIPT_SUFFIX, SCRIPTS, source_of
 from playground.teaching.lessons import HOME, Course, Flaw, LessonSession, Proof
 
 if TYPE_CHECKING:
@@ -38,6 +38,8 @@ def are_scripts(course: Course, words: Sequence[str], *, may_be_topic: bool) -> 
     is_example = word in SCRIPTS and course.folder == HOME
     if course.has(word) or system_called(word) or not (is_example or os.path.isfile(word)):
         return False
+    if is_example and word in LECTURES:  # The list recommends them by this name.
+        return True
     return not (may_be_topic and any(hit.is_on_topic for hit in course.search(word)))
 
 
@@ -60,7 +62,7 @@ def open_script(name: str, options: dict[str, Any], *, is_export: bool) -> Lesso
             warn(f"the script does not pass, and its walkthrough ends with that verdict: {failure}")
     if _is_link(name):  # The other warnings are for its sender.
         return WalkthroughSession(walkthrough, "LINK")
-    for warning in walkthrough.warnings:
+    for warning in (*walkthrough.warnings, *walkthrough.questions.flaws):
         inform(f"{visible(name)}, {warning}")
     if ignored := walkthrough.ignored_comments:
         count = counted(len(ignored), "comment")
@@ -74,14 +76,14 @@ def open_script(name: str, options: dict[str, Any], *, is_export: bool) -> Lesso
 
 @showing_progress("Verifying")
 def check_script(name: str, options: dict[str, Any]) -> Proof:
-    """Check that a script's run passes, and that no caption stands too early. The captions' text is not verified."""
+    """Check that a script's run passes and answers each question, and that no caption stands too early."""
     walkthrough = _read(name, options, compares=False)
     lesson = walkthrough.lesson
-    flaws = list(walkthrough.failures)
+    flaws = [*walkthrough.failures, *walkthrough.questions.flaws]
     advice = sorted((*walkthrough.warnings, *walkthrough.ignored_comments), key=lambda flaw: flaw.line)
     if walkthrough.has_own_text and not walkthrough.has_expectations:
         advice.append(Flaw(0, 'the captions are not verified; add an "expect" step for each claim', []))
-    return Proof(lesson.name, lesson.cover.title, not flaws, [lesson.seed], [], flaws, advice)
+    return Proof(lesson.name, lesson.cover.title, not flaws, [lesson.seed], walkthrough.questions.seen, flaws, advice)
 
 
 @showing_progress("Preparing the walkthrough")

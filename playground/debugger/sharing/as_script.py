@@ -188,7 +188,7 @@ def _captioned_steps(run: Recording, captions: Inserts) -> Iterator[str]:
                 yield f"{caption.text}\n"
                 now += caption.duration
             else:
-                yield as_comment(caption.text)
+                yield as_comment(caption.text, caption.markup)
 
         if command is None or (own_captions and own_captions[-1].at < end):
             yield _wait(end - now)

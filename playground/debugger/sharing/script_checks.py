@@ -27,8 +27,20 @@ class PlacedStep(NamedTuple):
 
 
 def checks_in(scenario: Scenario) -> list[Line]:
-    """Return the steps that check or report something."""
-    return [line for line in scenario.lines if isinstance(line.step, Expect | ExpectFor | WaitUntil | Sometimes | Show)]
+    """Return the steps that check or report something, and the `let` steps if a question may use their names."""
+    kinds: tuple[type, ...] = (Expect, ExpectFor, WaitUntil, Sometimes, Show)
+    if _has_questions(scenario):
+        kinds += (Let,)
+    return [line for line in scenario.lines if isinstance(line.step, kinds)]
+
+
+def depends_on_whole_run(scenario: Scenario) -> bool:
+    """Return whether a script has checks or questions, whose results change if it is cut short or extended."""
+    return bool(checks_in(scenario)) or _has_questions(scenario)
+
+
+def _has_questions(scenario: Scenario) -> bool:
+    return any(comment.question for comment in commentary_of(scenario.script_text).captions)
 
 
 def placed_steps(scenario: Scenario, script: Script, run: Recording, notes: Sequence[Caption]) -> list[PlacedStep]:
@@ -50,7 +62,8 @@ def placed_steps(scenario: Scenario, script: Script, run: Recording, notes: Sequ
         if step.line in closing:  # It covers the whole run, and is evaluated again after the settle phase.
             step = step._replace(at=run.until, commands=len(run.interventions))
         placed.append(step)
-    has_checks = not all(isinstance(step.line.step, Let) for step in placed)
+    checks = {line.number for line in checks_in(scenario)}
+    has_checks = any(step.line.number in checks for step in placed)
     return placed if has_checks else []
 
 
@@ -61,11 +74,12 @@ def history_of(commands: Sequence[Intervention]) -> list[tuple[int, str]]:
 
 def in_order(scenario: Scenario, notes: Sequence[Caption], steps: Sequence[PlacedStep]) -> list[Caption | PlacedStep]:
     """Merge notes and steps. At one position, they keep the order of the script, and the user's own notes come last."""
-    lines = {comment.text: comment.line for comment in commentary_of(scenario.script_text).captions}
+    captions = commentary_of(scenario.script_text).captions
+    lines = {(comment.text, comment.markup): comment.line for comment in captions}
     after_all = len(scenario.script_text)
 
     def position(item: Caption | PlacedStep) -> tuple[int, int, int]:
-        line = item.line.number if isinstance(item, PlacedStep) else lines.get(item.text, after_all)
+        line = item.line.number if isinstance(item, PlacedStep) else lines.get((item.text, item.markup), after_all)
         return item.at, item.commands, line
 
     return sorted([*notes, *steps], key=position)

@@ -17,6 +17,7 @@ class UpcomingCaption(NamedTuple):
 
     step: int | None
     text: str
+    markup: tuple[str, ...] = ()
 
     def position_in(self, script: Script, typed: Collection[int]) -> tuple[int, int] | None:
         """Return its instant (us) and the number of commands before it, or None if the script has not reached it.
@@ -51,7 +52,7 @@ def upcoming_captions(scenario: Scenario) -> list[UpcomingCaption]:
     captions = []
     for comment in commentary_of(scenario.script_text).captions:
         steps_below = (index for index, line in enumerate(scenario.lines) if line.number > comment.line)
-        captions.append(UpcomingCaption(next(steps_below, None), comment.text))
+        captions.append(UpcomingCaption(next(steps_below, None), comment.text, comment.markup))
     return captions
 
 

@@ -32,6 +32,8 @@ class Caption(NamedTuple):
     at: int
     commands: int
     text: str
+    markup: tuple[str, ...] = ()
+    """The comment lines with its question and its directives, which only a walkthrough interprets."""
 
 
 @dataclass(eq=False)
@@ -79,7 +81,8 @@ class Branch:
             position = self.upcoming[0].position_in(self.script, self.typed)
             if position is None:
                 break
-            self.add_caption(Caption(*position, self.upcoming.pop(0).text))
+            reached = self.upcoming.pop(0)
+            self.add_caption(Caption(*position, reached.text, reached.markup))
 
     def add_caption(self, caption: Caption) -> None:
         """Insert a note after all others with the same or an earlier position."""

@@ -17,6 +17,7 @@ lazy from .built_in import (
     EXAMPLES,
     HANDOUT,
     LABS,
+    LECTURES,
     RULES,
     SCRIPT_SUFFIX,
     SCRIPTS,
@@ -41,7 +42,17 @@ lazy from .compared_designs import (
 lazy from .estimate import announce_cost, estimate_of, reject_oversized
 lazy from .listing import entry_of, example_list, scenario_list
 lazy from .scenario import SETTLE, Expectations, Scenario, load, read_file, read_scenario, script_scenario
-lazy from .script_comments import MOST_CAPTIONS, Comment, Commentary, as_comment, commentary_of, tiles_comment, tiles_in
+lazy from .script_comments import (
+    HIDE,
+    MOST_CAPTIONS,
+    ZOOM,
+    Comment,
+    Commentary,
+    as_comment,
+    commentary_of,
+    tiles_comment,
+    tiles_in,
+)
 lazy from .script_header import SETTLE_KEY
 lazy from .single_fault import (
     FAULT,

@@ -17,11 +17,14 @@ SUFFIX = ".toml"
 SCRIPT_SUFFIX = ".chaos"
 QUESTION_MARKS = ("?", "？", "؟", "\N{GREEK QUESTION MARK}")
 """The question marks of Latin, Chinese or Japanese, Arabic and Greek script."""
+_QUESTION_FENCE = re.compile(r"`{3,}+ ?(pre[cdit]{2,5}\w{0,3}|quiz)", re.IGNORECASE)
 
 # Files in the folder of a lab.
 HANDOUT = "README.md"
 RULES = "rules.py"
 
+LECTURES = ("join-a-ring", "overwritten-write", "add-consumer")
+"""The examples that explain one idea at a time, with questions for `playground learn`."""
 TOPICS = {
     "Ring, Raft and Kafka": ("one-crash", "network-partition", "add-node", "random-faults"),
     "The hash ring": ("hash-mod-n", "virtual-nodes", "allocated-tokens", "stale-reads", "store-a-file"),
@@ -33,7 +36,7 @@ TOPICS = {
         "replace-member",
         "raft-or-paxos",
     ),
-    "Kafka": ("acks", "add-consumer", "rolling-deploy", "rolling-restart", "two-topics", "zone-outage"),
+    "Kafka": ("acks", "rolling-deploy", "rolling-restart", "two-topics", "zone-outage"),
     "Load and overload": (
         "scale-out",
         "lose-a-node",
@@ -43,6 +46,7 @@ TOPICS = {
         "stop-retry-storm",
     ),
     "Locks and load balancing": ("paused-lock-holder", "slow-worker"),
+    "Lectures with questions (playground learn NAME)": LECTURES,
 }
 EXAMPLES = tuple(chain.from_iterable(TOPICS.values()))
 """The built-in chaos scripts, in the order of the list. Each asks one question, and is meant to be copied."""
@@ -80,6 +84,11 @@ def comment_text(line: str) -> str:
     return " ".join(text.lstrip("#").split())
 
 
+def opens_question(text: str) -> bool:
+    """Return whether the text of a comment is the opening fence of a question, which may be misspelt."""
+    return _QUESTION_FENCE.fullmatch(text) is not None
+
+
 def join_lines(first: str, second: str) -> str:
     """Join two lines of a paragraph. Chinese and Japanese have no spaces between words."""
     if all(east_asian_width(character) in ("W", "F") for character in first[-1:] + second[:1]):
@@ -105,7 +114,8 @@ def question_of(script: str) -> tuple[str, str]:
         return "", ""
     block = takewhile(lambda line: line.lstrip().startswith("#"), script.split("\n")[title_line - 1 :])
     title, *others = (comment_text(line) for line in block if not line.startswith(SIGNATURE))
-    return title, reduce(join_lines, (text for text in others if any(map(str.isalnum, text))), "")
+    prose = takewhile(lambda text: not opens_question(text), others)
+    return title, reduce(join_lines, (text for text in prose if any(map(str.isalnum, text))), "")
 
 
 def lab_rules(part: str) -> list[Path]:

@@ -1,16 +1,18 @@
 """Reads the captions in a chaos script's comments, and writes a text as such a comment.
 
-A *block* is a sequence of adjacent lines that have only a comment. docs/guide/walkthroughs.md has the rules.
+A *block* is a sequence of adjacent lines that have only a comment. A caption may have a question in a fence, and
+*directives* on what its scene shows. Both are only collected here, so that an error in them concerns no command but
+`playground learn`. docs/guide/walkthroughs.md has the rules.
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import NamedTuple
 from unicodedata import east_asian_width
 
 from playground.io import SIGNATURE, brief, visible
-from playground.scripts.files.built_in import QUESTION_MARKS, comment_text, join_lines, title_line_of
+from playground.scripts.files.built_in import QUESTION_MARKS, comment_text, join_lines, opens_question, title_line_of
 from playground.scripts.files.chaos_script import has_valid_syntax
 from playground.scripts.files.script_header import NumberedText, is_header_line
 
@@ -19,6 +21,12 @@ MOST_CAPTIONS = 500
 QUOTE = "> "
 """Starts a comment that is a caption whatever follows."""
 
+ZOOM = "zoom:"
+"""Starts the directive that names the one service whose tile a scene shows."""
+HIDE = "hide:"
+"""Starts the directive that names the details to omit from its scene on."""
+
+_CLOSING_FENCE = re.compile(r"`{3,}")
 _LABEL = re.compile(r"[a-z][\w-]*:")
 """The start of a directive for another tool, or of a command with its service."""
 _TILES = re.compile(r"#+\s*tiles:(.*)")
@@ -31,6 +39,15 @@ class Comment(NamedTuple):
 
     line: int
     text: str
+    """Empty for a question that follows no caption."""
+    directives: tuple[NumberedText, ...] = ()
+    question: tuple[NumberedText, ...] = ()
+    """The lines from the opening fence to the closing one or, if that is missing, to the end of the block."""
+
+    @property
+    def markup(self) -> tuple[str, ...]:
+        """The directives and the question, for `as_comment`."""
+        return tuple(text for _, text in (*self.directives, *self.question))
 
 
 class IgnoredComment(NamedTuple):
@@ -68,9 +85,13 @@ def commentary_of(source: str) -> Commentary:
         last_line, _ = block[-1]
         paragraphs, skipped = _read_block([line for line in block if line[0] != title_line])
         ignored += skipped
-        if first_line <= max(first_text_line, title_line) or last_line + 1 < header_start:
-            opening += paragraphs
-        elif first_line > header_end:
+        is_opening = first_line <= max(first_text_line, title_line) or last_line + 1 < header_start
+        # A question is never dropped, so one above a setting stops before the first step.
+        asking = next((index for index, comment in enumerate(paragraphs) if comment.question), None)
+        if is_opening:
+            opening += paragraphs[:asking]
+            captions += paragraphs[asking:] if asking is not None else []
+        elif first_line > header_end or asking is not None:
             captions += paragraphs
         else:
             skipped_lines = {comment.line for comment in skipped}
@@ -84,20 +105,24 @@ def commentary_of(source: str) -> Commentary:
     # Without a title or a header, the first block of a captioned script is the caption of its first step.
     if captions and not title_line and not header_end:
         return Commentary([], [*opening, *captions], sorted(ignored))
+    misplaced = {directive for comment in opening for directive in comment.directives}
+    misplaced -= {directive for comment in captions for directive in comment.directives}
+    reason = "is ignored in the introduction, which has the picture of the first caption"
+    ignored += [IgnoredComment(number, f'the comment "{brief(text)}" {reason}') for number, text in misplaced]
     return Commentary([comment.text for comment in opening], captions, sorted(ignored))
 
 
-def as_comment(text: str) -> str:
+def as_comment(text: str, markup: Sequence[str] = ()) -> str:
     """Format any text as lines that are read back as one caption, wherever they stand below a script's header.
 
-    White space is collapsed, and control characters are escaped. The result is empty for a blank text.
+    White space is collapsed, and control characters are escaped. The result is empty for a blank text without `markup`.
     """
     text = visible(" ".join(text.split()))
-    if not text:
-        return ""
-    if text.startswith(QUOTE.strip()) or f"# {text}".startswith(SIGNATURE) or _why_not_prose(text):
+    looks_like_markup = text.startswith(QUOTE.strip()) or f"# {text}".startswith(SIGNATURE) or opens_question(text)
+    if text and (looks_like_markup or _why_not_prose(text)):
         text = QUOTE + text
-    return f"\n# {text}\n"  # The blank line separates it from a comment above.
+    lines = "".join(f"# {visible(line)}\n" for line in (text, *markup) if line)
+    return f"\n{lines}" if lines else ""  # The blank line separates it from a comment above.
 
 
 def tiles_comment(services: Sequence[str]) -> str:
@@ -117,10 +142,20 @@ def _read_block(block: Sequence[NumberedText]) -> tuple[list[Comment], list[Igno
     """Return the captions in a block, and its ignored lines. A line that is not prose separates two captions."""
     captions: list[Comment] = []
     ignored: list[IgnoredComment] = []
+    directives: list[NumberedText] = []
     paragraph = ""
-    for number, line in block:
+    lines = iter(block)
+    for number, line in lines:
         text = visible(comment_text(line))
         if _is_markup(line):
+            paragraph = ""
+        elif opens_question(text):
+            if not captions or captions[-1].question:
+                captions.append(Comment(number, ""))
+            captions[-1] = captions[-1]._replace(question=((number, text), *_rest_of_question(line, lines)))
+            paragraph = ""
+        elif not _ends_sentence(text, paragraph) and text.startswith((ZOOM, HIDE)):
+            directives.append((number, text))
             paragraph = ""
         elif not _ends_sentence(text, paragraph) and (reason := _why_not_prose(text)):
             ignored.append(_ignore(number, line, f'{reason}; to show it, start it with "# {QUOTE}"'))
@@ -131,7 +166,28 @@ def _read_block(block: Sequence[NumberedText]) -> tuple[list[Comment], list[Igno
         else:
             paragraph = text.removeprefix(QUOTE)
             captions.append(Comment(number, paragraph))
-    return captions, ignored
+
+    if not captions:
+        reason = "is ignored because no caption adjoins it"
+        ignored += [IgnoredComment(number, f'the comment "{brief(text)}" {reason}') for number, text in directives]
+    return [caption._replace(directives=tuple(directives)) for caption in captions], ignored
+
+
+def _rest_of_question(opening: str, lines: Iterator[NumberedText]) -> Iterator[NumberedText]:
+    """Take the lines up to the closing fence. They keep their indentation, which continues the line above."""
+    margin = _indentation(opening)
+    for number, line in lines:
+        text = visible(line.lstrip("#").strip())
+        if text:
+            yield number, f"  {text}" if _indentation(line) > max(margin, 1) else text
+        if _CLOSING_FENCE.fullmatch(text):
+            return
+
+
+def _indentation(line: str) -> int:
+    """Return the number of columns between the `#` of a comment line and its text."""
+    text = line.lstrip("#").expandtabs()
+    return len(text) - len(text.lstrip())
 
 
 def _ignore(number: int, line: str, reason: str) -> IgnoredComment:

@@ -37,6 +37,8 @@ class StepStart(NamedTuple):
     at: int
     commands: int
     shown: int
+    names: dict[str, Group]
+    """The names of nodes that were defined by then."""
 
 
 class ScriptState:
@@ -113,7 +115,8 @@ class ScriptState:
 
     def note_start(self) -> None:
         """Record that the current step starts now."""
-        self.starts[len(self.ended_at)] = StepStart(self.now, len(self.session.interventions), len(self.shown))
+        start = StepStart(self.now, len(self.session.interventions), len(self.shown), dict(self.names))
+        self.starts[len(self.ended_at)] = start
 
     def note_followed(self, line: Line, action: StepAction) -> None:
         """This command of a followed step is about to be given."""

@@ -10,9 +10,9 @@ Start with `lesson`, then read `player`. Nothing here knows the screen.
 
 # mypy: implicit-reexport
 lazy from .attempt import GOAL_POINTS
-lazy from .blocks import EDGE, Block, front_matter, split_into_blocks
+lazy from .blocks import EDGE, Block, Written, front_matter, split_into_blocks
 lazy from .catalogue import HOME, Phrases, drift, template, translated_labels
-lazy from .check import Flaw, Proof, prove
+lazy from .check import Flaw, Proof, prove, prove_questions
 lazy from .experiment import Experiment
 lazy from .glossary import general_terms, terms_in, terms_of
 lazy from .grading import LARGEST, Grade, grade, named_edition
@@ -30,6 +30,7 @@ lazy from .progress import LessonSession, ProgressStore, as_csv, rows
 lazy from .sheet import diagram_of, free_play, in_english, moment_of, question, sheet_of, steps_of
 lazy from .showing import PRESSABLE, first_command
 lazy from .slides import Slide, in_one_paragraph, last_scenes, slides_of, text_slides
+lazy from .tasks import Place, predict
 lazy from .text import list_text, opening, table_text, text_of
 lazy from .vocabulary import forms_in
 lazy from .walk import step_passage, walked_service

@@ -1,7 +1,7 @@
 """Proves a lesson: plays it headless under several seeds, and verifies everything that it says.
 
-A question must be a real one. Its conditions depend on the cluster, what is true changes during the run behind it, and
-each counter-run makes another option come true. A goal is false before its solution and true after it, and no wrong
+A question must be a real one. Its conditions depend on the cluster, exactly one option is true after the run behind it,
+and each counter-run makes another option come true. A goal is false before its solution and true after it, and no wrong
 solution reaches it.
 """
 
@@ -16,12 +16,13 @@ from msgspec.structs import replace
 from playground.cluster import Session, crash_handler
 from playground.io import BadInput
 from playground.language import write_command, write_condition
-from playground.model import Both, Call, Condition, Either, Negation, Spec, ValueComparison, Word, asks
+from playground.model import Both, Call, Condition, Either, Negation, Spec, ValueComparison, Word, asks, check_budget
 from playground.scripts.conditions import Value, calls_in, explain, explain_impossible, named
 from playground.teaching.lessons.lesson import CounterRun, DeadEnd, Demonstration, Goal, Lesson, Page, Setup
+from playground.teaching.lessons.overtaking import overtaken_requests
 from playground.teaching.lessons.parser import SEEDS
 from playground.teaching.lessons.player import LessonPlayer, Stage
-from playground.teaching.lessons.prediction import NO_IDEA, option_of, truths
+from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, truths
 from playground.teaching.lessons.scene import Opener, Scene, attempted, breach, scene_at
 from playground.teaching.lessons.sheet import sheet_of
 from playground.teaching.lessons.walk import flaw_of_walk
@@ -91,6 +92,15 @@ def prove(lesson: Lesson, seeds: int = SEEDS) -> Proof:
     return checker.proof
 
 
+def prove_questions(lesson: Lesson) -> Proof:
+    """Play a walkthrough once, and verify that its run gives each question exactly one answer."""
+    checker = _Checker(lesson)
+    checker.play(lesson.seeds[0], bet=0)
+    for page in lesson.pages:
+        checker.refuse_constants(page)
+    return checker.proof
+
+
 @contextmanager
 def guarded(setup: Setup) -> Iterator[Opener]:
     """An opener, whose newest session is saved if an exception ends the block. Raises RunFailed then."""
@@ -124,6 +134,7 @@ class _Checker:
         self.dead_ends_seen: set[DeadEnd] = set()
         self.seed: int | None = None
         self._flaws: dict[tuple[int, str], Flaw] = {}
+        self._advised: set[str] = set()
 
     def flaw(self, line: int, sentence: str, details: str = "") -> None:
         """Record a flaw once for all seeds, with the `details` of the first seed that shows it."""
@@ -162,6 +173,7 @@ class _Checker:
                 if player.goal is not None:
                     self._reach(player, player.goal)
                 self._go_on(player)
+                check_budget()
         self.seed = None
 
     def _read(self, player: LessonPlayer) -> None:
@@ -170,6 +182,7 @@ class _Checker:
         sheet_of(player)
         if page.preparation:
             self._failures(scene)
+            self._advise_on_waiting(page.line, scene)
         for premise in page.premises:
             if not self._is_answerable(premise.line, premise.condition, scene):
                 continue
@@ -201,7 +214,8 @@ class _Checker:
     def _go_on(self, player: LessonPlayer) -> None:
         page = player.page
         scene = player.scene
-        questions = player.lesson.answered_by(player.number)
+        # Only lessons are sampled. A script has its `expect` steps to show what its run changes.
+        questions = {} if player.lesson.is_walkthrough else player.lesson.answered_by(player.number)
         unchanged = {at: truths(asked, scene) for at, asked in questions.items()}
         earlier_answer = scene.value(ANSWER)
         player.advance()
@@ -212,6 +226,7 @@ class _Checker:
         player.run_on()
         if isinstance(page.task, Demonstration):
             self._failures(scene)
+            self._advise_on_waiting(page.line, scene)
         for bet in player.decided:
             line = self.lesson.pages[bet.page].line
             asked = bet.asked
@@ -222,16 +237,44 @@ class _Checker:
             conditions = _asked_in(self.lesson.pages[bet.page])
             for condition in conditions:
                 self._is_answerable(line, condition, scene)
+                check_budget()
             if len(bet.truths) != 1:
                 advice = _pending_request(scene) or _last_answer(scene)
                 sentence = f'"{asked.text}" has {len(bet.truths)} right answers'
                 self.flaw(line, sentence, _values_in(conditions, scene) + advice)
             elif bet.page in unchanged:
-                sentence = f'"{asked.text}" has the same answer before its run and all through it'
-                details = _values_in(conditions, scene) + _pending_request(scene)
-                if asked.options and option_of(asked, bet.truths[0]).condition is None:
-                    details += _instead_of_otherwise(earlier_answer, scene.value(ANSWER))
-                self.flaw(line, sentence, details)
+                self._check_unchanged(line, bet, scene, earlier_answer)
+
+    def _check_unchanged(self, line: int, bet: Bet, scene: Scene, earlier_answer: Value) -> None:
+        """Accept a question whose answer never changed, unless its run has ended early or `{otherwise}` is right.
+
+        In those two cases, no condition shows that the run has left things as they were.
+        """
+        asked = bet.asked
+        sentence = f'"{asked.text}" has the same answer before its run and all through it'
+        objections = _pending_request(scene)
+        if asked.options and option_of(asked, bet.truths[0]).condition is None:
+            objections += _instead_of_otherwise(earlier_answer, scene.value(ANSWER))
+        if objections or self.lesson.is_trusted:
+            self.flaw(line, sentence, _values_in(_asked_in(self.lesson.pages[bet.page]), scene) + objections)
+        else:
+            self._advise_once(line, f"{sentence}; that is fine if its point is that nothing changes")
+
+    def _advise_on_waiting(self, line: int, scene: Scene) -> None:
+        """Point out the steps that would run differently in a chaos script. The built-in lessons overlap on purpose."""
+        if self.lesson.is_trusted or scene.session.spec.script_rules or scene.setup.chaos:
+            return
+        for request, command in overtaken_requests(scene.session, since=scene.began):
+            problem = f"`{command}` runs while `{write_command(request)}` is still pending"
+            reason = "a request waits for its response only in a chaos script, where these steps may end differently"
+            remedy = f"to wait here too, follow it with `wait until answer({request.client}) within {LONGEST_REQUEST}`"
+            self._advise_once(line, f"{problem}: {reason}; {remedy}")
+
+    def _advise_once(self, line: int, sentence: str) -> None:
+        """Give advice that the lesson's own seed calls for."""
+        if self.seed == self.lesson.seeds[0] and sentence not in self._advised:
+            self._advised.add(sentence)
+            self.proof.advice.append(Flaw(line, sentence, []))
 
     def _failures(self, scene: Scene) -> None:
         for claim in scene.failures:
@@ -339,7 +382,7 @@ class _Checker:
 
 def _instead_of_otherwise(before: Value, after: Value) -> str:
     """Advice for a right option that is `{otherwise}`, given the client's answer before the run and after it."""
-    advice = "; replace {otherwise} with a condition that the run makes true"
+    advice = "; replace {otherwise} with a condition that is true after the run"
     if after != before and after in OUTCOMES:
         advice += f", such as {{answer() == {after}}}"
     return advice

@@ -3,13 +3,11 @@
 import math
 import re
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing
 from statistics import fmean
 from typing import NamedTuple
 
 from playground.teaching.lessons.lesson import Lesson
-from playground.teaching.lessons.player import LessonPlayer, Stage
-from playground.teaching.lessons.prediction import Bet
+from playground.teaching.lessons.player import decided_bets
 
 MARGIN = 0.1
 """The share of the questions by which a blind strategy may beat chance."""
@@ -43,18 +41,9 @@ class Choice(NamedTuple):
 
 def choices_in(lesson: Lesson) -> list[Choice]:
     """The questions that have options and one right answer. The lesson is played, since only its runs know that."""
-    bets: dict[int, Bet] = {}
-    with closing(LessonPlayer(lesson)) as player:
-        while player.stage is not Stage.OVER:
-            if player.has_open_goal:
-                player.give_up()
-            else:
-                player.advance()
-            player.run_on()
-            bets |= {bet.page: bet for bet in player.decided}
     return [
         Choice(tuple(option.text for option in bet.asked.options), int(bet.truths[0]) - 1)
-        for bet in bets.values()
+        for bet in decided_bets(lesson).values()
         if bet.asked.options and len(bet.truths) == 1
     ]
 

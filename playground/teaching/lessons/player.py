@@ -20,6 +20,7 @@ takes effect, and only after everything that is due at that instant has happened
 """
 
 from collections.abc import Callable
+from contextlib import closing
 from enum import Enum
 from itertools import chain
 
@@ -58,7 +59,7 @@ class Stage(Enum):
     CODING = "coding"
     """The reader's code, through `submit`. Time is stopped."""
     OVER = "over"
-    """Nothing: the last page is finished."""
+    """Nothing: the last page is finished, or a walkthrough has reached its last page."""
 
 
 class LessonPlayer:
@@ -684,6 +685,9 @@ class LessonPlayer:
         self.is_before_goal = False
         self.stage = _first_stage(self.page)
         self._watch_goal()
+        if self.lesson.is_walkthrough and self.number == len(self.lesson.pages) - 1:  # That page is its ending.
+            self.stage = Stage.OVER
+            attempt.done = True
 
 
 def _first_stage(page: Page) -> Stage:
@@ -704,6 +708,20 @@ def _changes_diagram(lesson: Lesson, number: int) -> bool:
         return True
     has_several_services = len(lesson.setup_of(number).spec.services) > 1
     return has_several_services and page.focus.service not in ("", previous.focus.service)
+
+
+def decided_bets(lesson: Lesson) -> dict[int, Bet]:
+    """Play a lesson without answering, and return its decided questions by their pages."""
+    bets: dict[int, Bet] = {}
+    with closing(LessonPlayer(lesson)) as player:
+        while player.stage is not Stage.OVER:
+            if player.has_open_goal:
+                player.give_up()
+            else:
+                player.advance()
+            player.run_on()
+            bets |= {bet.page: bet for bet in player.decided}
+    return bets
 
 
 def is_step(text: str) -> bool:

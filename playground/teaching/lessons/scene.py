@@ -195,6 +195,7 @@ class Scene:
         if run.excerpt is None:
             self.start(run.lines)
         else:
+            self.names.update(run.excerpt.names)
             self._start(ExcerptPlayer(self.session, run.excerpt), time_limit=None)
 
     def _start(self, script: Script | ExcerptPlayer, time_limit: int | None) -> None:

@@ -70,7 +70,7 @@ def sheet_of(player: LessonPlayer, in_words: bool = False, keys: Mapping[str, st
     """
     verdicts = [verdict(bet, player.say) for bet in player.decided]
     if player.stage is Stage.OVER:
-        return Sheet(_join_groups(*verdicts, ending(player)), ())
+        return Sheet(_join_groups(*verdicts, player.page.responses, ending(player)), ())
 
     has_notice = bool(player.lesson.notice) and player.number == 0
     notice = [Passage("muted", player.lesson.notice)] if has_notice else []
@@ -427,10 +427,20 @@ def free_play(player: LessonPlayer, sentences: Iterable[str]) -> Iterator[Passag
     yield Passage("muted", player.say("free-play"))
 
 
+def _walkthrough_ending(verdict: Passage, player: LessonPlayer) -> Iterator[Passage]:
+    """Yield the results of the last steps, the verdict, the reader's score and the summary of the run."""
+    yield from player.page.earlier_results
+    yield verdict
+    if answered := sum(mark.is_answered for mark in player.attempt.marks.values()):
+        right = player.attempt.score(player.lesson).right
+        yield Passage("plain", player.say("score-questions", right, answered))
+    yield from chain.from_iterable(player.page.captions)
+
+
 def ending(player: LessonPlayer) -> Iterator[Passage]:
     """Yield the final score, and the bugs that the lesson had planted. A walkthrough has its verdict instead."""
     if player.lesson.verdict is not None:
-        yield player.lesson.verdict
+        yield from _walkthrough_ending(player.lesson.verdict, player)
         return
 
     say = player.say

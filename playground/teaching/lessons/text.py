@@ -10,8 +10,9 @@ from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Les
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import next_to_take
 from playground.teaching.lessons.passage import Passage, split_at_code
+from playground.teaching.lessons.player import decided_bets
 from playground.teaching.lessons.progress import AttemptSummary
-from playground.teaching.lessons.sheet import needed, rules
+from playground.teaching.lessons.sheet import needed, rules, verdict
 from playground.teaching.lessons.vocabulary import preview
 from playground.teaching.lessons.walk import steps_on, told
 from playground.teaching.lessons.wording import demands
@@ -88,14 +89,17 @@ def table_text(records: list[dict[str, object]]) -> str:
 
 
 def text_of(lesson: Lesson) -> str:
-    """The lesson as Markdown, without answers, hints and solutions."""
+    """The lesson as Markdown, without answers, hints and solutions. In a walkthrough, the answers follow their runs."""
     say = Phrases(lesson.language)
+    bets = decided_bets(lesson) if lesson.is_walkthrough and lesson.questions else {}
     parts: list[str] = []
     for number in range(len(lesson.pages)):
         parts += _parts(lesson, number, say)
         parts.append(_walk(lesson, number, say))
-    parts += _how_to_hand_in(lesson, say)
-    if lesson.verdict is not None:
+        parts += [_markdown(verdict(bets[page], say)) for page in lesson.answered_by(number) if page in bets]
+    if lesson.verdict is None:
+        parts += _how_to_hand_in(lesson, say)
+    else:
         parts.append(_markdown([lesson.verdict]))
     heading = [f"# {escaped(lesson.cover.title)}", f"*{escaped(lesson.cover.about)}*"]
     return "\n\n".join([*heading, *filter(None, (lesson.notice, *parts))])
@@ -146,9 +150,13 @@ def _parts(lesson: Lesson, index: int, say: Phrases) -> Iterator[str]:
         yield say("runs-next")
         yield textwrap.indent(preview(page.task), "    ")
     if page.question is not None:
+        texts = [page.question.text, *(option.text for option in page.question.options)]
+        if lesson.is_walkthrough:  # A script's comments are not Markdown.
+            texts = [escaped_around_code(split_at_code(text)) for text in texts]
+        question, *options = texts
         yield f"**{say('question-number', list(lesson.questions).index(index) + 1)}**"
-        yield f"**{say('predict' if isinstance(page.question, Predict) else 'quiz')}** {page.question.text}"
-        yield "\n".join(f"{number}. {option.text}" for number, option in enumerate(page.question.options, 1))
+        yield f"**{say('predict' if isinstance(page.question, Predict) else 'quiz')}** {question}"
+        yield "\n".join(f"{number}. {option}" for number, option in enumerate(options, 1))
     if isinstance(page.task, Goal):
         yield f"**{say('goal-number', list(lesson.goals).index(index) + 1)}**"
         yield f"**{say('your-turn')}** {page.task.text}"

@@ -149,10 +149,14 @@ class _Author:
             else:
                 yield from self._run(last, slides[-1])
 
-        self.camera.follow(player)
-        yield from self._stills([slide for slide in slides_of(player) if slide.kind == "verdict"])
-        if player.lesson.verdict is not None:
-            yield WebScene(_html([player.lesson.verdict]), [self.camera.still(player, _NO_SLIDE)])
+        *verdicts, ending = slides_of(player)
+        if player.lesson.is_walkthrough:
+            self.camera.aim(player)
+            yield from self._stills(verdicts)
+            yield WebScene(_html(ending.text), [self.camera.still(player, _NO_SLIDE)])
+        else:
+            self.camera.follow(player)
+            yield from self._stills(verdicts)
 
     def _stills(self, slides: list[Slide]) -> Iterator[WebScene]:
         """Yield a scene for each slide of the current page. The counter-runs of a verdict follow it."""

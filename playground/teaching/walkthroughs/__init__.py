@@ -4,8 +4,8 @@ The script runs once, as in `playground run`. Its recording is then cut at the *
 a lesson in memory. Dividing the script's lines instead would change the run, because steps can overlap in time.
 
 Start with `building`. `scripts.files.script_comments` decides which comments are captions, and `stops` places them in
-the run or generates them. `results` formats what the steps have found, `panes` chooses what is drawn, and `ending`
-formats the run's report. `linked` builds the walkthrough of a link.
+the run or generates them. `questions` and `directives` read a caption's markup. `results` formats what the steps have
+found, `panes` chooses what is drawn, and `ending` formats the run's report. `linked` builds the walkthrough of a link.
 """
 
 # mypy: implicit-reexport

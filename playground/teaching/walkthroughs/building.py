@@ -30,17 +30,20 @@ from playground.scripts.files import (
     tiles_in,
     unfixed_alternatives,
 )
-from playground.teaching.lessons import Cover, Flaw, Lesson, Page, Passage, Setup
+from playground.teaching.lessons import Cover, Flaw, Lesson, Page, Passage, Proof, Setup, prove_questions
+from playground.teaching.walkthroughs.directives import Framing, framings_of
 from playground.teaching.walkthroughs.ending import (
     comparison_slide,
     describe_failure,
     failed_checks,
     has_expectations,
-    result_slides,
+    report_on,
+    summary_slides,
     verdict_of,
 )
 from playground.teaching.walkthroughs.pages import PageDraft, pages_of
 from playground.teaching.walkthroughs.panes import PaneChooser
+from playground.teaching.walkthroughs.questions import place_of, question_of
 from playground.teaching.walkthroughs.stops import Position, Stop, early_captions, end_of, generated_stops, stops_at
 from playground.text import join_with_and
 
@@ -55,6 +58,8 @@ class Walkthrough(NamedTuple):
     """The lines with only a comment that the walkthrough does not show."""
     failures: tuple[Flaw, ...]
     """The steps and checks that keep the run from passing."""
+    questions: Proof
+    """The answer that the run gives to each question, and the flaws of those that have none or several."""
     repeat: str
     """The command that prints the run's full report."""
     has_own_text: bool
@@ -94,6 +99,8 @@ def walkthrough_of(
     scenario = _variant(original, settings, own_settings[len(settings) :])
     variants = {design: _variant(original, settings, design) for design in designs if compares}
 
+    place = place_of(scenario)
+    questions = {comment.line: question_of(comment, place) for comment in commentary.captions}
     seed = scenario.seed if seed is None else seed
     setup = Setup(scenario.drawn_for_seed(seed).spec, seed)
     title = scenario.question or scenario.name
@@ -107,28 +114,50 @@ def walkthrough_of(
     report = report_of(result)
 
     stops = stops_at(commentary.captions, run) if commentary.captions else generated_stops(run)
-    ending = [*result_slides(report)]
-    if variants:
-        ending.append(comparison_slide(variants, seed))
-    panes = PaneChooser(run, result.background, tiles_in(text))
-    drafts = [
-        PageDraft(_first_position(run, stops), _introduction(commentary, run, panes.tiles, own_settings, designs)),
-        *(PageDraft(stop.position, ((Passage("plain", stop.text),),), stop.line) for stop in stops),
-        PageDraft(end_of(run), tuple(ending)),
+    services = [service.name for service in scenario.spec.services]
+    framings, invalid_directives = framings_of([stop.comment for stop in stops], services)
+    scenes = [
+        PageDraft(stop.position, _slides_of(stop), stop.comment.line, framing, questions.get(stop.comment.line))
+        for stop, framing in zip(stops, framings, strict=True)
     ]
+    end = end_of(run)
+    for stop in stops:
+        if stop.comment.question and stop.position == end:
+            problem = 'nothing runs after this question; add the steps that answer it below, such as "wait 1s"'
+            raise place.wrong(stop.comment.question[0][0], problem)
+
+    # The introduction has the picture of the first caption, and the ending that of the last.
+    first_framing, last_framing = (framings[0], framings[-1]) if framings else (Framing(), Framing())
+    panes = PaneChooser(run, result.background, tiles_in(text))
+    shown = {service for framing in (first_framing, *framings) for service in panes.tiles_of(framing)}
+    shown_report = report_on(shown, report)
+    introduction = _introduction(commentary, run, panes.tiles_of(first_framing), own_settings, designs)
+    drafts = [PageDraft(_first_position(run, stops), introduction, framing=first_framing), *scenes]
+    if variants:
+        drafts.append(PageDraft(end, (comparison_slide(variants, seed),), framing=last_framing))
+    drafts.append(PageDraft(end, summary_slides(shown_report), framing=last_framing))
+
     first_page, *other_pages = pages_of(drafts, run, panes)
     warm_up = Line(0, Wait(drafts[0].position.at))
     first_page = replace(first_page, setup=setup, preparation=(warm_up,))
+    lesson = replace(lesson, pages=(first_page, *other_pages), verdict=verdict_of(shown_report))
+    ignored = [*(Flaw(line, explanation, []) for line, explanation in commentary.ignored), *invalid_directives]
 
     return Walkthrough(
-        lesson=replace(lesson, pages=(first_page, *other_pages), verdict=verdict_of(report)),
+        lesson=lesson,
         warnings=tuple(early_captions(stops, run)) if commentary.captions else (),
-        ignored_comments=tuple(Flaw(line, explanation, []) for line, explanation in commentary.ignored),
+        ignored_comments=tuple(sorted(ignored, key=lambda flaw: flaw.line)),
+        questions=prove_questions(lesson) if lesson.questions else Proof(lesson.name, title, True, [], [], []),
         failures=tuple(Flaw(0, describe_failure(entry), []) for entry in failed_checks(report)),
         repeat=result.repeat,
         has_own_text=bool(commentary.captions or commentary.introduction or scenario.question),
         has_expectations=has_expectations(scenario),
     )
+
+
+def _slides_of(stop: Stop) -> tuple[tuple[Passage, ...], ...]:
+    """Return the slide with a stop's caption, or none if it has only a question."""
+    return ((Passage("plain", stop.text),),) if stop.text else ()
 
 
 def _variant(original: Scenario, settings: Sequence[str], design: Design) -> Scenario:

@@ -1,6 +1,6 @@
 """Formats the end of a walkthrough: the headline of the run's report, and the script's comparison."""
 
-from collections.abc import Iterator
+from collections.abc import Collection
 
 from msgspec.structs import replace
 
@@ -8,7 +8,7 @@ from playground.experiments import Experiment, Variant
 from playground.experiments.compare import ComparisonTable, comparison_sections
 from playground.io import visible
 from playground.model import Expect, ExpectFor, WaitUntil
-from playground.report import GROUPS, CheckEntry, RunReport, closing_words
+from playground.report import GROUPS, CheckEntry, RunReport, closing_words, report_of
 from playground.runner import needs_invariants
 from playground.scripts.files import Design, Scenario, heading_of
 from playground.teaching.lessons import Passage
@@ -21,13 +21,13 @@ TABLE_WIDTH = 76
 
 
 def verdict_of(report: RunReport) -> Passage:
-    """Return the outcome of the run in one line."""
+    """Return the outcome of the run in one paragraph."""
     result = report.result
     if result.outcome == "pass":
         return Passage(
             "ask" if report.is_degraded else "good", visible(closing_words(result, verbose=True)), "Verdict:"
         )
-    failed = [visible(entry.label) for entry in failed_checks(report)]
+    failed = map(describe_failure, failed_checks(report))
     return Passage("bad", "; ".join(failed), "Undecided:" if result.is_undecided else "Failed:", is_literal=True)
 
 
@@ -42,17 +42,21 @@ def describe_failure(entry: CheckEntry) -> str:
     return visible(f"{heading} ({entry.details[0]})" if entry.details else heading)
 
 
-def result_slides(report: RunReport) -> Iterator[tuple[Passage, ...]]:
-    """Yield a slide for each failure and for each paragraph of the headline."""
-    for entry in failed_checks(report):
-        label = "Failed:" if entry.sign == "fail" else "Undecided:"
-        yield (Passage("bad", describe_failure(entry), label, is_literal=True),)
+def report_on(services: Collection[str], report: RunReport) -> RunReport:
+    """Return the report for a reader who has seen only these services. It keeps every check that fails the run."""
+    result = report.result
+    hidden = result.figures.keys() - set(services)
+    if not hidden:
+        return report
+    checks = tuple(check for check in result.checks if check.service not in hidden or check.verdict != "pass")
+    by_design = tuple(finding for finding in result.by_design if finding.service not in hidden)
+    return report_of(replace(result, checks=checks, by_design=by_design, background=tuple(sorted(hidden))))
 
-    paragraphs = [*report.points, *report.headline]
-    if not paragraphs and report.result.outcome == "pass":
-        paragraphs = [closing_words(report.result, verbose=True)]
-    for paragraph in paragraphs:
-        yield (Passage("ask", visible(paragraph), "Result:", is_literal=True),)
+
+def summary_slides(report: RunReport) -> tuple[tuple[Passage, ...], ...]:
+    """Return the slide with the report's headline, which stands below the verdict; none if it has no headline."""
+    headline = visible(" ".join((*report.points, *report.headline)))
+    return ((Passage("muted", headline, "Result:", is_literal=True),),) if headline else ()
 
 
 def has_expectations(scenario: Scenario) -> bool:

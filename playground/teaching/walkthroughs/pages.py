@@ -6,9 +6,10 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.language import parse
-from playground.model import At, Line, StepAction, Wait
+from playground.model import At, Group, Line, StepAction, Wait
 from playground.runner import Run
-from playground.teaching.lessons import Demonstration, Page, Passage, RunExcerpt
+from playground.teaching.lessons import Demonstration, Page, Passage, Predict, RunExcerpt
+from playground.teaching.walkthroughs.directives import Framing
 from playground.teaching.walkthroughs.panes import PaneChooser
 from playground.teaching.walkthroughs.results import StepResult, results_of
 from playground.teaching.walkthroughs.stops import Position
@@ -23,6 +24,8 @@ class PageDraft(NamedTuple):
     position: Position
     slides: tuple[tuple[Passage, ...], ...]
     line: int = 0
+    framing: Framing = Framing()
+    question: Predict | None = None
 
 
 def pages_of(drafts: Sequence[PageDraft], run: Run, panes: PaneChooser) -> list[Page]:
@@ -30,11 +33,17 @@ def pages_of(drafts: Sequence[PageDraft], run: Run, panes: PaneChooser) -> list[
     results: list[list[StepResult]] = [[] for _ in drafts]
     positions = [draft.position for draft in drafts]
     for result in results_of(run):
-        results[_page_of(result, drafts, positions)].append(result)
+        page = _page_of(result, drafts, positions)
+        if _is_shown(result, drafts[max(0, page - 1) : page + 1], run, panes):
+            results[page].append(result)
 
     pages = []
-    for draft, end, found in zip(drafts, [*positions[1:], positions[-1]], results, strict=True):
-        in_panel = [result for result in found if result.request_id in panes.panel_requests]
+    has_questions = any(draft.question for draft in drafts)
+    for draft, following, found in zip(drafts, [*drafts[1:], drafts[-1]], results, strict=True):
+        end = following.position
+        names = _names_above(following.line, run) if has_questions else {}
+        panel_requests = panes.panel_requests if draft.framing.has_lower_pane else set()
+        in_panel = [result for result in found if result.request_id in panel_requests]
         listed, omission = _abridged([result for result in found if result not in in_panel])
         earlier = [result.passage for result in listed if not _is_below(result, draft)]
         own = [result.passage for result in listed if _is_below(result, draft)]
@@ -45,8 +54,9 @@ def pages_of(drafts: Sequence[PageDraft], run: Run, panes: PaneChooser) -> list[
                 earlier_results=(*omission, *earlier),
                 results=tuple(own),
                 responses=tuple(result.passage for result in in_panel),
-                focus=panes.focus_at(draft.position, end),
-                task=_excerpt(run, draft.position, end),
+                focus=panes.focus_at(draft.position, end, draft.framing),
+                question=draft.question,
+                task=_excerpt(run, draft.position, end, names),
             )
         )
     return pages
@@ -60,6 +70,15 @@ def _page_of(result: StepResult, drafts: Sequence[PageDraft], positions: Sequenc
             break
         page = later
     return page
+
+
+def _is_shown(result: StepResult, scenes: Sequence[PageDraft], run: Run, panes: PaneChooser) -> bool:
+    """Return whether to list a result. `scenes` are the one in which its step ran, and the one that would list it."""
+    hides_results = scenes[-1].framing.hides_results
+    if result.request_id is None:
+        return not (hides_results and result.passage.tone == "good")
+    service = run.session.answers.requests[result.request_id].service
+    return not hides_results and any(service in panes.tiles_of(scene.framing) for scene in scenes)
 
 
 def _is_below(result: StepResult, draft: PageDraft) -> bool:
@@ -76,7 +95,7 @@ def _abridged(results: list[StepResult]) -> tuple[list[StepResult], list[Passage
     return kept, [Passage("muted", f"({counted(len(results) - len(kept), 'other result')} not shown)")]
 
 
-def _excerpt(run: Run, start: Position, end: Position) -> Demonstration | None:
+def _excerpt(run: Run, start: Position, end: Position, names: dict[str, Group]) -> Demonstration | None:
     """Return the part of the run between two positions, or None if they are equal."""
     if start == end:
         return None
@@ -85,4 +104,12 @@ def _excerpt(run: Run, start: Position, end: Position) -> Demonstration | None:
     idle_since = commands[-1].at if commands else start.at
     if idle_since < end.at:
         lines.append(Line(0, Wait(end.at - idle_since)))
-    return Demonstration(tuple(lines), excerpt=RunExcerpt(commands, end.at))
+    return Demonstration(tuple(lines), excerpt=RunExcerpt(commands, end.at, tuple(names.items())))
+
+
+def _names_above(line: int, run: Run) -> dict[str, Group]:
+    """Return the names of nodes that the steps above a line have defined. Line 0 stands for the end of the script."""
+    for index, step in enumerate(run.scenario.lines):
+        if step.number > line > 0:
+            return run.script.starts[index].names
+    return run.script.names

@@ -3,10 +3,13 @@
 from bisect import bisect_left
 from collections.abc import Collection, Sequence
 
+from msgspec.structs import replace
+
 from playground.config import TILES
 from playground.runner import Run
 from playground.system_api import KEY, column_of
 from playground.teaching.lessons import Focus, LowerPane
+from playground.teaching.walkthroughs.directives import Framing
 from playground.teaching.walkthroughs.stops import Position
 
 
@@ -30,16 +33,23 @@ class PaneChooser:
                 self._panes[given.place] = LowerPane("impact")
         self._places = list(self._panes)
 
-    def focus_at(self, position: Position, end: Position) -> Focus:
+    def tiles_of(self, framing: Framing) -> tuple[str, ...]:
+        """Return the services that a scene shows."""
+        return (framing.zoom,) if framing.zoom else self.tiles
+
+    def focus_at(self, position: Position, end: Position, framing: Framing) -> Focus:
         """Return the focus of a page that runs up to `end`. Its pane has the outcome of the latest request or fault.
 
         If the page starts with a command that the script follows, its run is shown step by step.
         """
         earlier = bisect_left(self._places, position.commands)
         below = self._panes[self._places[earlier - 1]] if earlier else LowerPane()
-        pane = "overview" if len(self.tiles) > 1 else ""
+        if not framing.has_lower_pane:
+            below = LowerPane()
+        tiles = self.tiles_of(framing)
         follows = any(step.number == position.commands < end.commands for step in self._run.script.followed.values())
-        return Focus(pane=pane, tiles=self.tiles, below=below, hidden=("steps",), follows=follows)
+        focus = Focus(tiles=tiles, below=below, hidden=("steps", *framing.hidden), follows=follows)
+        return replace(focus, pane="overview") if len(tiles) > 1 else replace(focus, service=tiles[0])
 
 
 def _tiles_of(run: Run, background: Collection[str]) -> tuple[str, ...]:

@@ -36,7 +36,7 @@ class WalkthroughSession(LessonSession):
         return []
 
     def greeting(self, player: LessonPlayer) -> str:
-        warnings = self._walkthrough.warnings
+        warnings = (*self._walkthrough.questions.flaws, *self._walkthrough.warnings)
         return f"Warning: {warnings[0]}" if warnings and self.shows_warnings else ""
 
     def farewell(self, player: LessonPlayer) -> str:

@@ -34,9 +34,17 @@ class Stop(NamedTuple):
     """A position with its caption."""
 
     position: Position
-    text: str
-    line: int = 0
-    """The line of the caption in the script; 0 if it is generated."""
+    comment: Comment
+    """Its line is 0 if the caption is generated."""
+
+    @classmethod
+    def generated(cls, position: Position, text: str) -> Stop:
+        """Create a stop whose caption is not in the script."""
+        return cls(position, Comment(0, text))
+
+    @property
+    def text(self) -> str:
+        return self.comment.text
 
 
 def end_of(run: Run) -> Position:
@@ -61,7 +69,7 @@ def stops_at(comments: Sequence[Comment], run: Run) -> list[Stop]:
     for comment in comments:
         below = bisect_left(steps, (comment.line, 0))
         position = start_of(run, steps[below][1]) if below < len(steps) else end_of(run)
-        stops.append(Stop(position, comment.text, comment.line))
+        stops.append(Stop(position, comment))
     return stops
 
 
@@ -78,7 +86,7 @@ def early_captions(stops: Sequence[Stop], run: Run) -> Iterator[Flaw]:
             recorded = new_changes[-1].recorded
             command = visible(recorded.typed or recorded.text)
             problem = f'no time passes between "{command}" and this caption, so the cluster has not reacted yet'
-            yield Flaw(stop.line, f'{problem}; add a step such as "wait 1s" above it', [])
+            yield Flaw(stop.comment.line, f'{problem}; add a step such as "wait 1s" above it', [])
 
 
 # ---------------------------------------------------------------- generated captions
@@ -93,12 +101,12 @@ def generated_stops(run: Run) -> list[Stop]:
         sentences = list(dict.fromkeys(action.text for action in simultaneous))
         if omitted := sentences[MOST_SENTENCES:]:
             sentences[MOST_SENTENCES:] = [f"Then do {len(omitted):,} more."]
-        stops.append(Stop(simultaneous[0].position, visible(" ".join(sentences))))
+        stops.append(Stop.generated(simultaneous[0].position, visible(" ".join(sentences))))
 
     if len(stops) > MOST_GENERATED:
         first, *others = stops[MOST_GENERATED - 1 :]
         text = f"{first.text} Then run to the end without the remaining stops ({len(others):,})."
-        stops[MOST_GENERATED - 1 :] = [first._replace(text=text)]
+        stops[MOST_GENERATED - 1 :] = [Stop.generated(first.position, text)]
     return stops
 
 
@@ -111,7 +119,7 @@ def _background_steps(run: Run) -> Iterator[Stop]:
     for index, line in enumerate(run.scenario.lines):
         if isinstance(line.step, Every | Changes | RollingRestart):
             (described,) = step_captions([line.step], _services(run))
-            yield Stop(start_of(run, index), described.text)
+            yield Stop.generated(start_of(run, index), described.text)
 
 
 def _commands(run: Run) -> Iterator[Stop]:
@@ -123,13 +131,14 @@ def _commands(run: Run) -> Iterator[Stop]:
     for given in run.given_commands():
         position = Position(given.recorded.at, given.place)
         if _is_change(given):
-            yield Stop(position, _describe_change(given, services))
+            yield Stop.generated(position, _describe_change(given, services))
         elif request_ids.get(given.place) in in_sequence:
-            yield Stop(position, caption(given.command, Naming(services)))
+            yield Stop.generated(position, caption(given.command, Naming(services)))
 
         if given.taken_back is not None:
             end = Position(*given.taken_back)
-            yield Stop(end, _describe_end(given, parse(run.session.interventions[end.commands].text)))
+            repair = parse(run.session.interventions[end.commands].text)
+            yield Stop.generated(end, _describe_end(given, repair))
 
 
 def _describe_end(fault: GivenCommand, repair: Command) -> str:

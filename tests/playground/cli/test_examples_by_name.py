@@ -10,7 +10,7 @@ from helpers.tiers import cases
 
 from playground.cli.main import _main
 from playground.model.catalogue import INTRODUCTIONS
-from playground.scripts.files.built_in import EXAMPLES, FOLDER, SCRIPTS, built_in_scenarios, source_of
+from playground.scripts.files.built_in import EXAMPLES, FOLDER, LECTURES, SCRIPTS, built_in_scenarios, source_of
 from playground.scripts.files.scenario import load
 
 
@@ -33,7 +33,7 @@ def test_every_file_is_listed_and_no_scenario_has_its_name():
 @pytest.mark.parametrize("name", EXAMPLES)
 def test_an_example_is_short_and_asks_a_question(name):
     lines = source_of(name).splitlines()
-    assert len(lines) <= 12
+    assert len(lines) <= (70 if name in LECTURES else 12)
     assert max(map(len, lines)) <= 80
     assert lines[0] == f"# {load(name).question}"
 

@@ -6,6 +6,7 @@ import re
 
 import pytest
 from helpers.lesson_texts import AIM, ASK, COUNTER, ELECT, lesson
+from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.teaching.lessons.check import prove
@@ -72,6 +73,30 @@ def test_a_role_that_only_a_partition_has_gets_the_selector_that_works() -> None
     assert prove(lesson(body.replace("follower", "partition-follower(t/0)"), BROKERS), seeds=1).ok
 
 
+UNCHANGED = ASK.replace("kill n1", "kill n4")
+
+
+def test_a_question_whose_answer_never_changes_gets_advice_and_fails_only_in_a_built_in_lesson() -> None:
+    proof = prove(lesson(UNCHANGED), seeds=1)
+    assert (proof.ok, len(proof.advice)) == (True, 1)
+    assert not prove(replace(lesson(UNCHANGED), is_trusted=True), seeds=1).ok
+
+
+@pytest.mark.parametrize("later", ["kill follower", "get x", "```\nNext.\n```run\nheal"])
+def test_a_request_that_a_script_would_wait_for_gets_advice_with_a_wait_that_works(later: str) -> None:
+    body = f"{ELECT}```run\nput x 1\n{later}\nwait 1s\n```\nSo.\n"
+    proof = prove(lesson(body), seeds=2)
+    (advice,) = proof.advice
+    _, request, wait = re.findall("`(.+?)`", advice.sentence)
+    assert proof.ok
+    assert "put x 1" in request
+    assert not prove(lesson(body.replace("put x 1", f"put x 1\n{wait}")), seeds=1).advice
+
+
+def test_requests_for_different_keys_may_overlap() -> None:
+    assert not prove(lesson(f"{ELECT}```run\nput x 1\nput y 2\nwait 1s\nheal\n```\nSo.\n"), seeds=1).advice
+
+
 PLANTS = {
     "an untrue claim": (ELECT + "```claim\nup(n1) and not up(n2)\n```\n", "line 11: up(n1) and not up(n2): n2 is up"),
     "an expectation that is not met": ("```run\nkill n1\nexpect up(n1)\n```\nSo.\n", "line 9: expect up(n1)"),
@@ -82,7 +107,8 @@ PLANTS = {
     "a setup that fails": ("```setup\nexpect not up(n1)\n```\nSo.\n", "line 8: expect not up(n1)"),
     "a later setup that fails": (ELECT + "```setup\nexpect not up(n1)\n```\nSo.\n", "line 11: expect not up(n1)"),
     "a counter-run that changes nothing": (ASK + COUNTER.replace("n2", "n1"), '"yes" is true in no run'),
-    "an answer that is known before": (ASK.replace("kill n1", "kill n4"), "the same answer before its run"),
+    "an answer that only otherwise gives": (UNCHANGED.replace("{up(n1)}", "{otherwise}"), "the same answer before"),
+    "an answer that comes too early": (ELECT + UNCHANGED.replace("wait 10ms", "put x 1"), "is still pending"),
     "a constant": (ASK.replace("{up(n1)}", "{up(n1) and 1 == 2}"), '"1 == 2" is a constant'),
     "a tautology": ("```claim\nup(n1) or not up(n1)\n```\n", "is a constant"),
     "a solution that misses its goal": (AIM.replace("kill n2", "kill n4"), "does not reach it: n2 is up"),

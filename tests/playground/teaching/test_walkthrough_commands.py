@@ -66,7 +66,9 @@ def test_every_export_ends_with_the_verdict_and_warns_unless_the_script_passes(s
 
     code, messages = shell("learn my.chaos --html page.html")
     assert (code, "does not pass" in messages) == (0, script == FAILING)
-    assert flat(scenes_in(Path("page.html").read_text(encoding="utf-8"))[-1].caption) == verdict
+    *earlier, last = scenes_in(Path("page.html").read_text(encoding="utf-8"))
+    assert last.caption.startswith(verdict)
+    assert not any("Result:" in scene.caption for scene in earlier)
 
     text, _, messages = shell("learn my.chaos --text")[1].partition("playground: ")
     assert text.splitlines()[-1].replace("\\", "") == verdict

@@ -42,7 +42,7 @@ class Reader:
         return Session(spec, seed, (self._digest.observe,))
 
     def stops(self):
-        """Yield each page while the cluster stands at its stop."""
+        """Yield each page before the ending, while the cluster stands at its stop."""
         with closing(self.player):
             while self.player.stage is not Stage.OVER:
                 yield self.player.page
@@ -149,7 +149,7 @@ def test_a_caption_stops_where_the_step_below_it_starts():
 
 
 def test_generated_captions_stop_before_each_action_and_before_a_fault_ends():
-    _, kill, restart, _ = positions(RAFT + "kill n2 for 700ms\nwait 100ms\n").items()
+    _, kill, restart = positions(RAFT + "kill n2 for 700ms\nwait 100ms\n").items()
     assert ("n2" in kill[0], kill[1]) == (True, (1000, []))
     assert ("restart n2" in restart[0], restart[1]) == (True, (1700, ["kill n2"]))
 
