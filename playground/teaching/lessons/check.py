@@ -264,7 +264,7 @@ class _Checker:
         """Point out the steps that would run differently in a chaos script. The built-in lessons overlap on purpose."""
         if self.lesson.is_trusted or scene.session.spec.script_rules or scene.setup.chaos:
             return
-        for request, command in overtaken_requests(scene.session, since=scene.began):
+        for request, command in overtaken_requests(self.lesson, scene.session, since=scene.began):
             problem = f"`{command}` runs while `{write_command(request)}` is still pending"
             reason = "a request waits for its response only in a chaos script, where these steps may end differently"
             remedy = f"to wait here too, follow it with `wait until answer({request.client}) within {LONGEST_REQUEST}`"

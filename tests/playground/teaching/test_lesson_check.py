@@ -93,6 +93,11 @@ def test_a_request_that_a_script_would_wait_for_gets_advice_with_a_wait_that_wor
     assert not prove(lesson(body.replace("put x 1", f"put x 1\n{wait}")), seeds=1).advice
 
 
+def test_a_request_may_stay_pending_after_a_wait_for_a_condition() -> None:
+    steps = "put x 1\nwait until up(n1) within 1s\nkill follower\nwait 1s"
+    assert not prove(lesson(f"{ELECT}```run\n{steps}\n```\nSo.\n"), seeds=1).advice
+
+
 def test_requests_for_different_keys_may_overlap() -> None:
     assert not prove(lesson(f"{ELECT}```run\nput x 1\nput y 2\nwait 1s\nheal\n```\nSo.\n"), seeds=1).advice
 
