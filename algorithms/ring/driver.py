@@ -42,7 +42,7 @@ class DriverPolicies(RingClient):
         self, name: str, servers: tuple[str, ...], settings: RingClientSettings, store: RingSettings | None = None
     ) -> None:
         self._store = store or RingSettings()
-        super().__init__(name, servers, settings, self._store.preloaded_keys)
+        super().__init__(name, servers, settings, self._store.preloaded_keys, self._store.preloaded_names)
         self._closed: dict[str, None] = {}
         """The nodes without a connection."""
         self._members = first_ring(servers, self._store).members

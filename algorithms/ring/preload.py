@@ -1,4 +1,4 @@
-"""The keys that a ring holds before its first boot (the setting `preloaded_keys`).
+"""The keys that a ring holds before its first boot (the settings `preloaded_keys` and `preloaded_names`).
 
 They are as if a loader had written each key once, to all of its owners, and every client had read them since.
 """
@@ -17,7 +17,8 @@ VALUE_SIZE = 8
 
 
 @lru_cache(maxsize=4)
-def preloaded(count: int) -> dict[str, Versions]:
-    """The keys k1, k2, ... with their first values. These are the keys that a workload uses."""
-    values = ((f"k{number}", f"v{number}".ljust(VALUE_SIZE, ".")) for number in range(1, count + 1))
+def preloaded(count: int, names: tuple[str, ...] = ()) -> dict[str, Versions]:
+    """Return the keys k1, k2, ..., which a workload uses, and then the named ones, each with its first value."""
+    keys = (*(f"k{number}" for number in range(1, count + 1)), *names)
+    values = ((key, f"v{number}".ljust(VALUE_SIZE, ".")) for number, key in enumerate(keys, 1))
     return {key: delta(VectorClock(), Version(DOT, value, 0)) for key, value in values}

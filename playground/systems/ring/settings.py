@@ -9,7 +9,7 @@ from algorithms.machine import Record
 from algorithms.placement.hashing import hash_named
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
-from playground.io import NODES, SOME, TIME_OR_NONE, Range, Ranges, nearest
+from playground.io import NODES, SOME, TIME_OR_NONE, Range, Ranges, brief, nearest
 from playground.system_api import Variable
 
 if TYPE_CHECKING:
@@ -30,6 +30,7 @@ RANGES: Ranges = {
 CLIENT_RANGES: Ranges = {"chunks_at_once": Range(1, 1_000), "busy_backoff": TIME_OR_NONE}
 
 TOKENS = re.compile(r"([^\s=]+)=((?: *[0-9]{1,2}(?:\.[0-9]{1,9})?(?= |$))+) *")
+KEY_NAME = re.compile(r"[\w-]{1,64}")
 
 VARIABLES = (
     Variable("n", "replicas (N)", "Number of nodes that store each key.", flag="--n"),
@@ -57,6 +58,7 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
     check_reach(table, settings.n, settings.r, settings.w, nodes, remedy)
     _check_zones(table, settings.zones, nodes)
     _check_tokens(table, settings.initial_tokens)
+    _check_key_names(table, settings.preloaded_names)
 
 
 def check_reach(table: Table, n: int, r: int, w: int, nodes: tuple[str, ...], remedy: str = "reduce n") -> None:
@@ -101,6 +103,13 @@ def _check_tokens(table: Table, entries: tuple[str, ...]) -> None:
             if percent in owners:
                 raise table.wrong("initial_tokens", f'"{entry}": {owners[percent]} already has a token at {percent:g}')
             owners[percent] = match[1]
+
+
+def _check_key_names(table: Table, names: tuple[str, ...]) -> None:
+    for name in names:
+        if not KEY_NAME.fullmatch(name):
+            sentence = f'invalid key "{brief(name)}"; expected 1 to 64 letters, digits, "_" or "-", such as "egg"'
+            raise table.wrong("preloaded_names", sentence)
 
 
 def _nearest(word: str, nodes: tuple[str, ...]) -> str:

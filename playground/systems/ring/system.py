@@ -92,7 +92,7 @@ if TYPE_CHECKING:
 
 def preload(members: tuple[str, ...], settings: RingSettings) -> Iterator[tuple[str, Save]]:
     """Yield a node and a disk write for each replica of each preloaded key."""
-    for key, versions in preloaded(settings.preloaded_keys).items():
+    for key, versions in preloaded(settings.preloaded_keys, settings.preloaded_names).items():
         hash_ring = placement(first_ring(members, settings).members, settings)
         for owner in hash_ring.homes(key, settings.n):
             yield owner, Save(PREFIX + key, versions)
@@ -108,9 +108,9 @@ def configure_client(factory: Factory, service: ServiceSpec, spec: Spec, seed: s
         return factory
     if factory.func is Driver:
         return partial(factory, store=settings_in_zones(spec, service))
-    if factory.func is RingClient and settings.preloaded_keys:
+    if factory.func is RingClient and (settings.preloaded_keys or settings.preloaded_names):
         # A client must know the preloaded values, so that its first write replaces one instead of adding a sibling.
-        return partial(factory, preloaded_keys=settings.preloaded_keys)
+        return partial(factory, preloaded_keys=settings.preloaded_keys, preloaded_names=settings.preloaded_names)
     return factory
 
 

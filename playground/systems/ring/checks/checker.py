@@ -138,7 +138,7 @@ class RingChecker:
 
     def _record_preloaded(self, settings: RingSettings) -> None:
         """Record each preloaded value as an acknowledged write."""
-        for key, versions in preloaded(settings.preloaded_keys).items():
+        for key, versions in preloaded(settings.preloaded_keys, settings.preloaded_names).items():
             holders = self.evidence.holdings.copies.get(key, ())
             owner = next(iter(holders), "")
             self.evidence.ledger.preloaded(key, versions.siblings[0], owner)
