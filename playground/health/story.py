@@ -85,6 +85,7 @@ class Narrator:
         offer: Offer | None = None,
         kind: LineKind = LineKind.OTHER,
         subjects: Sequence[str] = (),
+        is_stage: bool = False,
     ) -> None:
         """Add a sentence to the story. `Line` explains the arguments."""
         if is_outcome:
@@ -99,6 +100,7 @@ class Narrator:
             kind=kind,
             offer=offer,
             subjects=tuple(subjects),
+            is_stage=is_stage,
         )
         self._tell(line)
 

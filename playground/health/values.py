@@ -116,6 +116,13 @@ class Line(Record, frozen=True):
     """The nodes to which it has happened, if the one that acted has only decided or noticed that."""
     brief: str = ""
     """An action in a few words, where its `faults` do not give any."""
+    is_stage: bool = False
+    """Whether it is a stage of an episode that deserves its own stop in a presentation."""
+
+    @property
+    def is_stop(self) -> bool:
+        """Whether presentation mode stops at it."""
+        return self.is_outcome or self.is_stage
 
 
 class RequestCounts(Record, frozen=True, tag="Served"):

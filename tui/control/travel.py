@@ -373,7 +373,7 @@ def outcome_words(run: LiveRun, lines: Sequence[Line], at: int | None) -> str:
     `lines` is the narration to search. If several services are on the screen, the text starts with the service's name.
     """
     for line in reversed(lines):
-        if line.at == at and line.is_outcome and line.service in run.watched:
+        if line.at == at and line.is_stop and line.service in run.watched:
             title = run.monitor.title(line.service).removeprefix("the ")
             return f"{title}: {line.text}" if len(run.watched) > 1 else line.text
     return ""

@@ -361,13 +361,13 @@ class LiveRun:
     def results_since(self, since: int, services: Container[str]) -> list[Line]:
         """Return the results in these services from the instant `since` on, oldest first.
 
-        They are the story's outcomes, and the stages of the user's writes.
+        They are the story's outcomes and stages, and the stages of the user's writes.
         """
         tracer = self.log.tracer
         results = []
         for lines in (tracer.results, self.monitor.story):
             for line in takewhile(lambda line: line.at >= since, reversed(lines)):
-                if line.is_outcome and line.service in services and not tracer.repeats(line):
+                if line.is_stop and line.service in services and not tracer.repeats(line):
                     results.append(line)
         results.reverse()
         return sorted(results, key=lambda line: line.at)

@@ -81,6 +81,10 @@ class Monitor:
         self.services = {
             name: ServiceMonitor(self, session.timelines[name], service) for name, service in recorder.services.items()
         }
+        for name, service in self.services.items():
+            workload = spec.work(name)
+            # Without traffic, the end of a move is the last news of a service, so it must not come early.
+            service.narrator.awaits_holders = workload is not None and 0 < workload.until <= workload.start
         self.episode: Episode = Episode(world, tuple(self.services.values()))
         self.attach()
 

@@ -151,7 +151,7 @@ class GroupNarrator:
             theirs = [key for member in group.members.values() if member.client in new for key in member.assignment]
             share = f", with {state.names(theirs)}" if theirs and group.state == STABLE else ""
             text = f'{state.servers.absence(new)}, but still in the group "{group.name}"{share}.'
-            self._say(text, new, Health.DEGRADED)
+            self._say(text, new, Health.DEGRADED, is_stage=True)
         known.absent = absent
 
     def _tell_members(self, state: BrokerState, group: Group, known: GroupAccount, turn: Turn | None) -> None:
@@ -170,20 +170,20 @@ class GroupNarrator:
             clock = state.servers.by_clock(known.coordinator, "the coordinator's")
             why = f"{they(left, 'has', 'have')} missed the rebalance timeout{clock}"
             text = f'{why}, so the group "{group.name}" {then}.'
-            self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left)
+            self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left, is_stage=True)
         elif silent:
             why = f"times out waiting for {listed(silent)}{state.servers.by_clock(known.coordinator)}"
             text = f'The coordinator {why}, so the group "{group.name}" {then}.'
-            self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left)
+            self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left, is_stage=True)
         elif left and joined and group.state == STABLE:  # They have the same group.instance.id.
             text = f'{they(joined, "replaces", "replace")} {listed(left)} in the group "{group.name}".'
             self._say(text, (*by, *joined, *left), Health.DEGRADED, is_outcome=True)
         elif left:
             text = f'{they(left, "leaves", "leave")} the group "{group.name}", which {then}.'
-            self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left)
+            self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left, is_stage=True)
         elif joined and known.generation and group.state != STABLE:
             text = f'{they(joined, "joins", "join")} the group "{group.name}", which rebalances.'
-            self._say(text, (*by, *joined), Health.DEGRADED, kind=kind, subjects=joined)
+            self._say(text, (*by, *joined), Health.DEGRADED, kind=kind, subjects=joined, is_stage=True)
 
     def _tell_moves(self, state: BrokerState, group: ConsumerGroup, known: GroupAccount) -> None:
         """The coordinator's plan, and each member that makes way for it."""
@@ -210,7 +210,8 @@ class GroupNarrator:
             known.owners = []
             pause = _pause(state, owners)
             text = f"{they(owners, 'has', 'have')} released all partitions (an eager rebalance){pause}."
-            self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=not pause)  # A pause gives time to read it.
+            # A pause gives time to read it, so only a presentation stops for it.
+            self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=not pause, is_stage=True)
         is_new = group.state == STABLE and group.generation > known.generation
         if is_new and self._is_about_to_read(state, state.groups[group.name]):
             self._narrator.is_expecting = not known.absent
