@@ -61,7 +61,17 @@ DASHBOARD_SETTINGS = (
 LECTURE_SETTINGS = (
     # Each workload ends before its first request, so the only requests are the lecturer's.
     *(f"workload.{system}.until=1ms" for system in SIDE_BY_SIDE),
-    # The ring:
+    # The ring: one replica of a dozen keys, and one token for each node, as in a textbook. The words' MD5 hashes are
+    # evenly spread, so that the sixth node moves the expected 1/6 of them on the ring, and 5/6 under hash mod n.
+    *(f"ring.{quorum}=1" for quorum in ("r", "w", "n")),
+    "ring.preloaded_keys=0",
+    'ring.preloaded_names=["egg","apple","rice","bean","tofu","tea","pear","cake","tart","stew","kiwi","taco"]',
+    "ring.virtual_nodes=1",
+    'ring.initial_tokens=["n1=0","n2=33.3","n3=50","n4=66.7","n5=83.3","n6=16.7",'
+    '"n7=58.3","n8=91.7","n9=41.7","n10=75","n11=25","n12=8.3"]',
+    # A range is fetched in one piece, and so slowly that its keys can be seen on their way.
+    "ring.transfer_chunk=65536",
+    "ring.transfer_rate=640",
     # Raft: a few reads during the start show both clients the leader, so the first write goes straight there.
     "workload.raft.until=280ms",
     "workload.raft.kind=closed",
@@ -85,7 +95,6 @@ LECTURE_SETTINGS = (
     "paxos.election_timeout_longest=600ms",
     "paxos.client.try_timeout=1500ms",
     "paxos.client.request_timeout=5s",
-    # The broker:
 )
 """How the quiet cluster of `playground play --present` differs from `side-by-side`, apart from its further services."""
 

@@ -71,7 +71,7 @@ class Controls:
         self.press = partial(screen.call_next, self.perform)
         """Carries out an action as soon as the present key or click has been handled."""
         node_menu = NodeMenu(playback, selection, self.faults, self.menus, self.key_names, self.press)
-        growth = Growth(playback, selection, voice)
+        growth = Growth(playback, selection, voice, self.viewpoint)
         self.travel = Travel(playback, selection, voice, self.jobs, self.menus)
         console.readers += [self.travel.read, NoteControl(playback, self.viewpoint).read]
         self.playback.selected_service = lambda: self.selection.service

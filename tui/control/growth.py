@@ -11,6 +11,7 @@ from playground.language import ADD_NODE, parse
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
+from tui.dashboard.picture import Viewpoint
 from tui.input import actions
 from tui.input.key_commands import CannotNow
 
@@ -18,7 +19,8 @@ from tui.input.key_commands import CannotNow
 class Growth:
     """Each key gives commands of the language, so it is recorded and can be typed."""
 
-    def __init__(self, playback: Playback, selection: Selection, voice: Voice) -> None:
+    def __init__(self, playback: Playback, selection: Selection, voice: Voice, view: Viewpoint) -> None:
+        self._view = view
         self._playback = playback
         self._selection = selection
         self._voice = voice
@@ -40,7 +42,8 @@ class Growth:
                 walls = list(behind_the_wall(run.session, machine.name, self._selection.node))
                 for command in (creation, *walls, *welcomes):
                     run.do(in_view(run.session, command, self._selection.service), "key")
-            self._voice.say(machine.remark if delay is None else f"{machine.name} {delay.clause}.")
+            remark = "" if self._view.is_lecture else machine.remark  # It may be about a system that is not in sight.
+            self._voice.say(remark if delay is None else f"{machine.name} {delay.clause}.")
 
         self._voice.attempt(add)
 

@@ -34,6 +34,13 @@ class Labels:
             return False
         return canvas.page.chars[canvas.top + y][canvas.left + x] == " "
 
+    def is_clear(self, text: str, point: Point, at: float = 0.5) -> bool:
+        """Return whether `put` can write the text at this point without covering anything, such as the band."""
+        width = cell_len(text)
+        x = floor(point[0] - (width - 1) * at)
+        y = floor(point[1])
+        return self.is_free(x, y, width) and all(self.is_blank(column, y) for column in range(x, x + width))
+
     def put(self, text: str, style: Style, points: Iterable[Point], target: tuple[str, str], at: float = 0.5) -> int:
         """Write at the first free point, which lies `at` this share of the text. `target` is what a click selects.
 

@@ -12,9 +12,9 @@ lazy from .language.files import returned
 lazy from .language.spool import spool_of
 lazy from .language.verbs import GetFile, PutFile
 lazy from .lookup import deleted_keys, store_of, table
-lazy from .movement import Change, copies_of, divisor, shares_of
+lazy from .movement import NAMED, Change, Relocation, copies_of, divisor, shares_of
 lazy from .narration.event_log import RingLog, Written
 lazy from .narration.eviction import Countdown
-lazy from .narration.member_change import NAMED, MembershipChange
+lazy from .narration.member_change import MembershipChange
 lazy from .state import RingState
 lazy from .workload import unpadded

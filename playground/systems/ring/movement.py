@@ -12,6 +12,9 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import placement
 from playground.health import Placed, counts_of, gains
 
+NAMED = 16
+"""The keys of so small a store are shown by their names. That is a lecture's dozen, and a few of the user's."""
+
 
 class Share(Record, frozen=True):
     """The copies that one node holds before and after the change."""
@@ -39,12 +42,46 @@ class Movement(Record, frozen=True):
         return f"{self.moved:,} of {self.copies:,} replicas" if is_same else copies_of(self.moved)
 
 
+class Relocation(NamedTuple):
+    """The nodes that hold one key before and after a change of members."""
+
+    key: str
+    before: tuple[str, ...]
+    after: tuple[str, ...]
+
+    @property
+    def lost(self) -> tuple[str, ...]:
+        """The nodes that give the key up."""
+        return tuple(node for node in self.before if node not in self.after)
+
+    @property
+    def gained(self) -> tuple[str, ...]:
+        """The nodes that receive the key."""
+        return tuple(node for node in self.after if node not in self.before)
+
+
 class Change(NamedTuple):
     """A change of members, with what it moves of the keys that existed when it began."""
 
     before: tuple[Member, ...]
     after: tuple[Member, ...]
     movement: Movement
+    named: tuple[str, ...] = ()
+    """The keys that existed when it began, if there were at most `NAMED`."""
+
+    def on_ring(self, settings: RingSettings) -> list[Relocation]:
+        """Return where the store places each of the `named` keys."""
+        old = homes_of(self.named, self.before, settings)
+        new = homes_of(self.named, self.after, settings)
+        return _relocations(old, new)
+
+    def by_modulo(self, settings: RingSettings) -> list[Relocation]:
+        """Return where hash mod n would place each of the `named` keys."""
+        return _relocations(*_homes_by_modulo(self.named, self.before, self.after, settings))
+
+
+def _relocations(old: Placed, new: Placed) -> list[Relocation]:
+    return [Relocation(key, tuple(old[key]), tuple(new[key])) for key in old]
 
 
 def movement(
@@ -77,6 +114,12 @@ def gains_by_modulo(
     keys: Collection[str], before: tuple[Member, ...], after: tuple[Member, ...], settings: RingSettings
 ) -> list[tuple[str, str]]:
     """The copies that would move if key k lived on node hash(k) mod n and its successors."""
+    return gains(*_homes_by_modulo(keys, before, after, settings))
+
+
+def _homes_by_modulo(
+    keys: Collection[str], before: tuple[Member, ...], after: tuple[Member, ...], settings: RingSettings
+) -> tuple[Placed, Placed]:
     old_names = tuple(member.name for member in before)
     new_names = numbered(old_names, [member.name for member in after])
     rivals = (Modulo(names, settings.hash) for names in (old_names, new_names))
@@ -84,7 +127,7 @@ def gains_by_modulo(
         {key: placement.preference_list(key, min(settings.n, len(placement.nodes))) for key in keys}
         for placement in rivals
     )
-    return gains(old, new)
+    return old, new
 
 
 @lru_cache(maxsize=16)

@@ -53,7 +53,7 @@ from playground.health import (
 )
 from playground.systems.ring import change_status
 from playground.systems.ring.lookup import Store, alive, live_keys, servers, store_of, table
-from playground.systems.ring.movement import Change, copies_of, movement
+from playground.systems.ring.movement import NAMED, Change, copies_of, movement
 from playground.systems.ring.narration.blocked_move import BlockedMove, blocked_move, unfinished_gainers
 from playground.systems.ring.narration.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.recovery import why_not_calm
@@ -203,7 +203,8 @@ class RingState(ServiceState):
         keys = live_keys(self.stores.values(), self.settings)
         before = self.ring.members
         after = self.ring.coming
-        return Change(before, after, movement(keys, before, after, self.settings))
+        named = tuple(keys) if len(keys) <= NAMED else ()
+        return Change(before, after, movement(keys, before, after, self.settings), named)
 
     @property
     def unsettled(self) -> str:
@@ -653,7 +654,9 @@ class RingState(ServiceState):
         else:
             sentence = "The change has not taken effect yet."
 
-        progress = arrived / total if arrived < total else None
+        # The transfer rate also applies to the last keys, so a transfer continues for a while after their arrival.
+        is_transferring = any(state.moving and not state.moving.done for state in self.states.values())
+        progress = arrived / total if arrived < total or (total and is_transferring) else None
         return Status(Health.DEGRADED, "rebalancing", sentence, episode="rebalance", progress=progress)
 
     @property

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 from zlib import crc32
@@ -13,18 +13,17 @@ from rich.cells import cell_len
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.table import owners_at
 from playground.health import CUT_OFF
-from playground.io import visible
 from tui.drawing.blocks import POINTS
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Dots
-from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.frame.scene import Scene
 from tui.systems.ring.bars import color_of
+from tui.systems.ring.key_labels import MOVED, STILL, WAITING, KeyLabel, draw_key_labels
 from tui.systems.ring.key_walk import draw_walk
 from tui.systems.ring.move import LANDING, Move, cut_off_in
 from tui.systems.ring.spread import Spread, circle_of
-from tui.systems.ring.token_names import Token, are_crowded, draw_tokens
+from tui.systems.ring.token_names import Token, are_crowded, draw_node_chips, draw_tokens
 from tui.systems.ring.values import KeyFace, marks_for
 from tui.tiles.band import FAINT, HATCHED, SOLID, Arc, Oval, cells_of, draw_band, draw_clockwise, striped
 from tui.tiles.labels import LONGEST, Labels
@@ -46,6 +45,8 @@ class Keys(Enum):
     """How a ring shows its keys."""
 
     NAMES = auto()
+    OWNERS = auto()
+    """Each key has its name and its owner, and the nodes are inside the ring."""
     DOTS = auto()
     HIDDEN = auto()
 
@@ -83,9 +84,21 @@ def shape_of(scene: Scene, spread: Spread, width: int, height: int) -> Shape:
 
 
 class RingPicture:
-    """The ring without what changes in every frame. `key` is the one whose walk is shown, if any."""
+    """The ring without what changes in every frame.
 
-    def __init__(self, scene: Scene, spread: Spread, move: Move, key: KeyFace | None, shape: Shape) -> None:
+    `key` is the one whose walk is shown, if any. `owned` has the labels for a shape with `Keys.OWNERS`.
+    """
+
+    def __init__(
+        self,
+        scene: Scene,
+        spread: Spread,
+        move: Move,
+        key: KeyFace | None,
+        shape: Shape,
+        owned: Sequence[KeyLabel] = (),
+    ) -> None:
+        self._owned = owned
         self._scene = scene
         self._spread = spread
         self._move = move
@@ -104,7 +117,7 @@ class RingPicture:
         ring = (spread.old, spread.new, spread.keys, key and (key.key, key.stops))
         change = (move.is_shown, move.beat, self._progress, None if self._shape.keys is Keys.HIDDEN else move.waiting)
         look = (self._shape, canvas.look, tuple(canvas.machines.values()), self._troubles, self._is_plain)
-        labels = self._scene.cached("ring", (ring, change, look), lambda: self._paint(canvas))
+        labels = self._scene.cached("ring", (ring, change, look, self._owned), lambda: self._paint(canvas))
         canvas.paste(labels.canvas)
         return labels
 
@@ -142,11 +155,15 @@ class RingPicture:
         if self._key is not None and oval.down >= SMALL:
             draw_walk(labels, oval, self._key, shape.keys is not Keys.NAMES, self._is_plain)
         has_names = canvas.look.monochrome or not shape.is_bare
-        if has_names and not (spread.is_striped or marks):
+        if shape.keys is Keys.OWNERS and not (spread.is_striped or marks):
+            draw_node_chips(labels, oval, tokens, self._scene.moment.servers)
+        elif has_names and not (spread.is_striped or marks):
             keys_need_the_outside = shape.keys is Keys.NAMES and oval.down < 10
             draw_tokens(labels, oval, tokens, self._scene.moment.servers, shape.is_bare or keys_need_the_outside)
         if shape.keys is Keys.NAMES:
-            self._name_keys(labels)
+            draw_key_labels(labels, oval, self._names(canvas))
+        elif shape.keys is Keys.OWNERS:
+            draw_key_labels(labels, oval, self._owned)
         elif shape.keys is Keys.DOTS:
             self._dot_keys(labels)
         if arrow := self._arrow():
@@ -154,6 +171,8 @@ class RingPicture:
         return labels
 
     def _arrow(self) -> str:
+        if self._shape.keys is Keys.OWNERS:  # The rule is written beside the ring, and keys travel inside it.
+            return ""
         if self._spread.has_few_keys and self._is_plain:  # The lesson's boxes give the hashes as numbers.
             return "0 →"
         if self._oval.across >= 15 and not self._shape.is_bare:
@@ -212,6 +231,8 @@ class RingPicture:
         spread = self._spread
         if self._is_plain or spread.is_striped or self._oval.down < SMALL:
             return False
+        if self._shape.keys is Keys.OWNERS:  # A thick arc would displace the chips of nodes that stay.
+            return False
         if not self._move.is_shown or self._move.beat == LANDING:
             return False
         replicas = spread.settings.n if spread.has_few_keys else 1
@@ -251,21 +272,13 @@ class RingPicture:
         dot = canvas.look.glyphs.thin
         canvas.explain(dot, canvas.colors.dim, "a key, drawn outside the ring; a moved key takes its new node's colour")
 
-    def _name_keys(self, labels: Labels) -> None:
-        """A name points away from the ring, with its dot at the key's place. Without room, the dot stands alone."""
-        canvas = labels.canvas
-        oval = self._oval
+    def _names(self, canvas: Canvas) -> Iterator[KeyLabel]:
+        """Yield a label for each key, those that matter most first."""
         chosen = self._key.key if self._key is not None else ""
-        meanings = {"•": "a key", "○": "a key that must move", "●": "a key that moved"}
         for name in sorted(self._spread.keys, key=lambda name: (name != chosen, name not in self._spread.moves)):
             sign, color = self._key_look(canvas, name)
-            place = self._spread.keys[name]
-            style = ink(color, canvas.ground, name == chosen or sign != "•")
-            word = clip(visible(name), LONGEST)
-            points = [oval.outside(place, 1.2), oval.outside(place, 3.2), oval.inside(place, 3.5)]
-            text, at = (sign + word, 0) if place < 0.5 else (word + sign, 1)
-            if any(labels.put(label, style, points, ("item", name), at) for label in (text, sign)):
-                canvas.explain(sign, color, meanings[sign])
+            style = ink(color, canvas.ground, name == chosen or sign != STILL)
+            yield KeyLabel(name, self._spread.keys[name], sign, style)
 
     def _key_look(self, canvas: Canvas, name: str) -> tuple[str, str]:
         """The sign and the colour of a key. One that has moved has the colour of its receiver."""
@@ -273,8 +286,8 @@ class RingPicture:
         receivers = self._spread.moves.get(name)
         if receivers and self._move.is_shown and self._move.beat > LANDING:
             if name in self._move.waiting:
-                return "○", colors.bright
-            return "●", canvas.color_of(receivers[0])
+                return WAITING, colors.bright
+            return MOVED, canvas.color_of(receivers[0])
         if self._key is not None and self._key.key == name:
-            return "•", colors.bright
-        return "•", colors.dim if self._spread.has_few_keys else colors.faint
+            return STILL, colors.bright
+        return STILL, colors.dim if self._spread.has_few_keys else colors.faint

@@ -13,6 +13,7 @@ from playground.language import next_name
 from playground.systems.ring import table
 from tui.input.key_commands import CannotNow
 from tui.systems.display import NOTHING, Display, Inspection, initial_members
+from tui.systems.ring.lecture import LECTURE
 from tui.systems.ring.messages import MESSAGES
 from tui.systems.ring.tile import draw_tile
 from tui.systems.ring.what_if import questions
@@ -82,4 +83,5 @@ DISPLAY = Display(
     data_holders=data_holders,
     questions=questions,
     main_fields=("neighbours", "hints", "moving", "reads", "writes", "ring"),
+    lecture=LECTURE,
 )

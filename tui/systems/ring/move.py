@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import islice, takewhile
 from typing import NamedTuple
 
-from playground.cluster import Session
 from playground.health import CUT_OFF
-from playground.narration import is_operation
 from playground.systems.ring import Countdown, RingLog, RingState
 from tui.frame.scene import Scene
+from tui.systems.actions import latest_action_at
 from tui.systems.ring.spread import Spread, belonging
 
 LANDING, MARKING, TRAVELLING, DONE = range(1, 5)
@@ -90,16 +88,9 @@ def _is_recent(scene: Scene, spread: Spread) -> bool:
         return False
     if rebalance.ended is None:
         return True
-    return scene.world.now <= rebalance.ended + AFTERWARDS and not _has_action_after(scene.session, rebalance.ended)
-
-
-def _has_action_after(session: Session, at: int) -> bool:
-    """Return whether a command other than a client's read or write was given after the instant `at`."""
-    later = list(takewhile(lambda command: command.at > at, reversed(session.interventions)))
-    if not all(command.is_request for command in later):
-        return True
-    later_requests = islice(reversed(session.answers.requests.values()), len(later))
-    return any(map(is_operation, later_requests))
+    if scene.world.now > rebalance.ended + AFTERWARDS:
+        return False
+    return (latest_action_at(scene.session) or 0) <= rebalance.ended
 
 
 def _waiting(spread: Spread) -> Iterator[str]:

@@ -41,6 +41,8 @@ class Spread(Struct, frozen=True, eq=False):
     is_sample: bool
     beats: MembershipChange | None
     """The latest change, as the story tells it."""
+    change: Change | None
+    """The plan of that change."""
     moves: Mapping[str, list[str]]
     """The keys that it moves, each with the nodes that receive it."""
     has_rival: bool
@@ -114,12 +116,13 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
     counted = (keys for name, keys in stored.items() if name in rings or name in ring.everyone)
     deleted = deleted_keys(stores.values(), settings.conflicts == "last_write_wins")
     names = frozenset(key for keys in counted for key in islice(keys, MOST_KEYS // len(stored))) - deleted
-    change = timeline.memory
+    plan = timeline.memory
+    change = plan if isinstance(plan, Change) and plan.after == ring.goal else None
     beats = None
     moves = dict[str, list[str]]()
     old = placement(ring.members, settings)
     new = placement(ring.goal, settings)
-    if isinstance(change, Change) and change.after == ring.goal:
+    if change is not None:
         old = placement(change.before, settings)
         beats = MembershipChange(old, new, settings, change.movement)
         for key, node in change.movement.moves:
@@ -137,6 +140,7 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
         keys=_places(names, settings),
         is_sample=any(len(keys) > MOST_KEYS // len(stored) for keys in stored.values()),
         beats=beats,
+        change=change,
         moves=moves,
         has_rival=not has_modulo and old.nodes != new.nodes,
         stored=stored,

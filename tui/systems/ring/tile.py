@@ -7,6 +7,8 @@
 - the machines and their messages, as a *graph* or as a *strip* of two rows;
 - the chunks of a *file*, if the store holds one.
 
+An enlarged store of about a dozen keys has the layout of `named_keys` instead.
+
 All of them read a `Spread`, a snapshot of how the keys are distributed. A *calm* scene omits details. In a *walk*, the
 user follows the store's reaction to an action step by step. `scene.followed` is that walk or a followed request, and
 `scene.shows` is false for the details that a lesson hides.
@@ -28,6 +30,7 @@ from tui.systems.ring.file_strip import CHUNK, File, draw_file, file_of, rows_of
 from tui.systems.ring.key_panel import draw_key, draw_key_row, key_in_full, rows_of_key
 from tui.systems.ring.lesson_boxes import BOX, draw_boxes, draw_key_counts
 from tui.systems.ring.move_steps import draw_change, draw_headline
+from tui.systems.ring.named_keys import draw_named_keys, suits_named_keys
 from tui.systems.ring.ring_and_bars import RingAndBars
 from tui.systems.ring.spread import Spread, take_spread
 from tui.systems.ring.stale_read import draw_stale_row, stale_read_of
@@ -106,6 +109,10 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     spread = _cached_spread(canvas, scene)
     file = scene.cached("file", spread, lambda: file_of(scene))
     canvas.marks.items += spread.keys  # Lets the user select these keys.
+
+    if file is None and suits_named_keys(canvas, scene, spread):
+        draw_named_keys(canvas, scene, spread)
+        return
 
     followed = scene.followed
     is_detailed = _is_detailed(canvas) and not scene.is_calm

@@ -7,6 +7,8 @@ from itertools import product
 from math import remainder
 from typing import NamedTuple
 
+from rich.style import Style
+
 from playground.health import CUT_OFF
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Point
@@ -21,6 +23,9 @@ TOKEN = 3.0
 
 DETOURS = sorted(product(range(-8, 9), (0, 2, -2, 4)), key=lambda way: abs(way[0] + 0.1) + 1.8 * abs(way[1] - 0.1))
 """Where a name on the band may go, the nearest first: half columns along the ring, and columns inside it."""
+
+CHIP_DETOURS = sorted(product((0, -1, 1, -2, 2, -3, 3), range(1, 8)), key=lambda way: abs(way[0]) + way[1] / 2)
+"""Where a chip may go, the nearest first: columns along the ring, and columns from the band's inner edge."""
 
 MEANINGS = {
     "": "a token: a node's position on the ring. The node owns the arc that ends there.",
@@ -57,6 +62,33 @@ def draw_tokens(labels: Labels, oval: Oval, tokens: Sequence[Token], servers: Se
             point = _on_the_band(labels, oval, token, drawn)
         if point is not None:
             drawn[token.place] = point
+
+
+def draw_node_chips(labels: Labels, oval: Oval, tokens: Sequence[Token], servers: Sequence[str]) -> None:
+    """Draw each token as a chip of its node just inside the band, so that named keys have the outside to themselves."""
+    canvas = labels.canvas
+    drawn = dict[float, Point]()
+    for token in _by_priority(oval, tokens, servers):
+        name, meaning = _text_of(canvas, token)
+        text = f"{name} ".rjust(len(token.node) + 2)
+        style = _chip_style(canvas, token)
+        for step, distance in CHIP_DETOURS:
+            point = middle_of(text, oval.inside(token.place + step / oval.length, distance))
+            is_possible = labels.is_clear(text, point) and _is_in_order(oval, token.place, point, drawn)
+            if is_possible and labels.put(text, style, [point], ("node", token.node)):
+                canvas.explain(text, style, meaning)
+                drawn[token.place] = point
+                break
+        else:
+            if fallback := _on_the_band(labels, oval, token, drawn):
+                drawn[token.place] = fallback
+
+
+def _chip_style(canvas: Canvas, token: Token) -> Style:
+    color = canvas.colors.ink
+    if token.trouble:
+        color = canvas.colors.bright if token.trouble == CUT_OFF else canvas.colors.vermilion
+    return ink(color, color_of(canvas, token.node, token.trouble), bold=True)
 
 
 def _tick_at(place: float) -> str:
@@ -137,10 +169,7 @@ def _on_the_band(labels: Labels, oval: Oval, token: Token, drawn: Mapping[float,
     text, meaning = _text_of(canvas, token)
     if oval.length > 80:
         text = f"{text} ".rjust(len(token.node) + 2)
-    color = canvas.colors.ink
-    if token.trouble:
-        color = canvas.colors.bright if token.trouble == CUT_OFF else canvas.colors.vermilion
-    style = ink(color, color_of(canvas, token.node, token.trouble), bold=True)
+    style = _chip_style(canvas, token)
     for step, inset in DETOURS:
         if inset > oval.down / 3:  # Further in, it would belong to no arc.
             continue

@@ -6,11 +6,11 @@ from algorithms.machine import counted
 from algorithms.placement.ring import HashRing
 from algorithms.ring.settings import RingSettings
 from playground.io import visible
-from playground.systems.ring.movement import Movement
+from playground.systems.ring.movement import NAMED, Movement
 from playground.text import listed
 
-NAMED = 12
-"""The keys of so small a store are told by their names."""
+_LONGEST_KEY = 12
+"""The characters of a key that a sentence quotes."""
 
 
 class MembershipChange(NamedTuple):
@@ -125,5 +125,5 @@ def _percent(part: int, whole: int) -> str:
 
 
 def _shortened(key: str) -> str:
-    beginning = visible(key[:NAMED])
-    return f"{beginning}…" if len(key) > NAMED else beginning
+    beginning = visible(key[:_LONGEST_KEY])
+    return f"{beginning}…" if len(key) > _LONGEST_KEY else beginning

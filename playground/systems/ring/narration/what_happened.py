@@ -228,7 +228,9 @@ class RingNarrator(Narrator):
         text += _describe_change(state.ring, is_modulo=self.settings.placement == "modulo")
         if change.movement.copies > 1:
             text += f", so {change.movement.words()} must move"
-        self.say(f"{text}.", actors, Health.DEGRADED, kind=LineKind.REBALANCING, subjects=_changing_nodes(state.ring))
+        nodes = _changing_nodes(state.ring)
+        is_stage = bool(change.named)  # The diagram marks each key that is about to move.
+        self.say(f"{text}.", actors, Health.DEGRADED, kind=LineKind.REBALANCING, subjects=nodes, is_stage=is_stage)
 
     def _report_change_done(self, state: RingState, before: Ring, plan: Change, actors: tuple[str, ...]) -> None:
         """Report the new size of the store, and how many copies it took, compared with placement by hash mod n."""
