@@ -8,6 +8,7 @@ from algorithms.broker.view import BrokerView
 from algorithms.machine import Ok, Record
 from playground.cluster import Session, removed_nodes
 from playground.systems.broker import BrokerState, farewell, newest_image
+from tui.systems.broker.lecture import LECTURE
 from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.what_if import questions
 from tui.systems.broker.words import MESSAGES, outcome_words
@@ -76,4 +77,5 @@ DISPLAY = Display(
     inspect=inspect,
     short_names=short_names,
     main_fields=("controller", "is_fenced", "replicas", "groups", "transactions"),
+    lecture=LECTURE,
 )

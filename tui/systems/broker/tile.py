@@ -3,7 +3,8 @@
 `draw_tile` is the entry point. The usual tile has a *panel* with the table of partitions. As far as space allows, the
 panel adds notes on consumers, the replicas' logs of one *featured* partition, and a legend. A large tile also shows the
 brokers as a graph beside or above the panel, or else as a *strip* of one row. Sibling modules draw these elements.
-During a rebalance and just after it, a large tile shows the group's *lanes* instead of the logs.
+During a rebalance and just after it, a large tile shows the group's *lanes* instead of the logs. The lecture screen
+has the simpler `assignment_picture`.
 
 The layout also depends on the `Scene`. A *calm* scene omits details, and a *staged* one belongs to a lesson. The user
 may *follow* a request step by step, or follow the cluster's reaction to a fault, which is called a *walk*.
@@ -24,6 +25,8 @@ from playground.systems.broker import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Scene
+from tui.systems.broker.assignment import assignment_of
+from tui.systems.broker.assignment_picture import assignment_fits, draw_assignment
 from tui.systems.broker.graph import graph_of
 from tui.systems.broker.group_news import GroupNews, draw_recent_lanes, news_of
 from tui.systems.broker.key import draw_key
@@ -77,6 +80,12 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         return
 
     wants_details = scene.followed is not None or scene.chosen or scene.everything
+    if scene.is_lecture and not wants_details:
+        assignment = assignment_of(scene)
+        if assignment is not None and assignment_fits(canvas, assignment):
+            draw_assignment(canvas, assignment)
+            return
+
     if scene.is_calm and not wants_details and len(scene.timeline.shards) > FEW:
         scene.steady(canvas, "panel", lambda panel: _draw_panel(panel, scene, is_detailed=False))
         return
