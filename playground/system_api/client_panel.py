@@ -112,10 +112,6 @@ class PanelColumn:
         values = {name: inspection.value(self.world, self.spec.name, self.key, name) for name in running}
         return [Replica(name, kv.text_of(value)) for name, value in values.items() if value is not None]
 
-    def replica_set(self) -> tuple[str, ...]:
-        """Return the servers of the key's shard, starting with its leader; none if the service has no such shards."""
-        return ()
-
     def placement(self) -> Placement | None:
         """Return where the key belongs now; None if that is unknown, or if every key belongs on the same servers."""
         return None

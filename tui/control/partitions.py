@@ -57,7 +57,7 @@ class Partitions:
         if topology.cuts or len(groups_of(topology)) > 3:
             sides.warning = "Some cut links are not shown. Press h to heal them."
         tour = self._touring.tour
-        if tour is not None and tour.opened("partition") and sides.present is None:
+        if tour is not None and tour.open_partition_window() and sides.present is None:
             sides.across = tour.minority(self._playback.run, leader or servers[0])
         cut = partial(sides.command, session)
         tip = ""

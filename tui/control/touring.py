@@ -16,7 +16,7 @@ from tui.control.selection import Selection
 from tui.control.voice import Voice
 from tui.dashboard.client_state import ClientPanel
 from tui.dashboard.picture import Spotlight, Viewpoint
-from tui.dashboard.tour import ELECTING, TOUR_ACKS, Tour
+from tui.dashboard.tour import ELECTING, Tour
 from tui.input.actions import consumers
 from tui.live.live import LiveRun
 
@@ -29,6 +29,12 @@ def _receipt() -> Path:
 def is_newcomer() -> bool:
     """Whether the tour should start by itself."""
     return not os.path.exists(_receipt())
+
+
+def _remember_tour() -> None:
+    with suppress(OSError):  # On a read-only disk the tour merely comes back.
+        _receipt().parent.mkdir(parents=True, exist_ok=True)
+        _receipt().touch(PRIVATE)
 
 
 class Touring:
@@ -59,7 +65,7 @@ class Touring:
         self._holds_time = False
         """Whether time stands because the tour has stopped it. The user's next command then lets it run."""
         self._was_covered = False
-        self._ran_before_question = False
+        self._is_remembered = False
         self._was_elsewhere = False
         """Whether the last picture was of the past or of a followed request. The key that ends those does no more."""
         playback.before_new_run.append(self._went_elsewhere)
@@ -84,18 +90,16 @@ class Touring:
         self.prompt = None
         self._let_time_run()
         self._screen.remove_class("coached")
-        with suppress(OSError):  # On a read-only disk the tour merely comes back.
-            _receipt().parent.mkdir(parents=True, exist_ok=True)
-            _receipt().touch(PRIVATE)
+        _remember_tour()
 
     def leave(self) -> None:
         """Close the tour, if it is open, and say how to get it back."""
         if (tour := self.tour) is not None:
-            self._left = None if tour.is_at_last_step else tour
+            self._left = None if tour.is_at_ending else tour
             self._end()
             # The user no longer wants to watch the step's reaction.
             self._playback.run.pacing.allows_slow_motion = False
-            again = "take it again" if tour.is_at_last_step else "resume it"
+            again = "take it again" if tour.is_at_ending else "resume it"
             self._voice.say(f"You have left the tour. Press {self._keys['tutor']} to {again}.")
 
     def aim(self, view: Viewpoint) -> None:
@@ -123,10 +127,8 @@ class Touring:
         writer = tour.writer(self._playback.run)
         if writer and writer != self._writer:
             self._writer = panel.client = writer
-            panel.acks = TOUR_ACKS
         elif self._writer and not tour.is_in_partition_steps:
             self._writer = ""
-            panel.acks = "all"
             panel.is_open = False
 
     def action_tutor(self) -> None:
@@ -141,25 +143,10 @@ class Touring:
 
     def action_library(self, words: str = "") -> None:
         """The list of scenarios and lessons is the tour's end."""
-        if self.tour is not None and self.tour.is_at_last_step:
+        if self.tour is not None and self.tour.is_at_ending:
             self._end()
             self._voice.paint()
         raise SkipAction
-
-    def action_links(self) -> None:
-        """The menu opens as usual."""
-        self.opened("links")
-        raise SkipAction
-
-    def action_what_if(self) -> None:
-        """The window opens as usual."""
-        if self.opened("what_if") and not self._playback.run.paused:
-            self._ran_before_question = True
-        raise SkipAction
-
-    def opened(self, action: str) -> bool:
-        """The user opens the window of an action. Returns whether that is the tour's next step."""
-        return self.tour is not None and self.tour.opened(action)
 
     def action_pause(self) -> None:
         """Go on from a result, if the tour asks for this key."""
@@ -195,6 +182,9 @@ class Touring:
             if tour.is_at_result:
                 self._holds_time = not run.paused
                 run.paused = True
+        if tour.is_complete and not self._is_remembered:  # The user may quit without leaving the tour.
+            self._is_remembered = True
+            _remember_tour()
         subject = tour.node_to_select(run)
         if subject and subject != self._subject:
             self._selection.node = subject
@@ -210,10 +200,7 @@ class Touring:
         for command in new:
             tour.acted(command.text, run, command.at)
         if self._was_covered and not run.is_covered:
-            tour.closed(run)
-            # An answer stops time, which the next step needs.
-            self._holds_time |= self._ran_before_question and run.paused
-            self._ran_before_question = False
+            tour.is_window_open = False
         self._was_covered = run.is_covered
         if new or not tour.is_at_result:
             self._let_time_run()

@@ -8,6 +8,7 @@ dim line names the keys for the lessons and the hidden systems.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -28,6 +29,8 @@ TOUR_ROWS = 2
 MOST_MESSAGE_ROWS = 2
 SUGGESTION = "Suggestion:"
 
+_TOUR_HINT = re.compile(r"(\S+): [^.]+\.?")
+"""A key and what it does, as in `x: kill n3.`"""
 _TINT = 0.16
 _HINT_GAP = 3
 _WIDE_FOOTER = 180
@@ -67,6 +70,8 @@ def draw_prompt(canvas: Canvas, picture: Picture) -> None:
         for y, row in enumerate(_tour_rows(*view.tour, canvas.width - 2)):
             x = canvas.text(1, y, f"{row.text} " if row.text else "", colors.text)
             canvas.text(x, y, row.keys, colors.gold, bold=True)
+            for hint in _TOUR_HINT.finditer(row.keys):
+                canvas.target(x + hint.start(), y, len(hint[0]), "key", hint[1])
     elif view.message and is_message_in_prompt(view):
         for y, text in enumerate(wrapped(view.message, canvas.width - 2, canvas.height)):
             canvas.text(1, y, text, colors.gold if view.is_refusal else colors.sky, bold=True)

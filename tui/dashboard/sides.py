@@ -148,12 +148,12 @@ def leader_minority(session: Session, leader: str, preferred: Sequence[str] = ()
     """The leader with as many servers as still leave a working majority without it, and with one client of several.
 
     Servers that are down go with the leader first, since the majority has no use for them. The `preferred` ones are
-    next.
+    next, and then the voters.
     """
     state = _led_by(session, leader)
     servers = state.servers.names
     across = {leader}
-    candidates = dict.fromkeys((*preferred, *reversed(servers)))
+    candidates = dict.fromkeys((*preferred, *reversed(state.voters), *reversed(servers)))
     for name in sorted(candidates, key=state.servers.runs):
         rest = [server for server in servers if server not in across and server != name]
         if 2 * (len(across) + 1) < len(servers) and (not state.voters or state.has_quorum(rest)):

@@ -5,10 +5,10 @@ A function returns None if the cluster shows nothing that it has words for, as a
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from playground.health import Health, ServiceState
+from playground.health import Line, LineKind, ServiceState
 from playground.record import FULL, PresentLoad
 from playground.text import listed, they
 from tui.live.responses import Responses
@@ -23,7 +23,7 @@ READ = 6_000_000
 """How long the tour waits for a leader in the minority to step down. Without CheckQuorum it never does (us)."""
 
 QUEUED = 2_000_000
-"""So long a higher load is watched at least, for the table to show what it costs (us)."""
+"""So long a higher load is watched at least, for the queues to grow (us)."""
 
 BEHIND = 3
 """A server that lacks so many committed entries is seen to lag. Some follower always lacks the very latest."""
@@ -38,6 +38,10 @@ class Situation(NamedTuple):
     """Who led before the first kill."""
     waited: int
     """Since the action (us)."""
+    news: Sequence[Line] = ()
+    """The service's story since the action."""
+    is_any_reacting: bool = False
+    """Whether a service on the screen is in an election, a failover or a rebalance."""
     has_shards_down: bool = False
     """Whether the tile still counts some shards as down."""
     loads: Mapping[str, PresentLoad] = {}
@@ -83,8 +87,7 @@ def fail_over(now: Situation) -> Sight | None:
         return None
     if state.has_stuck_shards and state.status.episode:
         return Sight(
-            "Each partition has a set of in-sync copies (replicas), its ISR. "
-            f"Writes that need {dead} wait for a timeout."
+            f"Each partition has copies (replicas) on several nodes. Writes that need {dead} wait for a timeout."
         )
     if state.has_stuck_shards or not all(state.shard_leaders.values()):
         return None
@@ -92,42 +95,38 @@ def fail_over(now: Situation) -> Sight | None:
     return Sight(sentence, is_final=not (now.has_shards_down or now.has_waiting_clients))
 
 
-def moving_keys(now: Situation) -> Sight | None:
-    """After a kill, in the service that gives a dead node's keys to others."""
-    status = now.state.status
-    dead = _dead(now.state)
-    if not dead:
+def new_node(now: Situation) -> Sight | None:
+    """After a join, in the service that gives the new node a share of the keys."""
+    joined = _cause_of_rebalance(now)
+    if not joined:
         return None
-    if status.episode == "rebalance":
-        return Sight("Arcs (token ranges) change owners, and the bars grow as other nodes receive the replicas.")
-    if status.episode:
-        return Sight(
-            f"The ring keeps each key on several nodes. It delays moving data because {listed(dead, 3)} may return."
-        )
-    if status.health is Health.OK:
-        return Sight(
-            f"Other nodes have taken over the keys from {listed(dead, 3)} (rebalancing). No other keys moved.", True
-        )
-    return None
+    if now.state.status.episode == "rebalance":
+        return Sight(f"{joined} takes over some arcs of the ring (token ranges), and fetches their keys.")
+    if not _has_rebalanced(now):
+        return None
+    sentence = f"{joined} has received the keys of its arcs (rebalancing), and no other keys moved."
+    return Sight(sentence, is_final=not now.is_any_reacting)
 
 
-def cut_link(now: Situation) -> Sight | None:
-    """After one link was cut, in the service that elects its leader."""
-    state = now.state
-    leader = now.state.leader
-    if not leader or not state.servers.cuts(state.voters):
+def new_consumer(now: Situation) -> Sight | None:
+    """After a consumer has joined, in the service that divides its shards among a group."""
+    joined = _cause_of_rebalance(now)
+    if not joined:
         return None
-    apart = _apart(state)
-    if not apart:
-        sentence = f"{now.title} is unaffected because its leader, {leader}, can still reach the other nodes."
-        return Sight(sentence, is_final=now.waited >= FELT)
-    if _are_behind(state, apart) and now.waited >= FELT:
-        lags = they(apart, "is falling", "are falling", 3)
-        return Sight(
-            f"In {now.title}, {lags} behind (replication lag). Leader {leader} still has a quorum and keeps working.",
-            True,
-        )
-    return Sight(f"{now.title} leader {leader} cannot reach {listed(apart, 3)}. Watch the logs.")
+    if not _has_rebalanced(now):
+        return Sight(f"{joined} joins, so the group must divide the partitions again. Reading pauses meanwhile.")
+    return Sight(f"The group has divided the partitions again, to include {joined} (a group rebalance).", True)
+
+
+def _cause_of_rebalance(now: Situation) -> str:
+    """Return the machines for which the first rebalance since the action has started; empty if none has."""
+    return next((listed(line.subjects, 3) for line in now.news if line.kind is LineKind.REBALANCING), "")
+
+
+def _has_rebalanced(now: Situation) -> bool:
+    """Return whether the latest rebalance since the action has ended."""
+    stages = [line.kind for line in now.news if line.kind in (LineKind.REBALANCING, LineKind.REBALANCED)]
+    return stages[-1:] == [LineKind.REBALANCED]
 
 
 def partition(now: Situation) -> Sight | None:
@@ -146,7 +145,7 @@ def partition(now: Situation) -> Sight | None:
         sentence = f"In {now.title}, only the majority side commits writes. {lags} behind."
         has_old_leader = any(state.members[name].leads for name in apart)
         return Sight(sentence, is_final=not has_old_leader or now.waited >= READ)
-    return Sight(f"{leader} leads {now.title} on the majority side. Watch the logs on both sides.")
+    return Sight(f"{leader} leads {now.title} on the majority side.")
 
 
 def full_leader(now: Situation) -> Sight | None:
@@ -156,7 +155,7 @@ def full_leader(now: Situation) -> Sight | None:
     if not leader or load is None:
         return None
     if leader not in load.full:
-        return Sight("As a server nears its capacity, a gauge above the tile shows how busy it is (utilization).")
+        return Sight("The clients send more requests, so the servers get busier (utilization).")
     sentence = f"{now.title} leader {leader} gets every request and cannot keep up (saturated)."
     coping = [title for title, other in now.loads.items() if other.window.peak < FULL]
     if coping:

@@ -1,5 +1,7 @@
 """The guided tour of the dashboard, as a state machine over a list of steps.
 
+The tour has a kill, a join, a partition and a new consumer. An optional second part has the client panel and overload.
+
 Each `Step` has two phases. The tour first prompts for a key, such as the one that kills the Raft leader. It then
 describes how the systems react, until the dashboard shows the result. `tui.control.touring` reports the user's actions
 and the passing of time to `Tour`, and displays its `text` and `next_key_prompt`.
@@ -19,9 +21,8 @@ from typing import NamedTuple
 
 from playground.cluster import topology_of
 from playground.language import affected_nodes, parse
-from playground.model import load_of, names_in
+from playground.model import Ask, load_of, names_in, verb_of
 from playground.record import PresentLoad
-from playground.system_api import Acks
 from tui.capture.sent_requests import reach_of
 from tui.dashboard import client_sights, sights
 from tui.dashboard.client_requests import application_clients
@@ -37,10 +38,7 @@ from tui.live.responses import Row
 RESULT_TIMEOUT = 8_000_000
 """How long the tour waits for a result, which other faults can delay indefinitely (virtual microseconds)."""
 
-TOUR_ACKS: Acks = "1"
-"""The setting for the tour's writes to the broker. With acks=all, its minority would time out just as Raft's does."""
-
-# The values of `Step.part`. They identify a service by what it can do, and not by its name.
+# The values of `Step.about`. They identify a service by what it can do, and not by its name.
 ELECTING = "elect"
 """Raft: the service that supports the action "elect"."""
 GROWING = "grow"
@@ -62,7 +60,7 @@ class Step(NamedTuple):
     """One step of the tour: an action for the user to perform, and the description of what follows."""
 
     number: int
-    """The number shown to the user. A repair shares the number of the step before it."""
+    """The number shown to the user, within its part. The steps that follow from one action share it."""
     action: str
     """The action whose key the user is prompted to press."""
     does: str
@@ -71,7 +69,7 @@ class Step(NamedTuple):
     """The text shown until the key is pressed. If empty, the tour stays paused on the previous step's result."""
     sight: Callable[[Situation], Sight | None] | None = None
     """Describes the run after the key is pressed. None for a general description."""
-    part: str = ELECTING
+    about: str = ELECTING
     """The service that the description is about: `ELECTING`, `GROWING` or `SHARDED`."""
     dims: bool = False
     """Whether the tiles of the other services are dimmed during the description."""
@@ -81,6 +79,8 @@ class Step(NamedTuple):
     """For a write: the side of the partition from which to send it, "minority" or "majority"."""
     needs_write: bool = False
     """Whether the step is omitted unless the user has written a value with the client panel."""
+    is_ending: bool = False
+    """Whether its `ask` text closes a part of the tour."""
 
 
 def _partition_sight(now: Situation) -> Sight | None:
@@ -92,7 +92,7 @@ def _partition_sight(now: Situation) -> Sight | None:
     return sight._replace(sentence=f"{leader} has replaced {now.old_leader} as leader. {sight.sentence}")
 
 
-STEPS = (
+FIRST_PART = (
     Step(
         number=1,
         action="kill",
@@ -101,77 +101,86 @@ STEPS = (
         sight=sights.election,
         dims=True,
     ),
-    Step(number=2, action="pause", does="continue to the broker", sight=sights.fail_over, part=SHARDED, dims=True),
-    Step(number=3, action="pause", does="continue to the ring", sight=sights.moving_keys, part=GROWING, dims=True),
-    Step(number=3, action="restart", does="restart {node}", part=GROWING, is_repair=True),
+    Step(number=1, action="pause", does="continue to the broker", sight=sights.fail_over, about=SHARDED, dims=True),
+    Step(number=1, action="restart", does="restart {node}", about=SHARDED, is_repair=True),
     Step(
-        number=4,
-        action="links",
-        does="cut one of {node}'s links",
-        ask="The network can fail too. What if just two nodes cannot reach each other?",
-        sight=sights.cut_link,
+        number=2,
+        action="grow",
+        does="add a node",
+        ask="The ring spreads its keys over the nodes. Which keys move if the cluster grows?",
+        sight=sights.new_node,
+        about=GROWING,
         dims=True,
     ),
-    Step(number=4, action="heal", does="heal the link", is_repair=True),
     Step(
-        number=5,
+        number=3,
         action="partition",
-        does="partition the network",
-        ask="A network partition splits the nodes into two sides. What if the Raft leader is in the minority?",
+        does="cut off Raft's leader (a network partition)",
         sight=_partition_sight,
+        dims=True,
     ),
-    Step(5, "client_write", "write a value from the minority side", sight=client_sights.written, side="minority"),
-    Step(5, "client_write", "write another value from the majority side", sight=client_sights.written, side="majority"),
-    Step(5, "client_read", "read it on both sides", sight=client_sights.read_in_partition, needs_write=True),
-    Step(number=5, action="heal", does="heal the network", is_repair=True),
-    Step(5, "client_read", "read it again", sight=client_sights.read_after_heal, needs_write=True),
-    Step(number=5, action="pause", does="close the panel and continue", needs_write=True),
+    Step(number=3, action="heal", does="heal the network", is_repair=True),
     Step(
-        number=6,
-        action="what_if",
-        does="choose a question",
-        ask="What if a setting were different? Replay the same faults to find out.",
+        number=4,
+        action="add_consumer",
+        does="add a consumer",
+        ask="A group of consumers shares the broker's partitions. What if another consumer joins it?",
+        sight=sights.new_consumer,
+        about=SHARDED,
+        dims=True,
     ),
+    Step(number=4, action="pause", does="finish the tour", about=SHARDED),
+)
+
+CLIENT_STEPS = (
     Step(
-        number=7,
+        number=1,
+        action="partition",
+        does="start it with a partition",
+        ask="Tour complete. {help} lists all keys. In the optional part 2, you are a client yourself.",
+        sight=_partition_sight,
+        is_ending=True,
+    ),
+    Step(1, "client_write", "write a value from the minority side", sight=client_sights.written, side="minority"),
+    Step(1, "client_write", "write another value from the majority side", sight=client_sights.written, side="majority"),
+    Step(1, "client_read", "read it on both sides", sight=client_sights.read_in_partition, needs_write=True),
+    Step(number=1, action="heal", does="heal the network", is_repair=True),
+    Step(1, "client_read", "read it again", sight=client_sights.read_after_heal, needs_write=True),
+    Step(number=1, action="pause", does="close the panel and continue", needs_write=True),
+)
+
+LOAD_STEPS = (
+    Step(
+        number=2,
         action="more_load",
         does="raise the load",
         ask="Every server has a limited capacity. What if the clients send more requests than it can handle?",
         sight=sights.full_leader,
     ),
-    Step(number=7, action="less_load", does="lower the load", is_repair=True),
-    Step(
-        number=8,
-        action="library",
-        does="start the introductory lessons",
-        ask="Tour complete. {forth} select a node, {zoom} zooms in, {jump_back} goes back in time, {overview} "
-        "shows the report, {save} saves the run, and {help} lists the keys.",
-    ),
+    Step(number=2, action="less_load", does="lower the load", is_repair=True),
 )
-"""The steps of the tour, in order."""
+"""These are omitted on a cluster without a capacity limit."""
 
-ON_LOAD = ("more_load", "less_load")
-"""The actions whose steps need servers with a capacity."""
-WITHOUT_LOAD = (*(step for step in STEPS[:-1] if step.action not in ON_LOAD), STEPS[-1]._replace(number=7))
-"""The steps for a cluster without a capacity limit. The closing step takes the number of the omitted load steps."""
-
-IN_WINDOW = {
-    "links": "Choose the other node, and then cut the link.",
-    "partition": "Enter: apply the partition.",
-    "what_if": "Choose a question to see its answer.",
-}
-"""The prompt to show while the window of an action is open."""
+LAST_STEP = Step(
+    number=0,
+    action="library",
+    does="start the introductory lessons",
+    ask="Part 2 complete. {forth} select a node, {zoom} zooms in, {jump_back} goes back in time, {what_if} tries other "
+    "settings, and {save} saves the run.",
+    is_ending=True,
+)
 
 ACTIONS = {
     "kill": "kill",
     "restart": "restart",
-    "cut": "links",
     "partition": "partition",
     "isolate": "partition",
     "heal": "heal",
     "calm": "heal",
+    "add node": "grow",
+    "consume": "add_consumer",
 }
-"""Maps the verb of a command to the action of the tour that it performs."""
+"""Maps the verb of a command or a request to the action of the tour that it performs."""
 
 
 class Tour:
@@ -187,14 +196,13 @@ class Tour:
       next step.
     - `go_on`: a step without an `ask` text shows the previous result (`is_at_result`) until this starts WATCHING it,
       or completes it if it has no `sight`.
-    - `opened` and `closed`: opening an upcoming step's window moves to that step. Closing the window completes the
-      step if it has no `sight`.
+    - `open_partition_window`: moves to an upcoming partition step.
 
-    The closing step is never completed here. The caller ends the tour when `is_at_last_step` and its key is pressed.
+    The last step is never completed here. The caller ends the tour when it `is_at_ending` and the lessons are opened.
     """
 
     def __init__(self, service: str, keys: Mapping[str, str], has_capacity: bool = True) -> None:
-        self._steps = STEPS if has_capacity else WITHOUT_LOAD
+        self._steps = (*FIRST_PART, *CLIENT_STEPS, *(LOAD_STEPS if has_capacity else ()), LAST_STEP)
         self._service = service
         self._keys = {action: _capitalize_key(key) for action, key in keys.items()}
         self._keys["restart"] = self._keys["kill"]  # One key does both.
@@ -205,8 +213,8 @@ class Tour:
         """The instant at which the user performed the action that is being watched."""
         self._is_off_script = False
         """Whether the user has done something other than what the current step suggests."""
-        self._window_action = ""
-        """The action whose window is open, if the current step has suggested its key."""
+        self.is_window_open = False
+        """Whether the partition window is open for the current step. The caller clears this when it closes."""
 
         self._last_load = 1.0
         """The load factor as last seen, to tell an increase from a decrease."""
@@ -228,9 +236,14 @@ class Tour:
         return self._steps[self._index]
 
     @property
-    def is_at_last_step(self) -> bool:
-        """Whether the tour has reached its closing step."""
-        return self._index == len(self._steps) - 1
+    def is_complete(self) -> bool:
+        """Whether the first part is over."""
+        return self._index >= len(FIRST_PART)
+
+    @property
+    def is_at_ending(self) -> bool:
+        """Whether the tour shows the closing text of one of its parts."""
+        return self.step.is_ending and self.phase is Phase.ASKING
 
     @property
     def is_at_result(self) -> bool:
@@ -259,16 +272,17 @@ class Tour:
 
     def acted(self, command: str, run: LiveRun, at: int) -> None:
         """Record a command that the user gave at the instant `at`. Its node names must already be resolved."""
-        verb = command.partition(" ")[0]
+        parsed = parse(command)
+        verb = verb_of(parsed.request) if isinstance(parsed, Ask) else command.partition(" ")[0]
         action = ACTIONS.get(verb, "")
         if verb == "load":
             load = load_of(run.session.world, run.session.spec)
             action = "more_load" if load > self._last_load else "less_load"
             self._last_load = load
         if action == "kill":
-            self._killed += names_in(affected_nodes(parse(command)))
+            self._killed += names_in(affected_nodes(parsed))
 
-        if verb.endswith(":") and (row := self._request_at(run, at)) is not None:
+        if isinstance(parsed, Ask) and not action and (row := self._request_at(run, at)) is not None:
             # One key press sends a command to each service, and a read comes from two clients.
             if (at, row.written) in self._seen_requests:
                 return
@@ -278,7 +292,8 @@ class Tour:
 
         index = self._upcoming_index(action)
         if index is None:
-            self._is_off_script = True
+            # The key that adds a node also asks the broker to move partitions to it.
+            self._is_off_script |= not (self.step.action == "grow" and at == self._watching_since)
             self._skip_if_done(run)
             return
 
@@ -294,24 +309,14 @@ class Tour:
         else:
             self._start_watching(self._index, run.now)
 
-    def opened(self, action: str) -> bool:
-        """Move to the upcoming step whose window the user has opened, and return whether `action` has such a step."""
-        if action == "what_if" and self.step.action == "less_load":  # This step suggests the window as an aside.
-            self._window_action = action
-
-        index = self._upcoming_index(action)
+    def open_partition_window(self) -> bool:
+        """Move to the upcoming partition step, and return whether there is one."""
+        index = self._upcoming_index("partition")
         if index is None:
             return False
         self._go_to_step(index, Phase.ASKING)
-        self._window_action = action
+        self.is_window_open = True
         return True
-
-    def closed(self, run: LiveRun) -> None:
-        """Record that the last window has closed. This completes a step that has nothing to watch afterwards."""
-        if self._window_action == self.step.action and self.step.sight is None:
-            self._go_to_step(self._index + 1, Phase.ASKING)
-            self._skip_if_done(run)
-        self._window_action = ""
 
     def _start_watching(self, index: int, since: int) -> None:
         self._go_to_step(index, Phase.WATCHING)
@@ -322,7 +327,7 @@ class Tour:
         self._index = index
         self.phase = phase
         self._is_off_script = False
-        self._window_action = ""
+        self.is_window_open = False
 
     def _skip_if_done(self, run: LiveRun) -> None:
         """Skip the prompts that no longer apply, such as a repair that the user has already made another way."""
@@ -381,14 +386,13 @@ class Tour:
     def minority(self, run: LiveRun, leader: str) -> set[str]:
         """Return the nodes to suggest as the minority of a partition. `leader` is the Raft leader.
 
-        The minority has that leader, so that the majority elects a new one. To show a lost write, it also needs the
-        broker that leads the partition of the panel's key. That broker's followers stay in the majority if they can.
+        The minority has that leader, so that the majority elects a new one. The brokers that store the panel's key
+        stay in the majority if they can, so that a write from that side succeeds.
         """
-        columns = self._panel.responses(run).columns.values()
-        replicas = next(filter(None, (column.replica_set() for column in columns)), ())
-        others = [name for name in reversed(run.session.state(self._service).voters) if name not in replicas]
-        preferred = [name for name in (*replicas[:1], *others) if name != leader]
-        return leader_minority(run.session, leader, preferred)
+        placements = filter(None, (column.placement() for column in self._panel.responses(run).columns.values()))
+        replicas = next((placement.replicas for placement in placements if placement.partition), ())
+        voters = reversed(run.session.state(self._service).voters)
+        return leader_minority(run.session, leader, [name for name in voters if name not in replicas])
 
     def writer(self, run: LiveRun) -> str:
         """Return the client from which the user's next write should come, or "" if no write is upcoming."""
@@ -398,7 +402,7 @@ class Tour:
     @property
     def is_in_partition_steps(self) -> bool:
         """Whether the tour is at the steps that use the client panel."""
-        return any(step.side and step.number == self.step.number for step in self._steps)
+        return self.step in CLIENT_STEPS and self.is_complete
 
     # ------------------------------------------------------------ waiting for results
 
@@ -423,16 +427,9 @@ class Tour:
         step = self._described_step
         waited = run.now - self._watching_since
         if step.sight is None:
-            is_reacting = any(run.monitor.status(name).episode for name in run.watched)
             has_load_trouble = any(load.troubled for load in _loads_by_title(run).values())
-            is_panel_shown = self.is_in_partition_steps and self._has_written(run)
-            below = "The table shows the impact of each action."
-            if is_panel_shown:
-                below = "The panel shows the value on each server."
-            return Sight(
-                f"The tiles show the systems recovering. {below}",
-                is_final=waited >= NOTICED and not (is_reacting or has_load_trouble),
-            )
+            is_final = waited >= NOTICED and not (_is_reacting(run) or has_load_trouble)
+            return Sight("The tiles show the systems recovering.", is_final)
 
         service = self.service(run)
         situation = self._situation(run, service, waited)
@@ -452,6 +449,8 @@ class Tour:
             title=title,
             old_leader=self._old_leader,
             waited=waited,
+            news=[line for line in run.monitor.story if line.service == service and line.at >= run.now - waited],
+            is_any_reacting=_is_reacting(run),
             has_shards_down=bool(run.monitor.services[service].shards_down()),
             loads=_loads_by_title(run),
             has_waiting_clients=run.readings.of(service).outcome.is_unserved,
@@ -463,17 +462,19 @@ class Tour:
 
     def text(self, run: LiveRun) -> str:
         """Return the tour's current text, prefixed with the number of the step."""
-        if self.phase is Phase.ASKING and self.step.ask:
-            body = self.step.ask.format_map(self._keys)
-        else:
-            body = self._describe(run).sentence
-        return f"Tour, {self._described_step.number} of {self._steps[-1].number}: {body}"
+        is_asking = self.phase is Phase.ASKING and self.step.ask
+        body = self.step.ask.format_map(self._keys) if is_asking else self._describe(run).sentence
+        if self.is_at_ending:
+            return body
+        if self.is_complete:
+            return f"Tour part 2, {self._described_step.number} of {self._steps[-2].number}: {body}"
+        return f"Tour, {self._described_step.number} of {FIRST_PART[-1].number}: {body}"
 
     def node_to_select(self, run: LiveRun) -> str:
         """Return the node that must be selected for the suggested key, or "" if any node will do or none qualifies."""
         if self.phase is not Phase.ASKING:
             return ""
-        if self.step.action in ("kill", "links"):
+        if self.step.action == "kill":
             return run.session.state(self._service).leader
         if self.step.action == "restart":
             world = run.session.world
@@ -485,9 +486,7 @@ class Tour:
         """Return the prompt that names the next key and what it does. `selected` is the selected node."""
         keys = self._keys
         if run.is_covered:
-            if self._window_action:
-                return IN_WINDOW[self._window_action]
-            return f"{keys['out']}: close the window."
+            return "Enter: apply the partition." if self.is_window_open else f"{keys['out']}: close the window."
         if run.following is not None:
             return f"{keys['pause']}: next step. {keys['out']}: back to the tour."
         if run.is_past:
@@ -511,8 +510,8 @@ class Tour:
                 prompt += f" {keys['diagram']}: sequence diagram."
             if step.action == "restart":
                 prompt += f" {keys['repeat']}: replay it step by step."
-        if step.action == "less_load":
-            prompt = f"{keys['what_if']}: try more nodes or fewer retries. {prompt}"
+        if step.is_ending and step is not LAST_STEP:
+            prompt += f" {keys['library']}: lessons."
 
         if subject and subject != selected:
             return f"Select {subject} with the arrows, then {prompt}"
@@ -520,9 +519,9 @@ class Tour:
 
     def service(self, run: LiveRun) -> str:
         """Return the name of the service that the text is about."""
-        if self._described_step.part == ELECTING:
+        if self._described_step.about == ELECTING:
             return self._service
-        if self._described_step.part == SHARDED:
+        if self._described_step.about == SHARDED:
             return next(name for name, timeline in run.session.timelines.items() if timeline.kind.has_shards)
         return next(name for name, display in run.log.displays.items() if GROWING in display.actions)
 
@@ -538,6 +537,11 @@ class Tour:
 def _capitalize_key(key: str) -> str:
     """Capitalize a key name such as "space". A single character stays as it is, because its case matters."""
     return key.capitalize() if len(key) > 1 else key
+
+
+def _is_reacting(run: LiveRun) -> bool:
+    """Return whether a service on the screen is in an election, a failover or a rebalance."""
+    return any(run.monitor.status(name).episode for name in run.watched)
 
 
 def _loads_by_title(run: LiveRun) -> dict[str, PresentLoad]:

@@ -17,17 +17,16 @@ from playground.config import showcase
 from playground.narration.follow import sample
 from playground.text import Svg, element, picture
 from tui.dashboard.board import Board
-from tui.dashboard.client_requests import readers, send, write_commands
 from tui.dashboard.layout import TILE
 from tui.dashboard.picture import Picture, Viewpoint
 from tui.dashboard.regions import paint_board
 from tui.dashboard.sides import partition_command
-from tui.dashboard.tour import ON_LOAD, TOUR_ACKS, Phase, Tour
+from tui.dashboard.tour import Phase, Tour
 from tui.drawing.paper import Paper, Row
 from tui.drawing.style import Look
 from tui.filming.replay import Replay
 from tui.filming.shapes import HEIGHT, LEVEL, WIDTH, outline
-from tui.input.actions import change_load
+from tui.input.actions import add_consumer, add_machine
 from tui.input.keys import KEYS
 from tui.live.following import FIRST_VALUE, Following
 
@@ -63,7 +62,7 @@ STYLE = (
 
 
 def pictures() -> Iterator[Paper]:
-    """A followed write, and then the screens of the tour's faults."""
+    """A followed write, and then the screens of the tour's first part."""
     run = Replay(showcase(), 1)
     board = Board()
     keys = {key.action: key.shown for key in KEYS}
@@ -75,15 +74,11 @@ def pictures() -> Iterator[Paper]:
     frames = 0
     waited = 0
     yield from _followed_write(run, board, view)
-    while not tour.is_at_last_step:
-        if tour.step.action == "what_if":  # Its window needs an application.
-            tour.opened("what_if")
-            tour.closed(run)
+    while not tour.is_complete:
         view.node = tour.node_to_select(run) or view.node
         view.pace = run.pace_words()
         view.spotlight = tour.spotlight(run)
         view.service = tour.service(run)
-        view.client_panel.is_open &= tour.is_in_partition_steps
         taken = board.take(run, view, FRAME)
         if tour.is_at_result:
             yield from [_tour_page(taken, run, tour)] * READING
@@ -130,41 +125,22 @@ def _followed_write(run: Replay, board: Board, view: Viewpoint) -> Iterator[Pape
 
 def _go_on(run: Replay, tour: Tour, service: str, view: Viewpoint) -> None:
     """Press the key that the tour waits for."""
-    action = tour.step.action
-    node = view.node
-    state = run.session.state(service)
-    if action == "pause":
-        tour.go_on(run)
-        return
-    if action in ("client_write", "client_read"):
-        _use_panel(run, tour, view)
-        return
-    if action == "partition":
-        command = partition_command(run.session, tour.minority(run, state.leader))
-    elif action == "links":
-        command = f"cut {node} -- {next(name for name in state.voters if name != node)}"
-    elif action == "heal":
-        command = "heal"
-    elif action in ON_LOAD:
-        command = change_load(run.session, up=action == "more_load")
-    else:
-        command = f"{action} {node}"
-    tour.acted(run.do(command).text, run, run.now)
-
-
-def _use_panel(run: Replay, tour: Tour, view: Viewpoint) -> None:
-    """Send the write or the read of the client panel that the tour waits for."""
-    panel = view.client_panel
-    panel.is_open = True
-    panel.acks = TOUR_ACKS
-    responses = panel.responses(run)
-    if tour.step.action == "client_write":
-        panel.client = tour.writer(run)
-        send(run, write_commands(responses, run.watched, panel.acks), [panel.client])
-    else:
-        for client in readers(run.session, panel.client):
-            send(run, responses.read_commands(run.watched, client), [client])
-    tour.acted(run.session.interventions[-1].text, run, run.now)
+    match tour.step.action:
+        case "pause":
+            tour.go_on(run)
+            return
+        case "partition":
+            commands = [partition_command(run.session, tour.minority(run, run.session.state(service).leader))]
+        case "grow":
+            commands = list(add_machine(run.session).commands)
+        case "add_consumer":
+            commands = [add_consumer(run.session)]
+        case "heal":
+            commands = ["heal"]
+        case action:
+            commands = [f"{action} {view.node}"]
+    for command in commands:
+        tour.acted(run.do(command).text, run, run.now)
 
 
 def _name(color: Color | None) -> str:

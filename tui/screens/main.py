@@ -273,7 +273,9 @@ class MainScreen(SteadyScreen[None]):
         drop_order["slower"] = drop_order["faster"]  # Neither is shown without the other.
         tour = self.controls.touring.tour
         suggested = tour.step.action if tour is not None else ""
-        drop_order.pop(suggested, None)
+        if suggested:  # Its button must not push the others into a second row.
+            drop_order.pop(suggested, None)
+            drop_order["what_if"] = len(OPTIONAL) + 1
 
         actions: Iterable[str] = FOOTER
         if self.view.viewpoint.is_lecture:

@@ -15,15 +15,12 @@ SMALL = {"width": 840, "height": 540}
 """A window of 120 by 36 cells, which is cheap to paint without a graphics card."""
 
 TOUR = (
-    ("x", "Tour, 3 of"),
-    ("l", "Choose the other node"),
-    ("1", "Cut it one way"),
-    ("c", "Space: resume"),
-    ("H", "the systems recovering"),
+    ("x", "the systems recovering"),
+    ("n", "Tour, 2 of"),
     ("p", "Enter: apply the partition"),
-    ("Enter", "Tour, 5 of"),
-    ("W", "Choose a question"),
-    ("Escape", "Tour, 7 of"),
+    ("Enter", "Tour, 3 of"),
+    ("H", "the systems recovering"),
+    ("m", "Tour, 4 of"),
     ("L", "This course"),
 )
 """Each key, and what it leads to. Time stands, and the key of the next step skips the watching."""
@@ -34,7 +31,7 @@ def take_the_tour(page):
     page.press(" ")
     page.until("paused")
     page.until("x: kill n3")
-    page.click_on("Kill")
+    page.click_on("x: kill n3")
     page.until("has lost its leader")
     for key, shown in TOUR:
         page.press(key)

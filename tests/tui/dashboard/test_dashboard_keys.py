@@ -51,27 +51,25 @@ async def test_the_tour_stops_time_at_each_outcome_and_always_names_the_way_on_a
         await press(pilot, "space")
         run = app.main.run
         steps = (
-            ("x", "x: kill"), ("space", "Space: continue"), ("space", "Space: continue"), ("x", "x: restart"),
-            ("l", "l: cut"), ("5", "Choose the"),
-            ("c", "Choose the"), ("H", "H: heal"), ("p", "p: partition"), ("enter", "Enter:"),
+            ("x", "x: kill"), ("space", "Space: continue"), ("x", "x: restart"), ("n", "n: add"),
+            ("p", "p: cut off"), ("enter", "Enter:"), ("H", "H: heal"), ("m", "m: add"), ("space", "Space: finish"),
+            ("p", "p: start"), ("enter", "Enter:"),
             ("i", "i: write"), ("i", "i: write"), ("g", "g: read"), ("H", "H: heal"), ("g", "g: read"),
-            ("space", "Space: close"),
-            ("W", "W: choose"), ("escape", "Choose a question"), ("u", "u: raise"), ("W", "W: try more nodes"),
-            ("escape", "Choose a question"), ("U", "U: lower"), ("L", "L: start the introductory"),
+            ("space", "Space: close"), ("u", "u: raise"), ("U", "U: lower"), ("L", "L: start the introductory"),
         )  # fmt: skip
-        stops = ("Space: continue", "x: restart", "H: heal", "i: write", "g: read", "Space: close", "U: lower")
+        stops = ("Space: ", "x: restart", "p: cut", "Enter:", "H: heal", "i: write", "g: read", "U: lower")
         for key, asked in steps:
             while "Keep watching." in tour_text(app):
                 assert (run.paused, "t: leave the tour" in shown(app)) == (False, True)
                 await let_pass(app, pilot, SECOND // 2)
             assert (asked in tour_text(app), "t: leave the tour" in tour_text(app)) == (True, True), tour_text(app)
-            assert run.paused == (asked in stops or "(saturated)" in tour_text(app))
-            if key in ("l", "i"):
+            assert run.is_time_stopped == asked.startswith(stops), asked
+            if key in ("n", "m", "i"):
                 assert f" {key} " in shown(app).splitlines()[-1], "The footer shows the key that the tour suggests."
             await press(pilot, key)
         assert not app.main.view.viewpoint.client_panel.is_open
         verbs = [command.text.split()[0] for command in run.session.interventions if not command.is_request]
-        assert verbs == ["kill", "restart", "cut", "heal", "partition", "heal", "load", "load"]
+        assert verbs == ["kill", "restart", "partition", "heal", "partition", "heal", "load", "load"]
         assert app.main.controls.touring.tour is None
         assert " lessons and scenarios " in shown(app).splitlines()[1]
 

@@ -134,7 +134,7 @@ async def test_a_tour_that_was_left_can_be_resumed_and_does_not_come_back_by_its
         await press(pilot, "x", "x", "escape")
         assert ("Press t to resume it" in shown(app), "Tour, " in shown(app)) == (True, False)
         await press(pilot, "t")
-        assert "Tour, 3 of" in shown(app)
+        assert "Tour, 1 of 4: The tiles show the systems recovering" in shown(app)
     with closing(again := newcomer()):
         assert again.main.controls.touring.tour is None
 

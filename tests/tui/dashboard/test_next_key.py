@@ -90,6 +90,7 @@ async def test_the_selected_tile_follows_the_tour():
         await press(pilot, "f2")
         assert app.main.selection.service == "raft", "Typed requests keep going to one service."
         await press(pilot, "escape", "f2")
-        assert ("┏ Hash ring" in shown(app), app.main.view.navigation.zoom_subject) == (True, "ring")
+        assert ("┏ Broker" in shown(app), app.main.view.navigation.zoom_subject) == (True, "broker")
         await press(pilot, "v")
-        assert "┏ Raft" in shown(app), "The user's own choice lasts until the tour speaks of another tile."
+        assert app.main.selection.service != "broker"
+        assert "┏ Broker" not in shown(app), "The user's own choice lasts until the tour speaks of another tile."

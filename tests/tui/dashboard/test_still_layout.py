@@ -15,7 +15,7 @@ from tui.dashboard.header import draw_header
 from tui.dashboard.layout import COSTS, HEADER, LAST_ACTION, PANE, PROMPT
 
 SMALL, MEDIUM, LARGE = SIZES = (80, 24), (120, 36), (200, 60)
-TOUR = "x space space x l 5 c H p enter i i g H g space W escape u W escape U"
+TOUR = "x space x n p enter H m space p enter i i g H g space u U"
 ACTIONS = ("{node} x", "{node} z", "{node} N", "{node} l {other} c", "p s", "H", "C", "n", "m", "u", "U", "i", "g")
 LOOKS = ("0", "pageup", "right_square_bracket", "colon")
 """Keys that change only what the pane shows, or open the console."""
@@ -116,7 +116,7 @@ async def play_tour(size, monkeypatch, keys=TOUR):
                 inspector.look()
                 if app.main.view.viewpoint.focus == COSTS:
                     await press(pilot, "escape")
-        assert app.main.controls.touring.tour.is_at_last_step == (keys == TOUR)
+        assert app.main.controls.touring.tour.is_at_ending == (keys == TOUR)
     return inspector
 
 

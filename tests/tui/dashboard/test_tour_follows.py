@@ -10,12 +10,9 @@ from helpers.tiers import cases
 from playground.config.default_cluster import showcase
 from tui.dashboard.client_requests import readers, send, write_commands
 from tui.dashboard.sides import leader_minority, partition_command
-from tui.dashboard.tour import TOUR_ACKS, Phase, Tour
-from tui.input.actions import add_machine
+from tui.dashboard.tour import Phase, Tour
+from tui.input.actions import add_consumer, add_machine
 from tui.input.keys import KEYS
-from tui.live.last_fault import last_fault
-from tui.live.what_if import WhatIf, suggestions
-from tui.systems.what_if import FaultKind
 
 MS, SECOND = 1_000, 1_000_000
 
@@ -47,13 +44,29 @@ class Toured(Watched):
         responses = self.view.client_panel.responses(self.run)
         known = len(self.session.interventions)
         if key == "i":
-            send(self.run, write_commands(responses, self.view.tiles, TOUR_ACKS), [self.tour.writer(self.run)])
+            send(self.run, write_commands(responses, self.view.tiles, "all"), [self.tour.writer(self.run)])
         else:
             for client in readers(self.session, "app1"):
                 send(self.run, responses.read_commands(self.view.tiles, client), [client])
         for command in self.session.interventions[known:]:
             self.tour.acted(command.text, self.run, command.at)
         return self.result()
+
+    def partition(self):
+        """Cut the leader off as the tour proposes, check its description, and return the machines on that side."""
+        leader = self.leading
+        across = self.tour.minority(self.run, leader)
+        minority = across & {*self.session.spec.nodes}
+        assert len(minority) == 2
+        self.user(partition_command(self.session, across))
+        began = self.run.now
+        assert "only the majority side commits" in self.result()
+        assert f"{self.leading} has replaced {leader}" in self.said
+        assert all(self.raft(name).role != "leader" for name in minority)
+        assert self.leading not in minority
+        assert all(self.raft(name).commit_index < self.raft(self.leading).commit_index for name in minority)
+        assert self.run.now - began >= SECOND
+        return across
 
     @property
     def said(self):
@@ -82,11 +95,8 @@ def board(request):
         yield toured
 
 
-@pytest.mark.parametrize(
-    ("seed", "victim", "other_end"),
-    cases(slow=[(1, 0, 0)], long=[(2, 0, 1), (3, 1, 2), (4, 0, 3), (5, 3, 0)]),
-)
-def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, other_end):
+@pytest.mark.parametrize(("seed", "victim"), cases(slow=[(1, 0)], long=[(2, 0), (3, 1), (4, 0), (5, 3)]))
+def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim):
     """The victim 0 is the leader."""
     with closing(Toured(at_work(showcase(), seed))) as board:
         dead = (board.leader, *board.followers)[victim]
@@ -109,71 +119,58 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         assert f"continues without {dead}" in board.result(while_failing_over)
         assert all(each.leader not in ("", dead) for each in board.session.state("broker").partitions)
 
-        progress = []
-
-        def while_moving(said):
-            ring = board.session.state("ring")
-            if "It delays" in said:
-                assert (dead in ring.ring.names, bool(ring.ring.coming)) == (True, False)
-            if ring.ring.coming:
-                assert "change owners" in said
-                progress.append(ring.copies[0])
-
-        board.tour.go_on(board.run)
-        assert f"taken over the keys from {dead}" in board.result(while_moving)
-        assert dead not in board.session.state("ring").ring.names
-        assert progress[0] < progress[-1]
-
         assert board.way_on.startswith(f"x: restart {dead}.")
         board.user(f"restart {dead}")
         board.result()
         assert dead in board.session.state("ring").ring.names
 
-        leader = board.leading
-        assert board.way_on == f"l: cut one of {leader}'s links."
-        apart = board.session.state("raft").in_role("follower")[other_end]
-        board.user(f"cut {leader} -- {apart}")
-        assert f"{apart} is falling behind (replication lag). Leader {leader} still" in board.result()
-        assert board.raft(apart).log.last_index < board.raft(leader).commit_index
+        progress = []
+
+        def while_moving(said):
+            ring = board.session.state("ring")
+            if "fetches their keys" in said:
+                assert board.tour.spotlight(board.run).service == "ring"
+                progress.extend(ring.copies[:1] if ring.ring.coming else ())
+            if "has received" in said:
+                assert ("n6" in ring.ring.names, bool(ring.ring.coming)) == (True, False)
+
+        board.user(*add_machine(board.session).commands)
+        assert "n6 has received" in board.result(while_moving)
+        assert progress[0] < progress[-1]
+        assert {node for _, node in board.session.timelines["ring"].memory.movement.moves} == {"n6"}
+
+        board.partition()
         board.user("heal")
         board.result()
 
-        across = board.tour.minority(board.run, board.leading)
-        minority = across & {*board.session.spec.nodes}
-        assert leader in minority
-        board.user(partition_command(board.session, across))
-        began = board.run.now
-        assert "only the majority side commits" in board.result()
-        assert f"{board.leading} has replaced {leader}" in board.said
-        assert all(board.raft(name).role != "leader" for name in minority)
-        assert board.leading not in minority
-        assert all(board.raft(name).commit_index < board.raft(board.leading).commit_index for name in minority)
-        assert board.run.now - began >= SECOND
+        def share_of(client):
+            members = board.session.state("broker").groups["billing"].group.members.values()
+            return [key for member in members if member.client == client for key in member.assignment]
 
+        board.user(add_consumer(board.session))
+        assert not share_of("c3")
+        assert "to include c3" in board.result()
+        assert len(share_of("c3")) == 2
+        assert not board.tour.is_complete
+        board.tour.go_on(board.run)
+        assert (board.tour.is_complete, board.tour.is_at_ending) == (True, True)
+
+        across = board.partition()
         assert board.tour.writer(board.run) in across
-        said = board.use_panel("i")
-        assert "The ring and the broker acknowledged" in said
-        assert "Raft did not, because it needs a majority" in said
+        assert "The ring acknowledged" in board.use_panel("i")
         assert board.tour.writer(board.run) not in across
         assert "The ring, Raft and the broker acknowledged" in board.use_panel("i")
         said = board.use_panel("g")
         assert "The ring stayed available" in said
-        assert "In Raft, app2's read failed" in said
+        assert "app2's read failed" in said
         board.user("heal")
         board.result()
         said = board.use_panel("g")
         assert "The ring kept both values" in said
-        assert "The broker lost apple" in said
-        assert "Raft lost no" in said
-        assert board.run.monitor.services["broker"].harm.lost == 1
+        assert "Raft and the broker lost no" in said
+        assert board.run.monitor.services["broker"].harm.lost == 0
         board.tour.go_on(board.run)
         assert not board.tour.is_in_partition_steps
-        assert board.tour.opened("what_if")
-        fault = last_fault(board.session.interventions, board.session.spec)
-        assert (fault.kind, {*fault.servers}) == (FaultKind.PARTITION, minority)
-        first, *_ = suggestions(board.run, WhatIf(board.session.spec), fault, board.view.tiles)
-        assert first.settings == ("broker.client.acks=all",)
-        board.tour.closed(board.run)
 
         assert board.way_on == "u: raise the load."
         board.user("load 3")
@@ -181,11 +178,10 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         assert f"Raft leader {board.leading} gets every request and cannot keep up" in said
         assert "The ring and the broker still can" in said
         assert f"{board.leading} is saturated" in board.text("raft")
-        assert board.way_on.startswith("W: ")
         board.user("load 1")
         board.result()
         assert "saturat" not in board.text("raft")
-        assert board.tour.is_at_last_step
+        assert board.tour.is_at_ending
         assert all(words in board.said for words in ("Arrows select", "Enter zooms", "< goes back", "S saves"))
 
         for term in ("replicas", "failover", "token ranges", "rebalancing", "a stale read", "saturated"):
@@ -193,19 +189,26 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
             assert len(steps) == 1, f"Exactly one step must introduce {term}."
 
 
+def hurry_to_part_2(board):
+    board.user("kill n5", "restart n5", "add node", "partition n1 | rest", "heal", "add consumer")
+    board.do(then=3 * SECOND)
+
+
 @pytest.mark.slow
-@only("raft")
 def test_without_a_client_on_each_side_the_tour_omits_the_client_panel(board):
-    board.user("kill n5", "restart n5", "cut n1 -- n2", "heal", "partition n1 n2 | rest")
+    hurry_to_part_2(board)
+    board.user("partition n1 n2 | rest")
+    assert board.tour.is_complete
     assert "only the majority side commits" in board.result()
     assert board.way_on.startswith("H: heal")
 
 
 @pytest.mark.slow
 def test_a_user_who_heals_without_writing_skips_the_client_panel(board):
-    board.user("kill n5", "restart n5", "cut n1 -- n2", "heal", "partition n4 n5 app2 | *", "heal")
+    hurry_to_part_2(board)
+    board.user("partition n4 n5 app2 | *", "heal")
     board.result()
-    assert board.tour.step.action == "what_if"
+    assert board.tour.step.action == "more_load"
 
 
 def test_all_tiles_are_lit_until_the_user_has_acted(board):
@@ -249,22 +252,21 @@ def test_a_repair_is_left_out_if_there_is_nothing_to_undo(board):
     while board.tour.step.action == "pause":
         board.tour.go_on(board.run)
         board.result()
-    assert board.tour.step.action == "links"
+    assert board.tour.step.action == "grow"
 
 
 def test_a_user_who_tries_something_else_keeps_the_step(board):
     asked = board.said
     board.user("add consumer", "heal")
-    assert not board.tour.opened("what_if")
+    assert not board.tour.open_partition_window()
     assert board.said == asked
 
 
 def test_a_window_that_is_closed_without_a_choice_is_no_partition(board):
-    board.user("kill n5", "cut n1 -- n2")
-    assert board.tour.opened("partition")
-    board.tour.closed(board.run)
-    board.user("heal")
-    assert board.way_on == "p: partition the network."
+    board.user("kill n5", "restart n5", "add node")
+    assert board.tour.open_partition_window()
+    assert (board.tour.step.action, board.tour.phase) == ("partition", Phase.ASKING)
+    assert board.way_on.startswith("p: ")
 
 
 @pytest.mark.slow

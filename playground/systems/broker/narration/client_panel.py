@@ -98,12 +98,6 @@ class BrokerColumn(PanelColumn):
                 replicas.append(Replica(name, value, "uncommitted"))
         return replicas
 
-    def replica_set(self) -> tuple[str, ...]:
-        partition = self._partition()
-        leading = partition and lookup.leading_replica(self.world, self.spec.name, partition)
-        logs = self._logs()
-        return tuple(sorted(logs, key=lambda name: logs[name] is not leading)) if leading else ()
-
     def placement(self) -> Placement | None:
         partition = self._partition()
         image = lookup.newest_image(self.world, self.spec.name)
