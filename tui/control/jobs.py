@@ -36,7 +36,12 @@ class Jobs:
             return then(job.result())
         self._playback.stand_still()
         waiting = Waiting(doing, job, lambda: voice.attempt(lambda: voice.say(then(job.result()))))
-        app.push_screen(waiting, lambda has_ended: has_ended or voice.say(f"Cancelled while {doing}."))
+
+        def report_cancellation(has_ended: bool | None) -> None:
+            if not has_ended:
+                voice.say(f"Cancelled while {doing}.")
+
+        app.push_screen(waiting, report_cancellation)
         return f"{doing} ..."
 
     def meanwhile[T](self, doing: str, job: Job[T], then: Callable[[T], str]) -> str:
