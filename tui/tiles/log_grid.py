@@ -218,7 +218,10 @@ class LogGrid:
             row.text(x, 0, label, row.colors.bright if is_followed else "", is_followed)
 
     def draw_row(self, row: Canvas, name: str) -> None:
-        """One server's log. If its end is not among the newest cells, words say how far behind it is."""
+        """One server's log. If its end is not among the newest cells, words say how far behind it is.
+
+        If `row` has a second line, the writes that the server has discarded are drawn there, outside its log.
+        """
         log = self._logs.copies.get(name)
         if log is None or not log.last:
             absent = "no log" if row.is_up(name) else "down"
@@ -228,7 +231,11 @@ class LogGrid:
         for cell in own:
             if cell.follows_gap:
                 row.sign(cell.x - len(GAP) - 1, 0, GAP, row.colors.dim, "log entries not shown")
-            self._draw_cell(row.part(cell.x, 0, cell.width, 1), name, log, cell.at)
+            is_struck = self._is_struck(name, cell.at)
+            if is_struck:
+                self._draw_struck(row.part(cell.x, 0, cell.width, row.height), name, log, self._marks[cell.at])
+            if not is_struck or (row.height > 1 and cell.at <= log.last):
+                self._draw_cell(row.part(cell.x, 0, cell.width, 1), name, log, cell.at)
             if cell.at == log.known and self._has_commits:
                 meaning = f"in a log: the node knows that the entries up to here are {self._logs.terms.final}"
                 row.sign(cell.x + cell.width, 0, COMMIT_POINT, row.colors.bright, meaning)
@@ -310,9 +317,7 @@ class LogGrid:
         glyphs = cell.look.glyphs
         colors = cell.colors
         entry = log.entry(index)
-        if self._is_struck(name, index):
-            self._draw_struck(cell, name, log, self._marks[index])
-        elif entry is None and index <= log.compacted:
+        if entry is None and index <= log.compacted:
             cell.sign(0, 0, glyphs.compacted * cell.width, colors.faint, "a log entry in a snapshot")
         elif entry is None:
             cell.sign(0, 0, glyphs.missing * cell.width, colors.faint, "a gap in a log")
@@ -324,15 +329,18 @@ class LogGrid:
             self._draw_entry(cell.part(x, 0, cell.width, 1), name, log, index, entry)
 
     def _draw_struck(self, cell: Canvas, name: str, log: Log, mark: Mark) -> None:
-        """Draw the term of the entry that has replaced the user's write, if there is one, and the write's label."""
+        """Draw a discarded write's label in the cell's last line. A single line also has the term of its successor."""
         color = cell.colors.vermilion
         label = self._label(mark)
         x = cell.width - cell_len(label) - len(STRUCK)
-        if entry := log.entry(mark.at):
+        y = cell.height - 1
+        if not y and (entry := log.entry(mark.at)):
             term = f" {self._term(entry)}".ljust(x - len(CONFLICT))
             cell.put(len(CONFLICT), 0, term, ink(ON_TERM, term_color(entry.term or 0)))
-        x = cell.sign(x, 0, STRUCK, color, "your write, which the node has discarded for the leader's log")
-        cell.put(x, 0, label, ink(color, cell.ground, bold=True, strike=True))
+        if y and len(name) < x:  # The line stands between two logs.
+            cell.name(0, y, name)
+        x = cell.sign(x, y, STRUCK, color, "your write, which the node has discarded for the leader's log")
+        cell.put(x, y, label, ink(color, cell.ground, bold=True, strike=True))
 
     def _is_struck(self, name: str, index: int) -> bool:
         return index in self._marks and name in self._marks[index].struck_on

@@ -82,7 +82,7 @@ class LogTable:
             x = canvas.name(0, y, name)
             if name == self._logs.leader:
                 canvas.sign(x + 1, y, canvas.look.glyphs.roles[Role.LEADER], canvas.color_of(name), "a leader")
-            self.grid.draw_row(canvas.part(self._left, y, room, 1), name)
+            self.grid.draw_row(canvas.part(self._left, y, room, pitch), name)
         x = self._right
         for column in self._columns:
             x += column.width
@@ -91,6 +91,8 @@ class LogTable:
             if column.meaning:
                 canvas.explain(column.title, canvas.colors.dim, column.meaning)
         below = pitch * len(rows) + 1
+        if pitch > 1 and any(name in mark.struck_on for name in rows[-1:] for mark in self._logs.marks):
+            below += 1  # The last log has a discarded write below it.
         if missing := len(self._scene.moment.servers) - sum(map(bool, rows)):
             canvas.text(0, below, f"and {missing} more")
             below += 1

@@ -72,9 +72,16 @@ def check_caption(app):
 
 
 def rows_with(app, text):
-    """Return the column of the text in each server's row of the logs that has it."""
-    rows = (re.search(rf"(n\d) [^│]*?({re.escape(text)})", row[34:]) for row in tile(app).splitlines())
-    return {row[1]: row.start(2) for row in rows if row}
+    """Return the column of the text for each server that has it in its row of the logs, or in the line below."""
+    columns = {}
+    server = None
+    for row in tile(app).splitlines():
+        logs = row[34:]
+        if named := re.search(r"(n\d) ", logs):
+            server = named[1]
+        if text in logs:
+            columns[server] = logs.index(text)
+    return columns
 
 
 @pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 12)))
@@ -106,6 +113,7 @@ async def test_six_keys_show_that_an_accepted_write_is_not_safe(seed):
 
         await stop(DEMO[3])
         assert rows_with(app, STRUCK + write.label).keys() == rows_with(app, write.label).keys() == minority
+        assert len(rows_with(app, "(no data)")) == 5, "The struck write does not hide the entry that replaced it."
         assert (write.committed, write.outcome, write.uncommitted_holders) == ([], None, [])
 
         await stop(DEMO[4])
