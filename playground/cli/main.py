@@ -519,7 +519,7 @@ def open_run(run: str, why: bool, check: str, seed: int | None, settings: tuple[
 PLAY_SECTIONS = {
     "Common options": "--seed --use --nodes --set --speed",
     "Fault injection": "--profile --plant",
-    "Display": "--glyphs --from-zero",
+    "Display": "--glyphs --from-zero --present",
     "Your own servers": "--node --with --real-time --lockstep --sandbox --write --variables",
 }
 
