@@ -24,7 +24,7 @@ def election_response(state: ElectionState) -> Response:
         return _campaign(state, candidate)
     old = state.timeline.seat.last
     if old in state.voters and old not in state.eligible:
-        return working(f"no leader: {state.electorate.absence([old])}", "no leader yet")
+        return working(f"leader {state.electorate.absence([old])}", "the leader is unavailable", "leader unavailable")
     return working("no leader yet")
 
 
@@ -42,8 +42,8 @@ def _led(state: ElectionState) -> Response:
     reached = state.reached(leader)
     if missing := [name for name in state.voters if name not in reached]:
         without = f"{leads}, without {listed(missing, FEW)}"
-        count = f"with {len(state.voters) - len(missing)} of {len(state.voters)}"
-        wordings = without, f"{leads}, {count}", f"{leader} leads, {count}", LED
+        count = f"{len(state.voters) - len(missing)} of {len(state.voters)} {state.voters_noun}"
+        wordings = without, f"{leads}, with {count}", f"{leader} leads {count}", LED
         return degraded(*wordings, offer=state.vote_offer())
     if outsiders := state.outsiders:
         without_vote = f"{leads}; {they(outsiders, 'has', 'have', FEW)} no vote"
@@ -58,13 +58,14 @@ def _without_quorum(state: ElectionState) -> Response:
         return stuck(f"no leader: no {cause.subject} is running", f"no {cause.subject} is running", no_quorum)
     if cause.reason is not Reason.NO_MAJORITY:
         return stuck(f"no leader: no server can reach enough {cause.subject}", no_quorum)
-    share = f"{cause.present} of {cause.total}"
-    if len(state.quorums) > 1:  # The members are changing, so it matters which of the two groups falls short.
-        share += f" {cause.subject}"
+    # While the members are changing, the subject tells which of the two groups falls short.
+    share = f"{cause.present} of {cause.total} {cause.subject}"
     return stuck(
         f"no leader: {share} available, {cause.needed} required",
         f"no leader: {share} available",
+        f"no leader: only {share}",
         f"{no_quorum}: {share}",
+        f"no leader: {cause.present}/{cause.total} {state.voters_noun}",
         no_quorum,
     )
 

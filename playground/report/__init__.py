@@ -28,7 +28,7 @@ The dashboard's report is in playground/live_report.
 
 # mypy: implicit-reexport
 lazy from .check_entries import CheckEntry
-lazy from .cost_cells import TOO_EARLY, Fact, Present, cell_of, downtime_text
+lazy from .cost_cells import TOO_EARLY, Fact, Present, Quantity, cell_of, downtime_text
 lazy from .document import MARKS, assumption_list, caveats, print_report, remarks, run_document
 lazy from .figure_table import COPIED_KEYS, Spread, sweep_rows
 lazy from .headline import broken_checks, closing_words, lasting_harm, measured_sentences

@@ -150,8 +150,8 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
     if stale := figures.stale_reads:
         yield Fact(Weight.ERRORS, (counted(stale, "stale read"),), stale, quantity=Quantity.STALE)
     if failed := figures.failed + len(reaction.failed_in_outages):
-        wordings = (f"{counted(failed, 'request')} failed", f"{failed:,} failed")
-        yield Fact(Weight.ERRORS, wordings, failed, quantity=Quantity.FAILED)
+        wordings = (f"{counted(failed, 'request')} failed",)
+        yield Fact(Weight.ERRORS, wordings, failed, terse=(f"{failed:,} failed",), quantity=Quantity.FAILED)
     if of_clients := [period for period in begun if period.client]:
         yield _unserved(of_clients)._replace(quantity=Quantity.CLIENT_OUTAGE)
 
@@ -159,10 +159,11 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
 
     # An outage says already that requests had to wait.
     if not begun and figures.waiting:
-        wordings = (f"{counted(figures.waiting, 'request')} pending", f"{figures.waiting:,} pending")
-        yield Fact(Weight.DELAY, wordings, figures.waiting, is_open=True)
+        wordings = (f"{counted(figures.waiting, 'request')} pending",)
+        yield Fact(Weight.DELAY, wordings, figures.waiting, is_open=True, terse=(f"{figures.waiting:,} pending",))
     if not begun and figures.slow:
-        yield Fact(Weight.DELAY, (counted(figures.slow, "slow request"), f"{figures.slow:,} slow"), figures.slow)
+        wordings = (counted(figures.slow, "slow request"),)
+        yield Fact(Weight.DELAY, wordings, figures.slow, terse=(f"{figures.slow:,} slow",))
 
 
 def _overload(reaction: Reaction, present: Present) -> Fact | None:
@@ -210,7 +211,7 @@ def _ongoing_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
     still_down = f"{subject.number}still down"
     down_now = f"{subject.number}down now"  # By itself, "still" would suggest that it was down before the action.
     wordings: tuple[str, ...] = tuple(f"{name}unavailable for {time} so far" for name in subject.names)
-    wordings += (f"{subject.number}unavailable now, {time}",)
+    wordings += (f"{subject.names[-1]}down {time} so far",)
     terse: tuple[str, ...] = (f"{down_now}, {time}", down_now)
 
     times = _times_of(periods)
@@ -218,8 +219,8 @@ def _ongoing_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
         shards = everything.names[-1]
         wordings = (
             f"{shards}affected, {subject.number}still unavailable, {time}",
-            f"{everything.number}affected, {subject.number}still unavailable, {time}",
-            f"{everything.number}affected, {subject.number}still unavailable",
+            f"{shards}affected, {subject.number}still unavailable",
+            f"{subject.names[-1]}still down (was {everything.total})",
         )
         terse = (f"{everything.number}down, {still_down}", f"{everything.number}down, now {subject.total}")
     elif len(times) > len(_times_of(ongoing)):
@@ -242,8 +243,8 @@ def _ended_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
 
     time = downtime_text(periods)
     wordings = tuple(f"{name}{subject.was} unavailable for {time}" for name in subject.names)
-    affected = subject.names[-1].strip()
-    wordings += (f"{affected}: {time} outage" if affected else f"{time} outage",)
+    affected = subject.names[-1]
+    wordings += (f"{affected}{subject.was} down {time}" if affected else f"{time} outage",)
     terse = (f"{subject.number}{subject.was} down {time}", f"{subject.number}down {time}")
     return Fact(Weight.OUTAGE, wordings, is_open=is_open, terse=terse)
 
@@ -350,13 +351,9 @@ def _of_group(incidents: Sequence[GroupIncident]) -> Iterator[Fact]:
         total = max(incident.partition_count for incident in incidents)
         is_open = has_open_pause(pauses)
         verb = "" if is_open else "were"
-        wordings: tuple[str, ...] = (
-            unread_phrases(pauses, total, verb)[0],
-            unread_phrases(pauses, total, verb, with_noun=False)[0],
-            unread_phrases(pauses, total, with_noun=False)[0],
-        )
-        terse = f"{len(unread_times(pauses)):,} unread"
-        yield Fact(Weight.DELAY, wordings, unread_for, is_open, terse=(terse,))
+        wordings: tuple[str, ...] = (unread_phrases(pauses, total, verb)[0], unread_phrases(pauses, total)[0])
+        terse = (unread_phrases(pauses, total, with_noun=False)[0], f"{len(unread_times(pauses)):,} unread")
+        yield Fact(Weight.DELAY, wordings, unread_for, is_open, terse=terse)
     if wait is not None and wait.length - unread_for >= LONG_UNREAD:  # A pause implies a lag of its own length.
         yield _backlog(wait)
 

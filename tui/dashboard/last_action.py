@@ -77,7 +77,8 @@ def draw_last_action(canvas: Canvas, picture: Picture) -> None:
         for effect, text in zip(effects, texts, strict=True):
             if effect.service == service:
                 x = canvas.text(x, y, prefix, colors.text)
-                x = canvas.fitted(x, y, text, effect.color, bold=effect.color == colors.vermilion)
+                color = colors.text if prefix == BETWEEN_FACTS else effect.color  # Only the worst is highlighted.
+                x = canvas.fitted(x, y, text, color, bold=color == colors.vermilion)
                 prefix = BETWEEN_FACTS
     color_names(canvas.page, picture.servers, canvas.look)
 
@@ -145,6 +146,11 @@ def _of_step(canvas: Canvas, picture: Picture) -> _Summary | None:
         return None
     from tui.dashboard.aftermath import with_aftermath  # The first screen has no action.
 
+    verdicts = {facts[0].wordings[0] for facts in rows[-1].cells.values()}
+    if len(rows[-1].cells) > len(verdicts) == 1 and not any(rows[-1].reactions.values()):
+        (verdict,) = verdicts  # The action has touched no system, which is one fact.
+        return _Summary([f"{name}{ARROW}{verdict}" for name in rows[-1].names])
+
     effects = []
     for service, (worst, *others) in rows[-1].cells.items():
         worst = with_aftermath(picture.run, rows[-1], service, worst)
@@ -175,6 +181,14 @@ def _of_request(canvas: Canvas, picture: Picture) -> _Summary | None:
     name = command_clause(replace(ask, service=None), Naming(()))
     text, tone = answer_words(ask, session.answers.outcome(request_id), session.system(ask.service))
     return _Summary([visible(name)], [_Effect(ask.service, (visible(text),), tone_color(canvas, tone), weight=0)])
+
+
+def is_last_row_latest(picture: Picture) -> bool:
+    """Return whether the impact table's last row has the latest command, as opposed to a later write or read."""
+    session = picture.run.session
+    if not session.interventions[-1].is_request or not session.answers.requests:
+        return True
+    return _belongs_to_step(picture, next(reversed(session.answers.requests.values())))
 
 
 def _belongs_to_step(picture: Picture, ask: Ask) -> bool:

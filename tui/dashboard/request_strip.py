@@ -153,19 +153,20 @@ def _label(row: Canvas, picture: Picture, service: str, span: str) -> tuple[list
     if totals is None or picture.outcome(service).is_unwell or row.width < _NARROW:
         return [f" {span} "], colors.dim
     if downtime := _downtime(run.readings.recent_history(service)):
-        return [*(f" {span}: {wording} " for wording in downtime), f" {span} "], colors.gold
+        with_span = (f" {span}: {wording} " for wording in downtime)
+        return [*with_span, *(f" {wording} " for wording in downtime), f" {span} "], colors.gold
     return [f" whole run, {total} ", f" {total} ", f" {span} "], colors.dim
 
 
 def _downtime(history: RequestHistory) -> tuple[str, ...]:
     """Word the outages of the whole run, from long to short; empty if there were none."""
-    if history.partly_down:  # Its shards were down for different times, which the impact table gives.
-        return ("had outages", "had outage") if history.outages else ("had a partial outage", "had outage")
-    if not history.outages:
+    length = sum(until - since for since, until in (*history.outages, *history.partly_down))
+    if not length:
         return ()
-    length = sum(until - since for since, until in history.outages)
     time = lasting(length)
-    return f"was unavailable for {time}", f"{time} outage", f"down {length / SECOND:.1f} s", "had outage"
+    if history.partly_down:
+        return f"was partly unavailable for {time}", f"partly down {time}", f"partly down {length / SECOND:.1f} s"
+    return f"was unavailable for {time}", f"{time} outage", f"down {length / SECOND:.1f} s"
 
 
 def _qualities(picture: Picture, service: str, count: int, span: int) -> list[Quality]:

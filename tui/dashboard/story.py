@@ -6,6 +6,7 @@ from itertools import islice, takewhile
 
 from algorithms.machine import counted
 from playground.health import Line
+from tui.dashboard.earlier_actions import draw_earlier_actions
 from tui.dashboard.narrative import actor_of, is_action, lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint, health_color
 from tui.drawing.canvas import Canvas
@@ -19,7 +20,9 @@ MOST_ROWS = 3
 """For one sentence."""
 
 LEAST_ROWS_TO_PIN = 3
-"""With fewer rows, the latest action scrolls away like any other line."""
+"""With fewer rows, actions scroll away like any other line."""
+LEAST_ROWS_TO_PIN_MORE = 7
+"""From so many rows on, the earlier actions may take two of them."""
 
 
 def draw_log(canvas: Canvas, picture: Picture) -> None:
@@ -46,6 +49,13 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
     view = picture.view
     if "story" in view.hidden:
         return
+    least_rows_to_pin = LEAST_ROWS_TO_PIN
+    if view.line is None and not view.is_lesson and canvas.height >= LEAST_ROWS_TO_PIN:
+        most_rows = 2 if canvas.height >= LEAST_ROWS_TO_PIN_MORE else 1
+        used = draw_earlier_actions(canvas.part(0, 0, canvas.width, most_rows), picture)
+        canvas = canvas.part(0, used, canvas.width, canvas.height)
+        least_rows_to_pin += used  # The line below the pane has the latest action too.
+
     told = lines_of(picture.run, view.watched)
     latest = list(islice(told, canvas.height if view.line is None else None))
     lines = _window(view, latest, canvas.height)
@@ -63,7 +73,7 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
 
     lines = fitting(canvas.height)
     y = 0
-    if action is not None and action not in lines and canvas.height >= LEAST_ROWS_TO_PIN:
+    if action is not None and action not in lines and canvas.height >= least_rows_to_pin:
         lines = fitting(canvas.height - 1)
         _draw_pinned(canvas.part(0, 0, canvas.width, 1), picture, action, len(lines), when, who)
         y = 1

@@ -13,6 +13,7 @@ A lesson, which sets `Viewpoint.staging`, can omit the border or replace the who
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import cache
 
 from algorithms.machine import counted
 from tui.dashboard.layout import DETAILED_TILE_SIZE
@@ -23,6 +24,7 @@ from tui.dashboard.request_strip import draw_tile_strip
 from tui.dashboard.tile_line import draw_line, rows_of_line
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
+from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
@@ -51,12 +53,15 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     if service == view.service and _try_draw_illustration(canvas, picture):
         return
 
+    look = canvas.look
+    if _is_one_of_several(picture):  # Only the caption, which has the most important fact, is highlighted.
+        canvas = canvas.with_look(_quiet(look))
     inner = _draw_outline(canvas, picture, service)
 
     # The caption and the real clients take rows from the bottom, and the diagram gets the rest.
     free_rows = inner.height
     if "captions" not in view.hidden:
-        free_rows -= draw_line(inner, picture, service)
+        free_rows -= draw_line(inner.with_look(look), picture, service)
     elif staging is not None and staging.has_outcome:  # Keep the hidden caption's rows, so that the diagram stays put.
         free_rows -= rows_of_line(inner.width, inner.height, has_sentences=True)
 
@@ -69,6 +74,17 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     if free_rows >= _MIN_DIAGRAM_HEIGHT and inner.width >= _MIN_DIAGRAM_WIDTH:
         scene = _scene_for_tile(canvas, picture, service)
         _draw_service(inner.part(0, 0, inner.width, free_rows), picture, scene)
+
+
+@cache
+def _quiet(look: Look) -> Look:
+    return replace(look, is_quiet=True)
+
+
+def _is_one_of_several(picture: Picture) -> bool:
+    """Return whether the tile shares the dashboard with others."""
+    view = picture.view
+    return not (view.zoom or view.is_lesson) and len(view.tiles) > 1
 
 
 def _draw_outline(canvas: Canvas, picture: Picture, service: str) -> Canvas:
@@ -195,11 +211,8 @@ def _draw_harm(row: Canvas, left: int, picture: Picture, service: str) -> int:
 
 def _hides_details(canvas: Canvas, picture: Picture) -> bool:
     """Return whether the tile omits details until the user zooms in or has a larger screen."""
-    view = picture.view
-    if view.zoom or view.is_lesson or len(view.tiles) == 1:
-        return False
     min_columns, min_rows = DETAILED_TILE_SIZE
-    return canvas.width < min_columns or canvas.height < min_rows
+    return _is_one_of_several(picture) and (canvas.width < min_columns or canvas.height < min_rows)
 
 
 def _real_clients(picture: Picture, service: str) -> dict[str, list[str]]:

@@ -6,6 +6,7 @@ exactly the signs that are on the screen.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
@@ -17,6 +18,9 @@ from tui.drawing.glyphs import Role
 from tui.drawing.paper import Paper, clip
 from tui.drawing.style import Look
 from tui.drawing.theme import ink, mix
+
+_WORD = re.compile(r"[a-z]{2}")
+"""Distinguishes words from signs, and from names such as `p2`."""
 
 
 class Machine(NamedTuple):
@@ -88,6 +92,12 @@ class Canvas:
         other.width, other.height = max(0, min(width, self.width - x)), max(0, min(height, self.height - y))
         return other
 
+    def with_look(self, look: Look) -> Canvas:
+        """Return a canvas for the same cells that draws with another look of the same palette."""
+        other = self.part(0, 0, self.width, self.height)
+        other.look = look
+        return other
+
     def paste(self, other: Canvas) -> None:
         """Cover this canvas with one of the same size that has a page of its own, and take over its marks."""
         if self.width and self.height:
@@ -123,7 +133,10 @@ class Canvas:
 
     def text(self, x: int, y: int, text: str, color: str = "", bold: bool = False) -> int:
         """Write text, dim unless it has a colour, and return the column after it."""
-        return self.put(x, y, text, ink(color or self.colors.dim, self.ground, bold))
+        colors = self.colors
+        if self.look.is_quiet and color in (colors.gold, colors.vermilion) and _WORD.search(text):
+            return self.put(x, y, text, ink(colors.text, self.ground))
+        return self.put(x, y, text, ink(color or colors.dim, self.ground, bold))
 
     def fitted(self, x: int, y: int, text: str, color: str = "", bold: bool = False) -> int:
         """Write text that ends with an ellipsis if the row is too short for it."""

@@ -39,6 +39,8 @@ class Look:
     focused: bool = False
     monochrome: bool = False
     """Colours are not shown, so a picture that is mostly colour must use characters instead."""
+    is_quiet: bool = False
+    """Words lose the colours of trouble, which only signs keep, so that one line elsewhere stands out."""
 
     def role(self, role: Role) -> str:
         colors = self.palette

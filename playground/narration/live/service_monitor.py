@@ -274,7 +274,7 @@ class ServiceMonitor:
         count = total if WHOLE in down else len(down)
         verb = "is" if count == 1 else "are"
         shards = f"{count} of {counted(total, self.meter.shard_noun)}"
-        return f"{shards} {verb} unavailable", f"{shards} unavailable", f"{count} of {total} unavailable"
+        return f"{shards} {verb} unavailable", f"{shards} unavailable", f"{shards} down", f"{count} of {total} down"
 
     def _who_waits(self) -> tuple[str, ...]:
         """Describe the affected clients. A client is "not being served" only during an outage of all its requests."""
@@ -293,7 +293,8 @@ class ServiceMonitor:
             own = {client: present_outage(intervals, log.kinds) for client, intervals in log.of_clients.items()}
             unserved = [client for client, outage in own.items() if outage and not outage.is_partial]
         if unserved:
-            return f"{they(unserved, 'is', 'are', 2)} not being served", "requests stall or fail"
+            who = unserved[0] if len(unserved) == 1 else f"{len(unserved)} clients"
+            return f"{they(unserved, 'is', 'are', 2)} not being served", f"{who} not being served", f"{who} not served"
 
         predicate = "are stalled" if waiting else "have failed"
         affected = sorted(waiting) or clients

@@ -15,7 +15,6 @@ from playground.record import (
     GroupRecord,
     has_open_pause,
     unread_phrases,
-    unread_times,
 )
 from playground.text import at_least, lasting
 from tui.drawing.canvas import Canvas
@@ -124,11 +123,8 @@ def _facts(group: GroupNews) -> Iterator[tuple[str, str, str]]:
     verb = "were" if has_ended else ""  # The line stays for a while, beside a status that may be healthy again.
     long = unread_phrases(record.pauses, total, verb)
     short = unread_phrases(record.pauses, total, verb, with_noun=False)
-    count = len(unread_times(record.pauses))
     longest = lasting(record.longest_unread)
-    terse = f"{count:,} unread, {longest} so far"
-    if has_ended:
-        terse = f"{count:,} {'was' if count == 1 else 'were'} unread for {longest}"
+    terse = f"{longest} pause in reads" if has_ended else f"reads paused, {longest}"
     for wordings in zip(long, short, strict=True):
         yield *wordings, terse
 

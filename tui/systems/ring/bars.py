@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from itertools import accumulate, pairwise
+from itertools import accumulate, pairwise, product
 from math import ceil
 from typing import NamedTuple
 
@@ -38,6 +38,7 @@ class Bars(NamedTuple):
     hints: tuple[int, ...]
     shares: tuple[str, ...]
     """Of the hash values, such as `20→15%`."""
+    is_moving: bool
 
     @property
     def least_width(self) -> int:
@@ -78,7 +79,7 @@ def bars_of(scene: Scene, spread: Spread, move: Move) -> Bars:
     hints = tuple(0 if scene.is_calm else spread.hints[holding.node] for holding in holdings)
     new = shares_of(spread.old if move.beat == LANDING else spread.new)
     old = shares_of(spread.old) if move.is_shown else new
-    return Bars(holdings, hints, tuple(_share(holding.node, old, new) for holding in holdings))
+    return Bars(holdings, hints, tuple(_share(holding.node, old, new) for holding in holdings), spread.is_moving)
 
 
 def _share(node: str, old: Mapping[str, float], new: Mapping[str, float]) -> str:
@@ -166,10 +167,11 @@ def _draw_row(row: Canvas, bars: Bars, index: int, columns: _Columns) -> None:
     color = colors.bright if has_changed else colors.text
     x = row.text(x, 0, f"{holding.held:>{bars.digits},}", color, bold=has_changed)
     if columns.remark:
-        _draw_remark(row.part(x + 1, 0, columns.remark, 1), holding, bars.hints[index], has_unit=not columns.share)
+        remark = row.part(x + 1, 0, columns.remark, 1)
+        _draw_remark(remark, holding, bars.hints[index], has_unit=not columns.share, is_moving=bars.is_moving)
 
 
-def _draw_remark(row: Canvas, holding: Holding, hints: int, has_unit: bool) -> None:
+def _draw_remark(row: Canvas, holding: Holding, hints: int, has_unit: bool, is_moving: bool) -> None:
     """The node's trouble, or else its hints, or that it gives up all its copies, or else what its number counts."""
     if holding.trouble:
         row.text(0, 0, holding.trouble, row.colors.vermilion)
@@ -179,9 +181,22 @@ def _draw_remark(row: Canvas, holding: Holding, hints: int, has_unit: bool) -> N
         row.text(0, 0, f"{mark} {words if len(words) + 2 <= row.width else hints}", row.colors.gold)
         row.explain(mark, row.colors.gold, HINTS)
     elif holding.held and holding.leaving and not (holding.kept or holding.gained or holding.missing):
-        row.text(0, 0, "leaving")
+        row.text(0, 0, "leaving" if is_moving else "left")
     elif has_unit:
         row.text(0, 0, "key" if holding.held == 1 else "keys")
+
+
+def draw_bar_key(canvas: Canvas, bars: Bars) -> None:
+    """Explain the hollow part of the bars in a free corner of the finished tile, if a bar has one."""
+    if not any(holding.leaving for holding in bars.holdings):
+        return
+    sign = canvas.look.glyphs.open_block
+    for meaning, y in product(("old replicas", "old"), (canvas.height - 1, 0)):
+        text = f"{sign} {meaning}"
+        cells = canvas.page.chars[canvas.top + y][canvas.left : canvas.left + len(text) + 1]
+        if "".join(cells).isspace():
+            canvas.text(0, y, text)
+            return
 
 
 def sign_of(canvas: Canvas, trouble: str) -> str:

@@ -25,6 +25,7 @@ from playground.text import they
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Flight, Scene
+from tui.systems.ring.bars import draw_bar_key
 from tui.systems.ring.circle import shape_of
 from tui.systems.ring.file_strip import CHUNK, File, draw_file, file_of, rows_of_file, with_short_chunks
 from tui.systems.ring.key_panel import draw_key, draw_key_row, key_in_full, rows_of_key
@@ -140,6 +141,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         layout.draw_wide(canvas)
     else:
         layout.draw_compact(canvas)
+        layout.draw_bar_key(canvas)
 
 
 def _cached_spread(canvas: Canvas, scene: Scene) -> Spread:
@@ -206,6 +208,10 @@ class _TileLayout:
             self._ring_and_bars.draw(canvas, spare_rows=self._spare_rows)
             return
         self._ring_and_bars.draw(canvas.part(0, 0, canvas.width, canvas.height - 1))
+
+    def draw_bar_key(self, canvas: Canvas) -> None:
+        """Explain the bars of a compact layout, which has no sentence on them."""
+        draw_bar_key(canvas, self._ring_and_bars.bars)
 
     def draw_upright(self, canvas: Canvas) -> None:
         """Draw, from top to bottom, the ring, the bars, the key panel beside the sentences, and the strip."""

@@ -170,7 +170,7 @@ def _moving(state: RingState) -> Response:
     if not total:
         return working("membership is changing")
     count = f"{arrived:,} of {total:,}"
-    return working(f"{count} replicas moved", f"{count} moved", "rebalancing")
+    return working(f"{count} replicas moved", f"{arrived}/{total} replicas moved", "rebalancing")
 
 
 def _at_rest(state: RingState, status: Status, census: KeysByReplicaCount | None) -> Response:
