@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
+from algorithms.machine import Ok
 from playground.health import Detail, Line, LineKind
 from tui.frame.scene import Scene
 from tui.systems.display import LECTURE_HIDES, Lecture, LogAccess
@@ -23,7 +24,7 @@ def _caption(access: LogAccess, scene: Scene, results: Sequence[Line]) -> str:
 
     own_results = [line for line in results if line.kind is LineKind.USER_WRITE]
     if own_results:
-        return own_results[-1].text
+        return f"{own_results[-1].text} {_commit_notice(scene, access)}".strip()
 
     state = scene.state
     if not results and scene.before is None and not scene.writes and state.leader:
@@ -35,6 +36,18 @@ def _caption(access: LogAccess, scene: Scene, results: Sequence[Line]) -> str:
     text = _result_sentence(scene, results[-1]) if results else scene.sentence
     stranded_writes = (stranded(write, state, access) for write in reversed(scene.writes))
     return f"{text} {next(filter(None, stranded_writes), '')}".strip()
+
+
+def _commit_notice(scene: Scene, access: LogAccess) -> str:
+    """Explain why followers' commit bars stand before a write that its client has just seen succeed."""
+    now = scene.world.now
+    for write in scene.writes:
+        if write.committed and write.changed_at == now and isinstance(write.outcome, Ok):
+            machines = (scene.world.machine(name, scene.spec.name) for name in write.holders[write.committed[0]])
+            readings = filter(None, (access.read(machine, write.request, write.committed[0]) for machine in machines))
+            if any(reading.committed < write.committed[0] for reading in readings):
+                return "The followers learn that from the leader's next message."
+    return ""
 
 
 def _result_sentence(scene: Scene, result: Line) -> str:

@@ -14,8 +14,9 @@ from nodes.node import Node
 from playground.io import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
+from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
-from tui.drawing.wrapping import first_fit
+from tui.drawing.theme import ink
 from tui.frame.scene import Flight, Scene
 from tui.tiles.cards.circle import CARDS, card_rows
 from tui.tiles.cards.rows import CardRows
@@ -136,6 +137,8 @@ def _draw_with_table(canvas: Canvas, scene: Scene, graph: Graph, consensus: Cons
             _notes(flow, scene, consensus, table)
         else:
             table.grid.draw_key(flow)
+        if scene.is_lecture and scene.shows("timers"):
+            _draw_graph_key(flow)
 
     rows = servers + 1
     wanted = rows + NOTES if is_detailed else rows
@@ -152,6 +155,16 @@ def _draw_with_table(canvas: Canvas, scene: Scene, graph: Graph, consensus: Cons
     grid = LogGrid(scene, consensus.logs(), cards.room)
     used = cards.draw(grid.draw_header, grid.draw_row)
     grid.draw_key(Flow(canvas.part(0, max(used, canvas.height - 1), canvas.width, 1)))
+
+
+def _draw_graph_key(flow: Flow) -> None:
+    """Explain the signs of a calm graph, if a row is left."""
+    canvas = flow.canvas
+    glyphs = canvas.look.glyphs
+    style = ink(canvas.colors.text, canvas.ground)
+    flow.line()
+    flow.key(glyphs.kinds[Kind.BEAT], style, "heartbeat")
+    flow.key(glyphs.bar_full * 2, style, "time until an election")
 
 
 def _with_store(scene: Scene, consensus: Consensus, member: Member) -> Member:
@@ -217,11 +230,6 @@ def payload_words(payload: object, room: int) -> str:
             return clip("record", room)
         case _:
             return clip("config", room)
-
-
-def lecture_words(payload: object, room: int) -> str:
-    """Format a client's command as `payload_words` does. The algorithm's own entries are not named."""
-    return payload_words(payload, room) if isinstance(payload, ClientCommand) else first_fit(("(no data)",), room)
 
 
 def _assigned(key: str, sign: str, value: kv.Value, room: int) -> str:

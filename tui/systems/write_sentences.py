@@ -53,7 +53,7 @@ def answered(write: TracedWrite, access: LogAccess) -> str:
         return f"{client} gives up on {write.label}. It was never told that the write succeeded, or that it failed."
 
     place = access.place(write.committed[0]) if write.committed else ""
-    told = f"Only now is {client} told that the write succeeded."
+    told = f"Only now is {client} told that it succeeded."
     if write.committed and write.committed[0] != next(iter(write.terms)):
         return f"{client} retries {write.label}, and this time it is {access.final}{place}. {told}"
     return f"{write.label} is {access.final}{place}. {told}"

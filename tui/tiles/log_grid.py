@@ -188,7 +188,7 @@ class LogGrid:
     def _measure(self, index: int, has_command: bool) -> int:
         """A bare cell has room for the sign of a conflict, so that the columns stay in place when one appears."""
         if mark := self._marks.get(index):
-            return min(self._room - 1, len(str(mark.term)) + MARK_FRAME + cell_len(self._label(mark)))
+            return min(self._room - 1, len(self._numbered(mark.term)) + MARK_FRAME + cell_len(self._label(mark)))
         entries = self._logs.entries(index)
         terms = max((len(self._term(entry)) for entry in entries.values()), default=1)
         if not has_command:
@@ -282,7 +282,7 @@ class LogGrid:
         terms = {entry.term for cell in self._cells for entry in logs.entries(cell.at).values() if entry.term}
         sign = partial(ink, ground=flow.canvas.ground, bold=True)
         for term in sorted(terms)[-MOST_TERMS_IN_KEY:]:
-            flow.key(f" {term} ", ink(ON_TERM, term_color(term)), f"{logs.terms.term} {term}")
+            flow.key(self._numbered(term), ink(ON_TERM, term_color(term)), f"{logs.terms.term} {term}")
         if any(self._conflicts(cell.at) for cell in self._cells):
             flow.key(CONFLICT, sign(colors.vermilion), "conflict")
 
@@ -396,7 +396,11 @@ class LogGrid:
         return followed is not None and index == self._followed_at and followed.is_at(name, followed.index or 0)
 
     def _term(self, entry: Entry) -> str:
-        return "■" if entry.term is None or not self._has_terms else str(entry.term)
+        return "■" if entry.term is None or not self._has_terms else self._numbered(entry.term)
+
+    def _numbered(self, term: int) -> str:
+        """Format a term. An audience would take a bare number for an index, so a lecture has `t2`."""
+        return f"{self._logs.terms.term[0]}{term}" if self._is_lecture else str(term)
 
     def _with_command(self, name: str, index: int, entry: Entry) -> str:
         command = self._logs.words(entry.payload, self._longest)
@@ -405,4 +409,4 @@ class LogGrid:
             command = label if entry.term == mark.term else self._logs.words(entry.payload, cell_len(label))
         if self._followed is not None and self._is_followed(name, index):
             command = clip(self._followed.label, self._room // 2)
-        return command if entry.term is None or not self._has_terms else f"{entry.term} {command}"
+        return command if entry.term is None or not self._has_terms else f"{self._term(entry)} {command}"

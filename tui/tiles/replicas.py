@@ -23,7 +23,7 @@ ROOMY_GRAPH = 16
 CROWD = 7
 """A lesson with so many servers has no room for words in its graph, so its logs get those columns."""
 
-LECTURE_GRAPH = 30
+LECTURE_GRAPH = 29
 """The columns of the graph on a narrow lecture screen. They leave the logs room for a write and its retry."""
 
 LARGEST_LECTURE = 124, 28

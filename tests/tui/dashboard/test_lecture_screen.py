@@ -113,7 +113,7 @@ async def test_six_keys_show_that_an_accepted_write_is_not_safe(seed):
 
         await stop(DEMO[3])
         assert rows_with(app, STRUCK + write.label).keys() == rows_with(app, write.label).keys() == minority
-        assert len(rows_with(app, "(no data)")) == 5, "The struck write does not hide the entry that replaced it."
+        assert len(rows_with(app, "(new term)")) == 5, "The struck write does not hide the entry that replaced it."
         assert (write.committed, write.outcome, write.uncommitted_holders) == ([], None, [])
 
         await stop(DEMO[4])

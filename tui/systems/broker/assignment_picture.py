@@ -61,7 +61,8 @@ def draw_assignment(canvas: Canvas, assignment: Assignment) -> None:
     title = f'Topic "{assignment.topic}" has {counted(len(readings), "partition")}'
     x = columns.fitted(0, 0, title, canvas.colors.text, bold=True)
     _draw_absent_brokers(columns.part(x + 2, 0, width, 1), assignment)
-    canvas.text(0, 2, "broker")
+    canvas.text(0, 1, "partition")
+    canvas.text(0, 2, "server")
     for number, reading in enumerate(readings):
         _draw_partition(columns.part(number * pitch, 1, pitch - 1, _BOX_ROWS), reading)
 
@@ -177,11 +178,11 @@ def _draw_stage(canvas: Canvas, assignment: Assignment, stage: _Stage, pitch: in
 
 def _pause_wordings(readings: Sequence[Reading], stage: _Stage) -> tuple[str, ...]:
     if stage.name != "during":
-        return "paused: no consumer is reading", "paused", "-"
+        return "no consumer is reading", "unread", "-"
     lengths = [reading.paused or 0 for reading in readings]
     longest = lasting(max(lengths))
     length = longest if lasting(min(lengths)) == longest else f"up to {longest}"
-    return f"reading paused for {length}", f"paused {length}", "paused", "-"
+    return f"no consumer read for {length}", f"unread {length}", "unread", "-"
 
 
 def _draw_bar(bar: Canvas, wordings: Sequence[str], fill: str, color: str) -> None:
@@ -200,7 +201,7 @@ def _draw_bar(bar: Canvas, wordings: Sequence[str], fill: str, color: str) -> No
 def _color_of(canvas: Canvas, consumer: str) -> str:
     """Return a consumer's colour. Clients have none of their own, so the number in its name picks one."""
     colors = canvas.colors
-    hues = colors.mint, colors.sky, colors.gold, colors.text, colors.pink
+    hues = colors.mint, colors.text, colors.pink, colors.sky, colors.gold
     digits = consumer[len(consumer.rstrip("0123456789")) :]
     number = int(digits) - 1 if digits else 0
     return hues[number % len(hues)]

@@ -34,7 +34,8 @@ def caption(scene: Scene, results: Sequence[Line]) -> str:
     if assignment.has_paused:
         return _outcome(assignment)
     consumers = counted(len(group.readers), "consumer")
-    return f'The group "{group.name}" has {consumers}. Each partition is read by exactly one consumer.'
+    topic = "A topic is a stream of records, divided into parts (partitions) that are stored on servers."
+    return f"{topic} A group of {consumers} shares the work, and each partition has exactly one reader."
 
 
 def _records(assignment: Assignment) -> str:
@@ -64,8 +65,9 @@ def _result(assignment: Assignment, line: Line) -> str:
         owners = [name for name in members if name in line.nodes]
         if owners and not any(reading.now for reading in assignment.readings):
             have, their = ("has", "its") if len(owners) == 1 else ("have", "their")
-            released = f"{listed(owners, _MOST_NAMES)} {have} given up all {their} partitions (an eager rebalance)."
-            return f"{released} Reading is paused until the partitions are assigned again."
+            released = f"{listed(owners, _MOST_NAMES)} {have} given up all {their} partitions"
+            reason = "so that none gets two readers (an eager rebalance)"
+            return f"{released}, {reason}. Nothing is read until they are assigned again."
     if line.kind is LineKind.PARTITION_LEADER and (changes := _leader_changes(assignment)):
         return changes
     return f"{line.text} {_pause(assignment)}".strip()
@@ -105,7 +107,7 @@ def _outcome(assignment: Assignment) -> str:
     pauses = [reading.paused for reading in readings if reading.paused is not None]
     if pauses:
         which = f"all {len(pauses)}" if len(pauses) == len(readings) > 1 else counted(len(pauses), "partition")
-        sentences.append(f"Reading paused on {which}, for up to {lasting(max(pauses))}.")
+        sentences.append(f"Reading stopped on {which} meanwhile, for up to {lasting(max(pauses))}.")
     if idle := assignment.idle:
         sentences.append(f"{they(idle, 'has', 'have')} no partition.")
     return " ".join(sentences)

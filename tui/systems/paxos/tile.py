@@ -19,7 +19,7 @@ from algorithms.paxos.state import State
 from nodes.node import Node
 from tui.drawing.canvas import Canvas
 from tui.frame.scene import Flight, Scene
-from tui.systems.log_picture import Consensus, client_words, draw_consensus, lecture_words, payload_words, unsynced
+from tui.systems.log_picture import Consensus, client_words, draw_consensus, payload_words, unsynced
 from tui.tiles.election import NO_VOTE, Campaign, Reasons, campaigning, election_timer, refusals_of, refusing, voting
 from tui.tiles.graph import Graph, Spoke
 from tui.tiles.log_marks import marks_of
@@ -97,8 +97,7 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
         return Log(cache(entry), own.last, own.base, known, lambda slot: slot not in writing[name])
 
     copies = {name: copy_of(name, own) for name, own in stored.items()}
-    words = lecture_words if scene.is_lecture else payload_words
-    return Logs(copies, TERMS, words, scene.timeline.leader, compares_values=True, marks=marks_of(scene))
+    return Logs(copies, TERMS, payload_words, scene.timeline.leader, compares_values=True, marks=marks_of(scene))
 
 
 def _being_written(node: Node, service: str) -> set[int]:

@@ -21,12 +21,13 @@ from algorithms.raft.log import is_voter, members
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, RequestVote, RequestVoteResponse
 from algorithms.raft.state import State
+from algorithms.replicated.messages import NoOp
 from nodes.node import Node
 from playground.systems.raft import backers
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Flight, Scene
-from tui.systems.log_picture import Consensus, client_words, draw_consensus, lecture_words, payload_words, unsynced
+from tui.systems.log_picture import Consensus, client_words, draw_consensus, payload_words, unsynced
 from tui.tiles.election import (
     NO_VOTE,
     RESULT_DISPLAY_SECONDS,
@@ -116,7 +117,7 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
 
     format_payload = payload_words if scene.shows("table") else _format_payload_for_lesson
     if scene.is_lecture:
-        format_payload = lecture_words
+        format_payload = _format_payload_for_lecture
     logs = {name: _build_log(scene, states, name, log, cluster_commit, reference_log) for name, log in stored.items()}
     return Logs(copies=logs, terms=TERMS, words=format_payload, leader=leader, marks=marks_of(scene))
 
@@ -179,6 +180,11 @@ def _read_logs(scene: Scene, states: Mapping[str, State]) -> dict[str, Stored]:
         elif state.log.last_index or name in members(state.configuration):
             logs[name] = _log_in_memory(state)
     return logs
+
+
+def _format_payload_for_lecture(payload: object, room: int) -> str:
+    """Name a no-op by its purpose: a leader appends one at the start of its term."""
+    return clip("(new term)", room) if isinstance(payload, NoOp) else payload_words(payload, room)
 
 
 def _format_payload_for_lesson(payload: object, room: int) -> str:
@@ -400,7 +406,7 @@ def _label_message(scene: Scene, flight: Flight) -> str:
     match flight.message:
         case AppendEntries(entries=entries):
             if len(entries) == 1:
-                format_payload = lecture_words if scene.is_lecture else payload_words
+                format_payload = _format_payload_for_lecture if scene.is_lecture else payload_words
                 return format_payload(entries[0].payload, _MESSAGE_LABEL_WIDTH)
             return f"{len(entries)} entries"
         case RequestVote(pre_vote=True) | RequestVoteResponse(pre_vote=True) if not scene.shows("pre-votes"):

@@ -75,16 +75,19 @@ def draw_key_table(canvas: Canvas, scene: Scene, spread: Spread, change: Change)
     pitch = (canvas.width - _FIRST_COLUMN) // 2
     for number, column in enumerate(columns):
         width = pitch - 1 if number == 0 else canvas.width
-        _draw_column(canvas.part(_FIRST_COLUMN + number * pitch, 0, width, height), column, rows)
+        _draw_column(canvas.part(_FIRST_COLUMN + number * pitch, 0, width, height), column, rows, is_real=not number)
 
 
-def _draw_column(canvas: Canvas, column: Column, rows: Sequence[int]) -> None:
+def _draw_column(canvas: Canvas, column: Column, rows: Sequence[int], is_real: bool) -> None:
+    """Only the moves that really happen get the colour of their node."""
     canvas.text(0, 0, column.heading, canvas.colors.bright, bold=True)
     for y, row in enumerate(rows, 1):
         relocation = column.relocations[row]
         text = next((text for text in _wordings(relocation) if cell_len(text) <= canvas.width), "")
-        if relocation.gained:
+        if relocation.gained and is_real:
             canvas.put(0, y, text, ink(canvas.colors.ink, canvas.color_of(relocation.gained[0]), bold=True))
+        elif relocation.gained:
+            canvas.text(0, y, text, canvas.colors.bright, bold=True)
         else:
             canvas.text(0, y, text)
     canvas.text(0, canvas.height - 1, f"{column.moved} of {column.total}", canvas.colors.bright, bold=True)

@@ -76,7 +76,8 @@ def _result(spread: Spread, change: Change) -> str:
     total = counted(ring.total, "replica" if _counts_replicas(ring) else "key")
     text = f"{cause} On the ring, {ring.moved} of {total} moved."
     for rival in rivals:
-        text += f" Placing keys by hash mod n (n = number of nodes) would have moved {rival.moved} of {rival.total}."
+        other_store = "A store that numbers its n nodes, and puts each key on node hash mod n,"
+        text += f" {other_store} would have moved {rival.moved} of {rival.total}."
     return text
 
 

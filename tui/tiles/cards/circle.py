@@ -120,8 +120,8 @@ def _draw_clients(canvas: Canvas, clients: Sequence[Member], layout: Layout, tak
 def _draw_keys(
     canvas: Canvas, scene: Scene, layout: Layout, servers: Sequence[Member], key: str, taken: set[Cell]
 ) -> None:
-    """Say in free corners what the bars are, and what a short badge means. A lesson explains the bars itself."""
-    if not scene.moment.aim.is_staged and any(server.timer is not None for server in servers):
+    """Say in free corners what the bars are, and what a short badge means. A lesson or a lecture has its own key."""
+    if not (scene.moment.aim.is_staged or scene.is_lecture) and any(server.timer is not None for server in servers):
         bar = canvas.look.glyphs.bar_full
         wordings = ((f"{bar * 2} election timer",), ("election", f"timer {bar * 2}"), (bar * 5, "timer"))
         for lines in wordings:
