@@ -82,6 +82,8 @@ class Present(NamedTuple):
     """Whether the step has ended a fault. Any other step gets no credit for a recovery."""
     has_effect: bool = True
     """False if the step only repairs what is not broken, or breaks what already is."""
+    shards_down: int = 0
+    """The number of its shards that are down, whatever the cause."""
 
 
 def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]:
@@ -90,7 +92,7 @@ def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]
         words = "not affected" if present.has_effect else "no effect"
         return [Fact(Weight.NOTHING, (words,), size=-1)]
 
-    harms = sorted(_harms(reaction, shard_noun, present.now), key=lambda fact: -fact.weight)
+    harms = sorted(_harms(reaction, shard_noun, present), key=lambda fact: -fact.weight)
     if overload := _overload(reaction, present):  # It stands before the failed and slow requests that it explains.
         harms.insert(sum(fact.weight >= Weight.OUTAGE for fact in harms), overload)
     changes = list(_changes(reaction))
@@ -131,7 +133,7 @@ def _harmless(reaction: Reaction, present: Present) -> Fact:
 # ---------------------------------------------------------------- harm
 
 
-def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
+def _harms(reaction: Reaction, shard_noun: str, present: Present) -> Iterator[Fact]:
     figures = reaction.figures
     wordings: tuple[str, ...]
     if lost := len(reaction.lost):
@@ -140,12 +142,13 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
     begun = figures.periods
     outages = [incident for incident in reaction.incidents if incident.is_outage and not incident.period.client]
     if outages:
-        fact = _outages([outage.period for outage in outages], shard_noun)
+        shards_down = present.shards_down if present.now in reaction.time else 0
+        fact = _outages([outage.period for outage in outages], shard_noun, shards_down)
         yield fact._replace(size=sum(outage.downtime for outage in outages), quantity=Quantity.DOWNTIME)
     for unavailability in reaction.unavailabilities:
         words = f"{unavailability.work} for {lasting(unavailability.length)}"
         wordings = (f"no offset {words}", f"no {words}") if unavailability.group else (f"no {words}",)
-        yield Fact(Weight.OUTAGE, wordings, unavailability.length, is_open=unavailability.until >= now)
+        yield Fact(Weight.OUTAGE, wordings, unavailability.length, is_open=unavailability.until >= present.now)
 
     if stale := figures.stale_reads:
         yield Fact(Weight.ERRORS, (counted(stale, "stale read"),), stale, quantity=Quantity.STALE)
@@ -196,31 +199,38 @@ def _overload(reaction: Reaction, present: Present) -> Fact | None:
     return Fact(Weight.ERRORS, wordings, length, is_open=is_latest, is_overload=True)
 
 
-def _outages(periods: Sequence[Period], shard_noun: str) -> Fact:
-    """Return one fact for all the outages that a step has triggered. It begins with their total."""
+def _outages(periods: Sequence[Period], shard_noun: str, shards_down: int) -> Fact:
+    """Return one fact for all the outages that a step has triggered.
+
+    `shards_down` is the number of shards that are down now, if this is the latest step.
+    """
     if any(period.lasts for period in periods):
-        return _ongoing_outage(periods, shard_noun)
+        return _ongoing_outage(periods, shard_noun, shards_down)
     return _ended_outage(periods, shard_noun)
 
 
-def _ongoing_outage(periods: Sequence[Period], shard_noun: str) -> Fact:
+def _ongoing_outage(periods: Sequence[Period], shard_noun: str, shards_down: int) -> Fact:
     ongoing = [period for period in periods if period.lasts]
     subject = _subject_of(ongoing, shard_noun)
     everything = _subject_of(periods, shard_noun)
     time = at_least(max(period.longest for period in ongoing))
     still_down = f"{subject.number}still down"
     down_now = f"{subject.number}down now"  # By itself, "still" would suggest that it was down before the action.
-    wordings: tuple[str, ...] = tuple(f"{name}unavailable for {time} so far" for name in subject.names)
-    wordings += (f"{subject.names[-1]}down {time} so far",)
+    names = subject.names
+    if 0 < subject.total < shards_down:  # The others were down already, and the tile counts them too.
+        names = tuple(name.replace(" ", " more ", 1) for name in names)
+    wordings: tuple[str, ...] = tuple(f"{name}unavailable for {time} so far" for name in names)
+    wordings += (f"{names[-1]}down {time} so far",)
     terse: tuple[str, ...] = (f"{down_now}, {time}", down_now)
 
     times = _times_of(periods)
     if everything.total > subject.total:
         shards = everything.names[-1]
         wordings = (
-            f"{shards}affected, {subject.number}still unavailable, {time}",
+            f"{shards}affected, {subject.number}still unavailable after {time}",
             f"{shards}affected, {subject.number}still unavailable",
-            f"{subject.names[-1]}still down (was {everything.total})",
+            f"{shards}affected, {still_down}",
+            f"{subject.names[-1]}still down",
         )
         terse = (f"{everything.number}down, {still_down}", f"{everything.number}down, now {subject.total}")
     elif len(times) > len(_times_of(ongoing)):
@@ -309,7 +319,7 @@ def _unserved(periods: Sequence[Period]) -> Fact:
     length = max(period.longest for period in periods)
     if any(period.lasts for period in periods):
         wordings = (
-            f"still unavailable to {who}, {at_least(length)}",
+            f"unavailable to {who} for {at_least(length)} so far",
             f"{who} still waiting, {at_least(length)}",
             f"{who} still waiting",
         )

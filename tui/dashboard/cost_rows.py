@@ -259,7 +259,7 @@ def _cells(run: LiveRun, step: Step, *, has_effect: bool) -> dict[str, list[Fact
         is_at_work = outcome.response.stage is Stage.WORKING
         is_full = bool(outcome.load and outcome.load.full)
         shard_noun = run.monitor.services[service].meter.shard_noun
-        present = Present(run.now, has_faults, is_at_work, is_full, is_repair, has_effect)
+        present = Present(run.now, has_faults, is_at_work, is_full, is_repair, has_effect, len(outcome.down))
         facts = cell_of(reaction, shard_noun, present)
         is_unaffected = has_effect and not reaction.is_touched and run.now in step.time
         if is_unaffected and (reason := _unchanged_vote(run, step, service)):

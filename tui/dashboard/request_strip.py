@@ -164,9 +164,8 @@ def _downtime(history: RequestHistory) -> tuple[str, ...]:
     if not length:
         return ()
     time = lasting(length)
-    if history.partly_down:
-        return f"was partly unavailable for {time}", f"partly down {time}", f"partly down {length / SECOND:.1f} s"
-    return f"was unavailable for {time}", f"{time} outage", f"down {length / SECOND:.1f} s"
+    extent = "partly unavailable" if history.partly_down else "unavailable"
+    return f"was {extent} for {time}", f"had {time} outage", f"had {length / SECOND:.1f} s outage"
 
 
 def _qualities(picture: Picture, service: str, count: int, span: int) -> list[Quality]:

@@ -6,12 +6,13 @@ from itertools import islice, takewhile
 
 from algorithms.machine import counted
 from playground.health import Line
+from playground.text import as_sentence
 from tui.dashboard.earlier_actions import draw_earlier_actions
 from tui.dashboard.narrative import actor_of, is_action, lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint, health_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
-from tui.drawing.wrapping import wrapped
+from tui.drawing.wrapping import first_fit, wrapped
 
 NEW = 1.5
 """Seconds for which a new sentence is bright."""
@@ -93,7 +94,9 @@ def _latest_action(picture: Picture) -> Line | None:
 def _draw_pinned(row: Canvas, picture: Picture, action: Line, shown: int, when: int, who: int) -> None:
     """Draw an action that has scrolled away, and count the lines between it and the `shown` latest ones."""
     left = when + who + 2
-    texts = wrapped(action.text, row.width - left, 1)
+    names = (name for cost in picture.costs()[-1:] if cost.time.start == action.at for name in cost.names)
+    wordings = action.text, *map(as_sentence, names)
+    texts = wrapped(first_fit(wordings, row.width - left) or action.text, row.width - left, 1)
     _line(row, picture, action, texts, when, who)
 
     later = takewhile(lambda line: line != action, lines_of(picture.run, picture.view.watched))

@@ -28,9 +28,10 @@ def _caption(access: LogAccess, scene: Scene, results: Sequence[Line]) -> str:
 
     state = scene.state
     if not results and scene.before is None and not scene.writes and state.leader:
+        term = state.as_leader(state.leader).title
         return (
-            f"Each server keeps a copy of the log. {state.leader} is the leader: it takes the clients' writes. A write "
-            f"is {access.final} once a majority (quorum) of the servers has stored it."
+            f"Each server keeps a copy of the log. They have elected {state.leader} as the leader for {term}, so it "
+            f"takes the clients' writes. A write is {access.final} once a majority (quorum) has stored it."
         )
 
     text = _result_sentence(scene, results[-1]) if results else scene.sentence

@@ -273,8 +273,9 @@ class ServiceMonitor:
             return ()
         count = total if WHOLE in down else len(down)
         verb = "is" if count == 1 else "are"
+        only_down = counted(count, self.meter.shard_noun)
         shards = f"{count} of {counted(total, self.meter.shard_noun)}"
-        return f"{shards} {verb} unavailable", f"{shards} unavailable", f"{shards} down", f"{count} of {total} down"
+        return f"{shards} {verb} unavailable", f"{shards} unavailable", f"{shards} down", f"{only_down} down"
 
     def _who_waits(self) -> tuple[str, ...]:
         """Describe the affected clients. A client is "not being served" only during an outage of all its requests."""

@@ -98,7 +98,7 @@ def is_held_back(f, names, why):
         "a majority is required": 2 * len(away) >= len(f.ring.names),
         "another change is running": f.ring.coming,
         f"each key needs {f.settings.n} nodes": len(f.ring.goal) <= f.settings.n,
-        "writes could be lost": len(away) >= f.settings.w,
+        "that could lose writes": len(away) >= f.settings.w,
         "all others must be up": len(away) > 1,
     }
     return reasons[why] and all(f.believes(name, "dead") for name in names or ())

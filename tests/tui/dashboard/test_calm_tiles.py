@@ -90,7 +90,7 @@ def test_an_earlier_outage_keeps_its_cause_and_its_length(board):
 @pytest.mark.slow
 def test_active_faults_that_do_not_fit_are_counted(board):
     for node in board.run.session.spec.nodes:
-        board.do(f"skew {node} +1s", then=400 * MS)
+        board.do(f"slow {node} -- app1 20ms", then=400 * MS)
     board.do("add consumer", then=100 * MS)
     text = earlier(board)
     omitted = int(re.search(r"\+(\d+)\D*$", text)[1])

@@ -213,7 +213,7 @@ def test_a_lost_write_stands_under_the_action_after_which_it_was_found():
 
 def test_a_client_that_is_cut_off_is_named(board):
     board.do("isolate app1", then=3_500 * MS)
-    assert re.search(r"(still unavailable to app1|app1 still waiting), 3\.\d s", latest_cell(board, "raft"))
+    assert re.search(r"(unavailable to app1 for|app1 still waiting,) 3\.\d s", latest_cell(board, "raft"))
     assert not re.search("down|unavailable for|outage", latest_cell(board, "raft"))
 
 

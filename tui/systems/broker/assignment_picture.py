@@ -168,7 +168,7 @@ def _draw_stage(canvas: Canvas, assignment: Assignment, stage: _Stage, pitch: in
         x += pitch * len(readings)
         if consumer:
             names = " ".join(reading.partition.label(with_topic=False) for reading in readings)
-            verb = "reads" if stage.name == "now" else "read"
+            verb = "reads" if stage.name == "now" else "had"
             wordings = f"{consumer} {verb} {names}", f"{consumer} {verb}", consumer
             _draw_bar(bar, wordings, _color_of(bar, consumer), bar.colors.ink)
             bar.target(0, (bar.height - 1) // 2, bar.width, "node", consumer)
@@ -182,7 +182,7 @@ def _pause_wordings(readings: Sequence[Reading], stage: _Stage) -> tuple[str, ..
     lengths = [reading.paused or 0 for reading in readings]
     longest = lasting(max(lengths))
     length = longest if lasting(min(lengths)) == longest else f"up to {longest}"
-    return f"no consumer read for {length}", f"unread {length}", "unread", "-"
+    return f"not read for {length}", f"unread {length}", "unread", "-"
 
 
 def _draw_bar(bar: Canvas, wordings: Sequence[str], fill: str, color: str) -> None:

@@ -16,7 +16,7 @@ from tui.drawing.paper import clip
 
 NO_LEADER = ("no leader",)
 
-UNANSWERED = ("writes are stalled", "writes wait")
+UNANSWERED = ("writes are stalled", "writes stalled", "writes wait")
 """For a partition that is down although its brokers lack nothing, as behind a slow link."""
 
 HELD_UP = {

@@ -191,9 +191,9 @@ def draw_bar_key(canvas: Canvas, bars: Bars) -> None:
     if not any(holding.leaving for holding in bars.holdings):
         return
     sign = canvas.look.glyphs.open_block
-    for meaning, y in product(("old replicas", "old"), (canvas.height - 1, 0)):
+    for meaning, y in product(("old replicas ", "old ", "old"), (canvas.height - 1, 0)):
         text = f"{sign} {meaning}"
-        cells = canvas.page.chars[canvas.top + y][canvas.left : canvas.left + len(text) + 1]
+        cells = canvas.page.chars[canvas.top + y][canvas.left : canvas.left + len(text)]
         if "".join(cells).isspace():
             canvas.text(0, y, text)
             return

@@ -51,7 +51,7 @@ class HeldBack(NamedTuple):
             case Obstacle.TOO_FEW_NODES:
                 return f"each key needs {self.replicas} nodes"
             case Obstacle.ONLY_COPIES:
-                return "writes could be lost"
+                return "that could lose writes"
             case Obstacle.SEVERAL_DEAD:
                 return "all others must be up"
             case _:

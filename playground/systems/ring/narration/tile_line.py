@@ -152,14 +152,13 @@ def _short_of_copies(state: RingState, census: KeysByReplicaCount) -> Response:
     noun = "replica" if most == 1 else "replicas"
     count = census.short.total()
     fact = f"{_keys_have(count)} {left} of {_copies_wanted(state)} replicas"
-    if state.is_split:
-        longest = f"split: {fact}"
-    elif state.missing:
-        longest = f"{fact}: {state.servers.absence(state.missing)}"
+    keys = counted(count, "key")
+    if state.is_split:  # The count of replicas is that of each key's best side, so it needs its prefix.
+        wordings = [f"split: {fact}", f"{keys}: no side has all replicas", f"{keys} under-replicated"]
     else:
-        longest = fact
-    brief = f"{counted(count, 'key')}: {left}/{_copies_wanted(state)} replicas"
-    wordings = longest, fact, f"{_keys_have(count)} {left} {noun}", brief, "keys under-replicated"
+        wordings = [f"{fact}: {state.servers.absence(state.missing)}"] if state.missing else []
+        wordings += fact, f"{_keys_have(count)} {left} {noun}", f"{keys}: {left}/{_copies_wanted(state)} replicas"
+    wordings.append("keys under-replicated")
     if state.ring.coming or (not state.missing and (state.settings.anti_entropy or state.deliverable_hints)):
         return working(*wordings)
     return degraded(*wordings) if state.missing else stuck(*wordings)

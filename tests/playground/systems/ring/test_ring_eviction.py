@@ -89,9 +89,9 @@ def test_an_operator_that_leaves_too_few_nodes_is_caught(monkeypatch):
     ("commands", "settings", "sentence"),
     [
         (["kill n3"], {}, "n3 was removed as dead, but can rejoin later."),
-        (["kill n3 n4"], {}, "n3 and n4 are not removed: writes could be lost."),
-        (["partition n1 n2 | rest"], {}, "n1 and n2 are not removed: writes could be lost."),
-        (["kill n3"], {"w": 1}, "n3 is not removed: writes could be lost."),
+        (["kill n3 n4"], {}, "n3 and n4 are not removed: that could lose writes."),
+        (["partition n1 n2 | rest"], {}, "n1 and n2 are not removed: that could lose writes."),
+        (["kill n3"], {"w": 1}, "n3 is not removed: that could lose writes."),
         (["kill n3 n4"], {"w": 3}, "n3 and n4 are not removed: all others must be up."),
         (["kill n1 n2 n3"], {}, "Some keys are offline. No node is removed: a majority is required."),
         (["kill n3", "kill n4", "kill n5"], {}, "n5 is not removed: each key needs 3 nodes."),
