@@ -200,7 +200,7 @@ def _overload(reaction: Reaction, present: Present) -> Fact | None:
 
 
 def _outages(periods: Sequence[Period], shard_noun: str, shards_down: int) -> Fact:
-    """Return one fact for all the outages that a step has triggered.
+    """Return one fact for all the outages that a step has triggered. It begins with their total.
 
     `shards_down` is the number of shards that are down now, if this is the latest step.
     """
@@ -230,7 +230,6 @@ def _ongoing_outage(periods: Sequence[Period], shard_noun: str, shards_down: int
             f"{shards}affected, {subject.number}still unavailable after {time}",
             f"{shards}affected, {subject.number}still unavailable",
             f"{shards}affected, {still_down}",
-            f"{subject.names[-1]}still down",
         )
         terse = (f"{everything.number}down, {still_down}", f"{everything.number}down, now {subject.total}")
     elif len(times) > len(_times_of(ongoing)):

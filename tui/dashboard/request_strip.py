@@ -153,8 +153,8 @@ def _label(row: Canvas, picture: Picture, service: str, span: str) -> tuple[list
     if totals is None or picture.outcome(service).is_unwell or row.width < _NARROW:
         return [f" {span} "], colors.dim
     if downtime := _downtime(run.readings.recent_history(service)):
-        with_span = (f" {span}: {wording} " for wording in downtime)
-        return [*with_span, *(f" {wording} " for wording in downtime), f" {span} "], colors.gold
+        labels = (f" {span}: {wording}{padding}" for wording in downtime for padding in (" ", ""))
+        return [*labels, f" {span} "], colors.gold
     return [f" whole run, {total} ", f" {total} ", f" {span} "], colors.dim
 
 
@@ -165,7 +165,12 @@ def _downtime(history: RequestHistory) -> tuple[str, ...]:
         return ()
     time = lasting(length)
     extent = "partly unavailable" if history.partly_down else "unavailable"
-    return f"was {extent} for {time}", f"had {time} outage", f"had {length / SECOND:.1f} s outage"
+    return (
+        f"was {extent} for {time}",
+        f"{time} outage",
+        f"{length / SECOND:.1f} s outage",
+        f"down {length / SECOND:.1f} s",
+    )
 
 
 def _qualities(picture: Picture, service: str, count: int, span: int) -> list[Quality]:

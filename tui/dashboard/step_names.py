@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 REQUESTS = {
     ADD_NODE: ("Added node {}.", "added {}"),
-    REMOVE_NODE: ("Removed node {}.", "removed {}"),
+    REMOVE_NODE: ("Requested the removal of {}.", "remove {}"),
     "consume": ("Added consumer {}.", "added {}"),
     "consume stop": ("Removed consumer {}.", "removed {}"),
     "transfer": ("Requested a leadership transfer to {}.", "transfer to {}"),

@@ -113,7 +113,7 @@ def test_an_election_goes_from_the_lost_leader_over_the_votes_to_the_new_term():
         said.append(line.wordings[0])
         session.run_until(session.world.next_at())
     new = session.leader("raft")
-    assert said[0] == f"no leader: {old} is down"
+    assert said[0] == f"leader {old} is down"
     assert f"electing: {new} has 2 of 5 votes in term 2 (3 required)" in said
     assert (line.stage, line.wordings[0]) == (Stage.DONE, f"{new} leads term 2, without {old}")
     session.do(f"restart {old}")
@@ -126,7 +126,8 @@ def test_without_a_majority_the_line_counts_who_can_talk(kind):
     session = started(kind)
     session.do("kill n1 n2 n3")
     line = line_of(session)
-    assert (line.stage, line.wordings[0]) == (Stage.STUCK, "no leader: 2 of 5 available, 3 required")
+    voters = "acceptors" if kind == "paxos" else "voters"
+    assert (line.stage, line.wordings[0]) == (Stage.STUCK, f"no leader: 2 of 5 {voters} available, 3 required")
 
 
 def test_a_server_without_a_vote_is_named():

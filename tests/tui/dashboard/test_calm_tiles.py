@@ -113,3 +113,22 @@ def test_the_rings_hollow_squares_have_a_key(board, size):
     assert sign not in board.text("ring", size)
     board.do("add node n6", then=1_200 * MS)
     assert re.search(f"{sign} [a-z]", board.text("ring", size))
+
+
+@pytest.mark.slow
+def test_a_groups_earlier_pause_does_not_pass_for_a_result_of_the_latest_action(board):
+    board.do("add consumer", then=1_500 * MS)
+    (pause,) = re.findall(r"\d+ ms", board.text("broker", TILE_SIZES[0]))
+    board.do("slow n1 -- app1 1ms", then=100 * MS)
+    assert pause not in board.text("broker", TILE_SIZES[0])
+
+
+@pytest.mark.slow
+def test_a_later_outage_counts_the_partitions_that_the_tile_has_in_addition(board):
+    board.do("kill n1", then=1_500 * MS)
+    board.do("kill n2", then=1_500 * MS)
+    before = len(board.run.readings.of("broker").outcome.down)
+    board.do("kill n4", then=1_000 * MS)
+    after = len(board.run.readings.of("broker").outcome.down)
+    assert 0 < before < after
+    assert f"{after - before} more " in board.text(LAST_ACTION, (200, 1))

@@ -153,5 +153,5 @@ def test_failures_that_an_outage_hides_are_noticed(monkeypatch):
 
 @pytest.mark.slow
 def test_an_outage_that_is_left_out_is_noticed(monkeypatch):
-    monkeypatch.setattr(cost_cells, "_outages", lambda periods, noun: cost_cells.Fact(Weight.NOTHING, ("no impact",)))
+    monkeypatch.setattr(cost_cells, "_outages", lambda *_: cost_cells.Fact(Weight.NOTHING, ("no impact",)))
     assert is_noticed("raft", "down while all ask in vain")

@@ -68,7 +68,7 @@ def test_five_actions_are_named_and_the_worst_is_marked_at_every_size():
         for size in BOARDS:
             marked = marked_action(table_lines(board, size))
             assert "paused n2" in marked[:20]
-            assert "unavailable" in marked or "outage" in marked
+            assert any(word in marked for word in ("unavailable", "outage", " down "))
             text = ""
             for board.view.actions_back in reversed(range(len(rows))):
                 text += "\n".join(table_lines(board, size))

@@ -23,6 +23,7 @@ from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC
 from tui.screens.main import MainScreen
 from tui.tiles.log_grid import STRUCK
+from tui.tiles.replicas import LECTURE_GRAPH
 
 SIZE = 80, 24
 DEMO = (("p", "s"), ("i",), ("space",), ("H",), ("space",))
@@ -76,7 +77,7 @@ def rows_with(app, text):
     columns = {}
     server = None
     for row in tile(app).splitlines():
-        logs = row[34:]
+        logs = row[LECTURE_GRAPH + 3 :]
         if named := re.search(r"(n\d) ", logs):
             server = named[1]
         if text in logs:

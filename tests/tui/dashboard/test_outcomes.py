@@ -64,7 +64,7 @@ def test_a_request_that_waits_for_its_client_dates_from_when_it_was_given(board)
 def test_an_outage_of_some_partitions_is_not_shown_as_a_full_one(size):
     with alone("broker") as board:
         board.do("kill n3", then=500 * MS)
-        assert re.search(r"[1-5] of 6 (partitions )?(are )?unavailable", said(board, "broker", size))
+        assert re.search(r"[1-5] of 6 partitions (are )?(unavailable|down)", said(board, "broker", size))
 
 
 @pytest.mark.parametrize(

@@ -96,6 +96,8 @@ class Inspector:
         names = ("write", "put", "read", *view.camera.current().costs()[-1].names) if view.viewpoint.actions else ("",)
         has_room_for_all = self.app.size.width >= MEDIUM[0] or "\n" in line
         systems = ("ring: ", "Raft: ", "broker: ") if has_room_for_all else (": ",)
+        if view.viewpoint.actions and not any(view.camera.current().costs()[-1].reactions.values()):
+            systems = ()  # An action that touches no system has one verdict.
         if not (any(name in line for name in names) and all(system in line for system in systems)):
             self.broken.setdefault("last action", shown(self.app))
 

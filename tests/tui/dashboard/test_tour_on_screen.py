@@ -19,7 +19,7 @@ EVIDENCE = {
     "leader": r"leader|leads",
     "votes": r"term \d|\bt\d",
     "arcs": r"[▂▃▄▅▆▇█]{4}",
-    "keys": r"keys?\b|\d+ moved",
+    "keys": r"keys?\b|replicas moved",
     "partitions": r"\bp0\b.*\bp5\b",
     "consumers?": r"\bc1\b",
     "majority side": r"majority",

@@ -21,6 +21,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
+from tui.systems.actions import latest_action_at
 
 if TYPE_CHECKING:
     from playground.report import Row
@@ -63,9 +64,11 @@ def news_of(scene: Scene) -> list[GroupNews]:
     from playground.record import record_since
 
     records = groups_so_far(recorder, scene.spec.name, scene.world.now - RECENT)
+    # A calm tile has no lanes, so an earlier interruption would pass for a result of the latest action.
+    acted_at = (latest_action_at(scene.session) or 0) if scene.is_calm else 0
     news = []
     for record in records:
-        time = _latest_interruptions(record)
+        time = _latest_interruptions(record, acted_at)
         latest = record_since(record, time.start) if time else record._replace(incidents=())
         news.append(GroupNews(latest, record.count_records(GroupIncidentKind.SKIPPED), time, _latest_stall(record)))
     return news if any(group.skipped or group.interrupted or group.stall for group in news) else []
@@ -83,15 +86,15 @@ def _may_have_news(history: GroupHistory, now: int) -> bool:
     return has_changed or is_paused or any(anomaly.kind == NEVER_READ for anomaly in history.anomalies)
 
 
-def _latest_interruptions(record: GroupRecord) -> range | None:
-    """Return the time of the last interruption, with those that led up to it; None if it is not recent."""
+def _latest_interruptions(record: GroupRecord, since: int) -> range | None:
+    """Return the time of the last interruption and those that led up to it, if it is recent and ends after `since`."""
     latest: range | None = None
     for incident in record.of_kind(GroupIncidentKind.INTERRUPTION):
         if latest is None or incident.since > latest.stop + SAME_EPISODE:
             latest = range(incident.since, incident.until + 1)
         else:
             latest = range(latest.start, max(latest.stop, incident.until + 1))
-    return latest if latest and record.until - latest.stop < RECENT else None
+    return latest if latest and latest.stop > since and record.until - latest.stop < RECENT else None
 
 
 def _latest_stall(record: GroupRecord) -> GroupIncident | None:

@@ -181,7 +181,7 @@ def _draw_remark(row: Canvas, holding: Holding, hints: int, has_unit: bool, is_m
         row.text(0, 0, f"{mark} {words if len(words) + 2 <= row.width else hints}", row.colors.gold)
         row.explain(mark, row.colors.gold, HINTS)
     elif holding.held and holding.leaving and not (holding.kept or holding.gained or holding.missing):
-        row.text(0, 0, "leaving" if is_moving else "left")
+        row.text(0, 0, "leaving" if is_moving else "old")
     elif has_unit:
         row.text(0, 0, "key" if holding.held == 1 else "keys")
 
