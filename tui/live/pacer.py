@@ -44,7 +44,7 @@ HOLD = 0.8
 LINGERING = 5.0
 """Real seconds after an action in which several services get their waits and holds. That is enough for one election."""
 
-ATTENTION = 2.8
+ATTENTION = 2.4
 """Real seconds of slow motion without news after which the speed begins to rise.
 
 Some exchanges have thousands of messages, and some never come to an end.
