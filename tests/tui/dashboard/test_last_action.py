@@ -108,7 +108,7 @@ async def test_a_removed_node_names_the_systems_that_it_has_left_and_is_the_last
         assert "leaving" in parts[MACHINES].plain
         await let_pass(app, pilot, 3_000 * MS)
         assert re.search("left (the )?ring(,| and the) broker", parts[MACHINES].plain)
-        assert re.search("removed (node )?n1", parts[LAST_ACTION].plain)
+        assert re.search("remov(e|al of) n1", parts[LAST_ACTION].plain)
 
 
 @pytest.mark.slow

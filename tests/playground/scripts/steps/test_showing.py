@@ -87,7 +87,7 @@ def test_the_json_report_has_what_was_shown() -> None:
     assert [each["label"] for each in report["shown"]][:2] == ["three nodes", "four nodes"]
     assert report["shown"][0]["rows"][0][0] == "A"
     released = {"at", "label", "columns", "rows", "lines", "answer", "number", "is_of_holdings"}
-    assert set(report["shown"][0]) == released | {"service", "summary"}
+    assert set(report["shown"][0]) == released | {"service", "summary", "listing"}
 
 
 def test_a_system_that_does_not_say_who_holds_what_has_no_holdings() -> None:
