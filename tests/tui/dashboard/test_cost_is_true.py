@@ -117,7 +117,7 @@ class Audit:
 
     def _check_down(self, service, cells, requests):
         """A history does not name the shards of failed requests, so it only bounds the time."""
-        times = re.findall(r"(?:unavailable for|unavailable,|outages,) (?:[\d.]+–)?([\d.]+ m?s)\b", cells)
+        times = re.findall(r"(?:unavailable for|unavailable after|outages,) (?:[\d.]+–)?([\d.]+ m?s)\b", cells)
         down = sum(map(microseconds, times))
         successes = sorted(end for _, end, outcome in requests if outcome in ("ok", "refused"))
         for begin, end in pairwise((*successes, self._board.run.now)):

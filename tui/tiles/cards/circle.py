@@ -36,6 +36,11 @@ def draw_circle(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     is_roomy = canvas.width >= WITH_CLIENTS[0] and canvas.height >= WITH_CLIENTS[1]
     clients = [as_shown(scene, client) for client in clients_shown(scene, graph, is_roomy)]
     layout = _layout(canvas, scene, clients)
+    if scene.is_lecture and scene.writes:
+        writer = max(scene.writes, key=lambda write: write.changed_at).client
+        if writer not in layout.boxes:  # The caption names it, and only the first clients have room.
+            clients.sort(key=lambda client: client.name != writer)
+            layout = _layout(canvas, scene, clients)
     servers = cards_of(scene, [member for member in graph.members if member.name in layout.boxes])
     taken = {(x, y) for x in layout.walls for y in range(canvas.height)}
     traffic = Traffic(scene, layout.ports, layout.walls, taken)
