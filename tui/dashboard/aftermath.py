@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-from playground.cluster import StandingFaults
 from playground.health import ServiceState, Stage
 from playground.record import Weight
 from playground.report import TOO_EARLY, Fact
 from playground.text import listed, they
+from tui.dashboard.active_faults import active_faults
 from tui.dashboard.cost_rows import CostRow
 from tui.live.live import LiveRun
 
@@ -22,7 +22,7 @@ def with_aftermath(run: LiveRun, row: CostRow, service: str, fact: Fact) -> Fact
     if not (fact.weight is Weight.NOTHING or is_past_delay) or not row.reactions.get(service):
         return fact
     is_request = all(run.session.interventions[place].is_request for place in row.commands)
-    if is_request and any(StandingFaults.of(run.session)):
+    if is_request and any(active_faults(run)):
         return fact  # A change of members must not be blamed for what an earlier fault has left.
 
     state = run.session.state(service)

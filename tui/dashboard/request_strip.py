@@ -153,7 +153,9 @@ def _label(row: Canvas, picture: Picture, service: str, span: str) -> tuple[list
     if totals is None or picture.outcome(service).is_unwell or row.width < _NARROW:
         return [f" {span} "], colors.dim
     if downtime := _downtime(run.readings.recent_history(service)):
-        labels = (f" {span}: {wording}{padding}" for wording in downtime for padding in (" ", ""))
+        labels: list[str] = []
+        for wording in downtime:
+            labels += f" {span}: {wording} ", f" {span}: {wording}"
         return [*labels, f" {span} "], colors.gold
     return [f" whole run, {total} ", f" {total} ", f" {span} "], colors.dim
 

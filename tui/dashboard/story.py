@@ -94,8 +94,10 @@ def _latest_action(picture: Picture) -> Line | None:
 def _draw_pinned(row: Canvas, picture: Picture, action: Line, shown: int, when: int, who: int) -> None:
     """Draw an action that has scrolled away, and count the lines between it and the `shown` latest ones."""
     left = when + who + 2
-    names = (name for cost in picture.costs()[-1:] if cost.time.start == action.at for name in cost.names)
-    wordings = action.text, *map(as_sentence, names)
+    wordings = [action.text]
+    costs = picture.costs()
+    if costs and costs[-1].time.start == action.at:
+        wordings += map(as_sentence, costs[-1].names)
     texts = wrapped(first_fit(wordings, row.width - left) or action.text, row.width - left, 1)
     _line(row, picture, action, texts, when, who)
 

@@ -30,7 +30,7 @@ from playground.scripts.files import (
     tiles_in,
     unfixed_alternatives,
 )
-from playground.teaching.lessons import Cover, Flaw, Lesson, Page, Passage, Proof, Setup, prove_questions
+from playground.teaching.lessons import Cover, Flaw, Lesson, Page, Passage, Place, Proof, Setup, prove_questions
 from playground.teaching.walkthroughs.directives import Framing, framings_of
 from playground.teaching.walkthroughs.ending import (
     comparison_slide,
@@ -84,15 +84,7 @@ def walkthrough_of(
     `playground run`. A script with `compare` plays its first configuration, and ends with the comparison of all unless
     `compares` is false. `typed` replaces `path` in commands.
     """
-    original = read_file(text, path, settings)
-    if not is_script(text, path):
-        raise BadInput(f"{visible(path)} is a TOML scenario, but a walkthrough needs a chaos script")
-    original = replace(original, typed=typed or as_argument(path)).with_profile(profile)
-    commentary = commentary_of(text)
-    if len(commentary.captions) > MOST_CAPTIONS:
-        count = len(commentary.captions)
-        raise BadInput(f"{original.where}: a walkthrough can have at most {MOST_CAPTIONS} captions, not {count:,}")
-
+    original, commentary = _read(text, path, settings, profile, typed)
     alternatives = original.source.alternatives if original.source else ()
     designs = designs_of(alternatives, original.where) if alternatives else []
     own_settings = (*settings, *first_design(unfixed_alternatives(alternatives, settings)))
@@ -116,15 +108,12 @@ def walkthrough_of(
     stops = stops_at(commentary.captions, run) if commentary.captions else generated_stops(run)
     services = [service.name for service in scenario.spec.services]
     framings, invalid_directives = framings_of([stop.comment for stop in stops], services)
+    end = end_of(run)
+    _reject_unanswerable_questions(stops, end, place)
     scenes = [
         PageDraft(stop.position, _slides_of(stop), stop.comment.line, framing, questions.get(stop.comment.line))
         for stop, framing in zip(stops, framings, strict=True)
     ]
-    end = end_of(run)
-    for stop in stops:
-        if stop.comment.question and stop.position == end:
-            problem = 'nothing runs after this question; add the steps that answer it below, such as "wait 1s"'
-            raise place.wrong(stop.comment.question[0][0], problem)
 
     # The introduction has the picture of the first caption, and the ending that of the last.
     first_framing, last_framing = (framings[0], framings[-1]) if framings else (Framing(), Framing())
@@ -153,6 +142,28 @@ def walkthrough_of(
         has_own_text=bool(commentary.captions or commentary.introduction or scenario.question),
         has_expectations=has_expectations(scenario),
     )
+
+
+def _read(
+    text: str, path: str, settings: Sequence[str], profile: str | None, typed: str
+) -> tuple[Scenario, Commentary]:
+    """Return the script and its captions. Raises BadInput if it cannot be a walkthrough."""
+    original = read_file(text, path, settings)
+    if not is_script(text, path):
+        raise BadInput(f"{visible(path)} is a TOML scenario, but a walkthrough needs a chaos script")
+    original = replace(original, typed=typed or as_argument(path)).with_profile(profile)
+    commentary = commentary_of(text)
+    if len(commentary.captions) > MOST_CAPTIONS:
+        count = len(commentary.captions)
+        raise BadInput(f"{original.where}: a walkthrough can have at most {MOST_CAPTIONS} captions, not {count:,}")
+    return original, commentary
+
+
+def _reject_unanswerable_questions(stops: Sequence[Stop], end: Position, place: Place) -> None:
+    for stop in stops:
+        if stop.comment.question and stop.position == end:
+            problem = 'nothing runs after this question; add the steps that answer it below, such as "wait 1s"'
+            raise place.wrong(stop.comment.question[0][0], problem)
 
 
 def _slides_of(stop: Stop) -> tuple[tuple[Passage, ...], ...]:

@@ -12,6 +12,7 @@ from helpers.tiers import cases
 from algorithms.units import SECOND
 from tui.dashboard import board, cost_table, layout, prompt, tile
 from tui.dashboard.header import draw_header
+from tui.dashboard.last_action import ARROW
 from tui.dashboard.layout import COSTS, HEADER, LAST_ACTION, PANE, PROMPT
 
 SMALL, MEDIUM, LARGE = SIZES = (80, 24), (120, 36), (200, 60)
@@ -96,8 +97,11 @@ class Inspector:
         names = ("write", "put", "read", *view.camera.current().costs()[-1].names) if view.viewpoint.actions else ("",)
         has_room_for_all = self.app.size.width >= MEDIUM[0] or "\n" in line
         systems = ("ring: ", "Raft: ", "broker: ") if has_room_for_all else (": ",)
-        if view.viewpoint.actions and not any(view.camera.current().costs()[-1].reactions.values()):
-            systems = ()  # An action that touches no system has one verdict.
+        if view.viewpoint.actions and ": " not in line.partition(ARROW)[2]:
+            row = view.camera.current().costs()[-1]
+            verdicts = {facts[0].wordings[0] for facts in row.cells.values()}
+            if len(verdicts) == 1 and not any(row.reactions.values()):  # No system is touched, which is one verdict.
+                systems = verdicts
         if not (any(name in line for name in names) and all(system in line for system in systems)):
             self.broken.setdefault("last action", shown(self.app))
 

@@ -16,6 +16,7 @@ from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
 from tui.systems.ring.move import LANDING, Holding, Move, holdings_of
 from tui.systems.ring.spread import Spread
+from tui.tiles.labels import Labels
 
 SHORTEST_BAR = 4
 USEFUL_BAR = 10
@@ -191,10 +192,10 @@ def draw_bar_key(canvas: Canvas, bars: Bars) -> None:
     if not any(holding.leaving for holding in bars.holdings):
         return
     sign = canvas.look.glyphs.open_block
+    labels = Labels(canvas)
     for meaning, y in product(("old replicas ", "old ", "old"), (canvas.height - 1, 0)):
         text = f"{sign} {meaning}"
-        cells = canvas.page.chars[canvas.top + y][canvas.left : canvas.left + len(text)]
-        if "".join(cells).isspace():
+        if all(labels.is_blank(x, y) for x in range(len(text))):
             canvas.text(0, y, text)
             return
 
