@@ -3,6 +3,7 @@
 import logging
 import os
 import signal
+import ssl
 import time
 import uuid
 import warnings
@@ -14,7 +15,7 @@ from importlib import metadata
 from typing import Any
 
 import dask
-from distributed import Client, KilledWorker, LocalCluster
+from distributed import Client, KilledWorker, LocalCluster, Security
 from distributed.versions import VersionMismatchWarning
 
 from algorithms.machine import counted
@@ -70,6 +71,26 @@ def _turn_to(sweep: str) -> None:
     hosting().dismiss()
 
 
+class LocalSecurity(Security):  # type: ignore[misc]
+    """Dask's TLS, in which one closed connection does not break the others.
+
+    Dask closes a connection without a `close_notify`. By default, OpenSSL responds with an alert, whose write can fail
+    with EPIPE. Python leaves that error in the thread's queue, and raises it for the next read of any connection, such
+    as a worker's. A truncated message is still detected, because each starts with its length.
+    """
+
+    def get_connection_args(self, role: str) -> dict[str, Any]:
+        return _without_alert_at_eof(super().get_connection_args(role))
+
+    def get_listen_args(self, role: str) -> dict[str, Any]:
+        return _without_alert_at_eof(super().get_listen_args(role))
+
+
+def _without_alert_at_eof(arguments: dict[str, Any]) -> dict[str, Any]:
+    arguments["ssl_context"].options |= ssl.OP_IGNORE_UNEXPECTED_EOF
+    return arguments
+
+
 class DaskWorkers(Workers):
     """The workers of the scheduler at `address`, or for `local`, `jobs` new ones on loopback. Raises BadInput."""
 
@@ -113,7 +134,7 @@ class DaskWorkers(Workers):
                 threads_per_worker=1,
                 host="127.0.0.1",
                 # Mutual TLS with a temporary key. Without it, any local user could submit code that runs as this one.
-                security=True,
+                security=LocalSecurity.temporary(),
                 dashboard_address=None,
                 scheduler_kwargs={"dashboard_address": "127.0.0.1:0"},  # It serves HTTP even without a dashboard.
                 silence_logs=logging.CRITICAL,

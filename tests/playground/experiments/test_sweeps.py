@@ -6,10 +6,13 @@ import json
 import math
 import os
 import signal
+import socket
 import sqlite3
+import ssl
 import subprocess
 import sys
-from contextlib import closing
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing, suppress
 from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
@@ -94,6 +97,38 @@ def test_a_local_dask_cluster_serves_nobody_without_its_key() -> None:
         with closing(HTTPConnection("127.0.0.1", scheduler["services"]["dashboard"])) as connection:
             connection.request("GET", "/json/identity.json")
             assert connection.getresponse().status == 404
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("survivor", ["server", "client"])
+def test_a_closed_connection_of_a_local_dask_cluster_does_not_break_another(survivor: str) -> None:
+    from playground.experiments.sweeps.dask_workers import LocalSecurity
+
+    security = LocalSecurity.temporary()
+    server = security.get_listen_args("scheduler")["ssl_context"]
+    client = security.get_connection_args("worker")["ssl_context"]
+
+    def connect(stack: ExitStack) -> list[ssl.SSLSocket]:
+        """Return the survivor's end and its peer's, with nothing left to read."""
+        one, other = socket.socketpair()
+        with ThreadPoolExecutor(1) as pool:
+            accepting = pool.submit(server.wrap_socket, one, server_side=True)
+            connected = stack.enter_context(client.wrap_socket(other))
+            ends = [stack.enter_context(accepting.result()), connected]
+        for end in ends:
+            end.setblocking(False)
+            with pytest.raises(ssl.SSLWantReadError):
+                end.recv(1)
+        return ends if survivor == "server" else ends[::-1]
+
+    with ExitStack() as stack:
+        healthy, _ = connect(stack)
+        abandoned, peer = connect(stack)
+        peer.close()  # As Dask does, without a close_notify.
+        with suppress(OSError):
+            abandoned.recv(1)
+        with pytest.raises(ssl.SSLWantReadError):
+            healthy.recv(1)
 
 
 def test_a_worker_with_another_version_is_refused() -> None:
