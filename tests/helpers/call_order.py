@@ -12,7 +12,7 @@ from types import FrameType
 from nodes import is_compiled
 
 ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "docs" / "design" / "architecture.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs" / "contributing" / "architecture.md").read_text(encoding="utf-8")
 OURS = tuple(str(ROOT / package) for package in ("algorithms", "nodes", "playground", "tui"))
 WORLD_CLASSES = ("World.", "FaultInjector.", "Environment.")
 

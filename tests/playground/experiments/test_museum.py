@@ -259,7 +259,7 @@ def test_the_guide_counts_the_sources_of_the_bugs_truly() -> None:
     real, related, own = (
         sum(bool(re.match(start, each)) for each in sources) for start in (tracked, "compare", "this playground")
     )
-    page = Path(__file__).parents[3] / "docs/design/how-bugs-are-found.md"
+    page = Path(__file__).parents[3] / "docs/contributing/architecture.md"
     guide = " ".join(page.read_text(encoding="utf-8").split())
     papers = len(sources) - real - related - own
     counts = (f"{len(sources)} bugs", f"{real} cite a real", f"{papers} cite a paper", f"{related} cite only")
